@@ -8,7 +8,10 @@ internal static class Amounts
     public static bool Full { get; } = Environment.GetEnvironmentVariable("QUORATE_FULL") == "1";
 
     /// <summary>Returns the amount for this run. ./test --all triples the usual amount, up to the full one.</summary>
-    public static ulong Of(ulong usual, ulong full) => Full ? full : s_all ? Math.Min(3 * usual, full) : usual;
+    public static ulong Of(ulong usual, ulong full) =>
+        Full ? full
+        : s_all ? Math.Min(3 * usual, full)
+        : usual;
 
     /// <summary>Returns the number of seeds, which QUORATE_SEEDS overrides.</summary>
     public static ulong Seeds(ulong usual, ulong full) =>

@@ -19,7 +19,8 @@ internal sealed class Authority : IDisposable
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
         var (from, until) = (DateTimeOffset.UtcNow.AddDays(-400), DateTimeOffset.UtcNow.AddDays(400));
-        using var issued = issuer is null ? null
+        using var issued = issuer is null
+            ? null
             : request.Create(issuer._root, from.AddDays(1), until.AddDays(-1), BitConverter.GetBytes(++issuer._given));
         _root = issued?.CopyWithPrivateKey(key) ?? request.CreateSelfSigned(from, until);
         File = Write("authority.pem", _root.ExportCertificatePem());
@@ -36,10 +37,13 @@ internal sealed class Authority : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=" + subject, key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
-        if (IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
-        else names.AddDnsName(host);
+        if (IPAddress.TryParse(host, out var address))
+            names.AddIpAddress(address);
+        else
+            names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
-        if (usage is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
+        if (usage is not null)
+            request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
         byte[] serial = BitConverter.GetBytes(++_given);
         using var given = request.Create(_root, DateTimeOffset.UtcNow.AddDays(-390), DateTimeOffset.UtcNow.AddDays(days), serial);
         return Write(file ?? subject + ".pem", given.ExportCertificatePem() + "\n" + key.ExportPkcs8PrivateKeyPem() + "\n");

@@ -15,7 +15,8 @@ public class ChecksumBenchmarks
     {
         _bytes = new byte[Size];
         var prng = new Prng(1);
-        for (int i = 0; i < _bytes.Length; i++) _bytes[i] = (byte)prng.Next();
+        for (int i = 0; i < _bytes.Length; i++)
+            _bytes[i] = (byte)prng.Next();
     }
 
     [Benchmark]

@@ -7,7 +7,8 @@ public static class Program
 {
     public static int Main(string[] args)
     {
-        if (args is ["worlds", ..]) return WorldSpeed.Measure(args.Length > 1 ? args[1] : "");
+        if (args is ["worlds", ..])
+            return WorldSpeed.Measure(args.Length > 1 ? args[1] : "");
         BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);
         return 0;
     }

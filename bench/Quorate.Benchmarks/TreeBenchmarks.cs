@@ -11,8 +11,13 @@ public class TreeBenchmarks : IApplySink
 {
     private const int Nodes = 100_000;
     private readonly DataTree _tree = new();
-    private readonly ByteWriter _request = new(512), _transaction = new(512), _result = new(512);
-    private readonly byte[][] _paths = [.. Enumerable.Range(0, Nodes).Select(i => Encoding.UTF8.GetBytes("/k" + i.ToString(CultureInfo.InvariantCulture)))];
+    private readonly ByteWriter _request = new(512),
+        _transaction = new(512),
+        _result = new(512);
+    private readonly byte[][] _paths =
+    [
+        .. Enumerable.Range(0, Nodes).Select(i => Encoding.UTF8.GetBytes("/k" + i.ToString(CultureInfo.InvariantCulture))),
+    ];
     private readonly byte[] _data = new byte[100];
     private long _sequence;
     private int _next;
@@ -30,7 +35,8 @@ public class TreeBenchmarks : IApplySink
             TreeRequests.CreateEnd(_request, 0);
             Step();
         }
-        if (_tree.NodeCount < Nodes) throw new InvalidOperationException("the nodes were not made");
+        if (_tree.NodeCount < Nodes)
+            throw new InvalidOperationException("the nodes were not made");
     }
 
     [Benchmark]

@@ -14,21 +14,60 @@ internal static class WorldSpeed
 
     private static readonly Load[] s_loads =
     [
-        new("calm, 3 members", new SimOptions { World = WorldKind.Calm, Members = 3, FaultMicros = 600_000_000 }, 5),
-        new("calm, 5 members", new SimOptions { World = WorldKind.Calm, Members = 5, FaultMicros = 300_000_000 }, 5),
-        new("busy, 3 members", new SimOptions { World = WorldKind.Busy, Members = 3, FaultMicros = 2_000_000 }, 3),
-        new("busy, 5 members", new SimOptions { World = WorldKind.Busy, Members = 5, FaultMicros = 2_000_000 }, 3),
+        new(
+            "calm, 3 members",
+            new SimOptions
+            {
+                World = WorldKind.Calm,
+                Members = 3,
+                FaultMicros = 600_000_000,
+            },
+            5
+        ),
+        new(
+            "calm, 5 members",
+            new SimOptions
+            {
+                World = WorldKind.Calm,
+                Members = 5,
+                FaultMicros = 300_000_000,
+            },
+            5
+        ),
+        new(
+            "busy, 3 members",
+            new SimOptions
+            {
+                World = WorldKind.Busy,
+                Members = 3,
+                FaultMicros = 2_000_000,
+            },
+            3
+        ),
+        new(
+            "busy, 5 members",
+            new SimOptions
+            {
+                World = WorldKind.Busy,
+                Members = 5,
+                FaultMicros = 2_000_000,
+            },
+            3
+        ),
         new("core, as drawn", new SimOptions { World = WorldKind.Core }, 100),
         new("served, as drawn", new SimOptions { World = WorldKind.Served }, 40),
     ];
 
     public static int Measure(string only)
     {
-        Console.WriteLine("| worlds | seeds | simulated s | operations checked | simulated s a second | operations a second | a second of processor: simulated s | operations |");
+        Console.WriteLine(
+            "| worlds | seeds | simulated s | operations checked | simulated s a second | operations a second | a second of processor: simulated s | operations |"
+        );
         Console.WriteLine("|---|---|---|---|---|---|---|---|");
         int broken = 0;
         foreach (var load in s_loads)
-            if (load.Name.StartsWith(only, StringComparison.Ordinal)) broken += Measure(load);
+            if (load.Name.StartsWith(only, StringComparison.Ordinal))
+                broken += Measure(load);
         return broken == 0 ? 0 : 1;
     }
 
@@ -38,20 +77,28 @@ internal static class WorldSpeed
         _ = SimRun.Run(0, load.Options);
         using var self = Process.GetCurrentProcess();
         var processor = self.TotalProcessorTime;
-        long start = Stopwatch.GetTimestamp(), micros = 0, operations = 0;
+        long start = Stopwatch.GetTimestamp(),
+            micros = 0,
+            operations = 0;
         for (int seed = 1; seed <= load.Worlds; seed++)
         {
             var outcome = SimRun.Run((ulong)seed, load.Options);
             micros += outcome.SimulatedMicros;
             operations += outcome.Operations;
-            if (outcome.Broken is null) continue;
+            if (outcome.Broken is null)
+                continue;
             broken++;
             Console.Error.WriteLine($"seed {seed} of {load.Name}: {outcome.Broken}: {outcome.Detail}");
         }
         double seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
         self.Refresh();
         double busy = (self.TotalProcessorTime - processor).TotalSeconds;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {load.Name} | 1..{load.Worlds} | {micros / 1e6:#,0} | {operations:#,0} | {micros / 1e6 / seconds:#,0} | {operations / seconds:#,0} | {micros / 1e6 / busy:#,0} | {operations / busy:#,0} |"));
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"| {load.Name} | 1..{load.Worlds} | {micros / 1e6:#,0} | {operations:#,0} | {micros / 1e6 / seconds:#,0} | {operations / seconds:#,0} | {micros / 1e6 / busy:#,0} | {operations / busy:#,0} |"
+            )
+        );
         return broken;
     }
 }

@@ -11,12 +11,16 @@ namespace Quorate.Report;
 internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] followers)
 {
     public const string Verb = "serve-bare-path";
-    private const int StatBytes = 68, PasswordBytes = 16;
+    private const int StatBytes = 68,
+        PasswordBytes = 16;
     private readonly Dictionary<Socket, Connection> _clients = [];
-    private readonly List<Socket> _ready = [], _acknowledging = [];
+    private readonly List<Socket> _ready = [],
+        _acknowledging = [];
     private readonly ByteWriter _batch = new(1 << 20);
     private readonly byte[] _buffer = new byte[1 << 16];
-    private long _sent, _acknowledged, _zxid;
+    private long _sent,
+        _acknowledged,
+        _zxid;
 
     /// <summary>Runs a follower if given only the leader's peer port, or the leader if also given a client port.</summary>
     public static void Serve(string file, int[] ports)
@@ -27,11 +31,13 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
             Follow(journal, ports[0]);
             return;
         }
-        using TcpListener peers = new(IPAddress.Loopback, ports[0]), clients = new(IPAddress.Loopback, ports[1]);
+        using TcpListener peers = new(IPAddress.Loopback, ports[0]),
+            clients = new(IPAddress.Loopback, ports[1]);
         peers.Start();
         clients.Start();
         var leader = new BarePath(journal, clients.Server, [Accept(peers.Server), Accept(peers.Server)]);
-        while (true) leader.Turn();
+        while (true)
+            leader.Turn();
     }
 
     /// <summary>Syncs the bytes that arrive, and acknowledges their total number.</summary>
@@ -40,7 +46,7 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
         using var leader = new TcpClient("127.0.0.1", port) { NoDelay = true };
         byte[] buffer = new byte[4 << 20];
         long total = 0;
-        for (int count; (count = leader.Client.Receive(buffer)) > 0;)
+        for (int count; (count = leader.Client.Receive(buffer)) > 0; )
         {
             journal.Append(buffer.AsSpan(0, count));
             BinaryPrimitives.WriteInt64LittleEndian(buffer, total += count);
@@ -61,22 +67,29 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
         _ready.Add(listener);
         _ready.AddRange(_clients.Keys);
         Socket.Select(_ready, null, null, -1);
-        if (_ready.Remove(listener)) _clients.Add(Accept(listener), new Connection());
-        foreach (var socket in _ready) Read(socket, _clients[socket]);
-        if (_batch.Length > 0) Replicate();
+        if (_ready.Remove(listener))
+            _clients.Add(Accept(listener), new Connection());
+        foreach (var socket in _ready)
+            Read(socket, _clients[socket]);
+        if (_batch.Length > 0)
+            Replicate();
         foreach (var socket in _ready)
         {
-            if (!_clients.TryGetValue(socket, out var client)) continue;
+            if (!_clients.TryGetValue(socket, out var client))
+                continue;
             socket.Send(client.Output.Written, SocketFlags.None, out var error);
             client.Output.Clear();
-            if (error != SocketError.Success) Close(socket);
+            if (error != SocketError.Success)
+                Close(socket);
         }
     }
 
     private void Read(Socket socket, Connection client)
     {
-        int count = socket.Receive(_buffer, SocketFlags.None, out _), at = 0;
-        if (count == 0) Close(socket);
+        int count = socket.Receive(_buffer, SocketFlags.None, out _),
+            at = 0;
+        if (count == 0)
+            Close(socket);
         client.Input.Bytes(_buffer.AsSpan(0, count));
         for (int length; (length = RawRequests.FrameLength(client.Input.Written[at..])) > 0; at += length)
             client.Reply(client.Input.Written.Slice(at, length), ++_zxid);
@@ -86,7 +99,8 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
 
     private void Replicate()
     {
-        foreach (var follower in followers) follower.Send(_batch.Written);
+        foreach (var follower in followers)
+            follower.Send(_batch.Written);
         journal.Append(_batch.Written);
         _sent += _batch.Length;
         _batch.Clear();
@@ -95,7 +109,8 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
             _acknowledging.Clear();
             _acknowledging.AddRange(followers);
             Socket.Select(_acknowledging, null, null, -1);
-            foreach (var follower in _acknowledging) _acknowledged = Math.Max(_acknowledged, LatestAcknowledgment(follower));
+            foreach (var follower in _acknowledging)
+                _acknowledged = Math.Max(_acknowledged, LatestAcknowledgment(follower));
         }
     }
 
@@ -115,7 +130,8 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
 
     private sealed class Connection
     {
-        public readonly ByteWriter Input = new(4096), Output = new(4096);
+        public readonly ByteWriter Input = new(4096),
+            Output = new(4096);
         private bool _hasSession;
 
         /// <summary>Buffers a connect response for the first request, and a setData response for every other request.</summary>
@@ -124,7 +140,8 @@ internal sealed class BarePath(BareJournal journal, Socket listener, Socket[] fo
             int start = Output.Length;
             Output.Int32Big(0);
             Output.Bytes(request[4..8]); // the xid, or the protocol version
-            if (!_hasSession) Output.Bytes(request[16..20]); // the session timeout
+            if (!_hasSession)
+                Output.Bytes(request[16..20]); // the session timeout
             Output.Int64Big(zxid); // also serves as the session ID
             Output.Int32Big(_hasSession ? 0 : PasswordBytes);
             Output.Take(_hasSession ? StatBytes : PasswordBytes).Clear();

@@ -12,10 +12,13 @@ internal static class Builds
     /// <summary>Returns the command of commit a2f511f, built like the measured command. Builds it unless it is given or cached.</summary>
     public static async Task<string> BaselineAsync(string repository, string? given, string measured, CancellationToken cancelled)
     {
-        if (given is null) Console.Error.WriteLine("building commit a2f511f, unless it is cached");
-        string script = Path.GetFullPath("tests/build-release", repository), kind = IsReadyToRun(measured) ? "--ready-to-run" : "--client";
+        if (given is null)
+            Console.Error.WriteLine("building commit a2f511f, unless it is cached");
+        string script = Path.GetFullPath("tests/build-release", repository),
+            kind = IsReadyToRun(measured) ? "--ready-to-run" : "--client";
         string baseline = Path.GetFullPath(given ?? await Shell.OutputAsync([script, "a2f511f", kind], cancelled) + "/Quorate.Cli");
-        return IsReadyToRun(baseline) == IsReadyToRun(measured) ? baseline
+        return IsReadyToRun(baseline) == IsReadyToRun(measured)
+            ? baseline
             : throw new CommandException($"only equal builds have comparable restart times; pass a --baseline built {KindOf(measured)}");
     }
 

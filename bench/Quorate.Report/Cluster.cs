@@ -33,7 +33,8 @@ internal sealed class Cluster(Run run, string name, int clientPorts, int ports =
     public void Stop(int index)
     {
         var process = _members[index].Process;
-        if (!process.HasExited) Signals.Send(process.Id, StopSignal);
+        if (!process.HasExited)
+            Signals.Send(process.Id, StopSignal);
         process.WaitForExit();
     }
 
@@ -49,7 +50,8 @@ internal sealed class Cluster(Run run, string name, int clientPorts, int ports =
     public async Task RestartKilledAsync()
     {
         int index;
-        while ((index = _members.FindIndex(static member => member.Process.HasExited)) < 0) await run.DelayAsync(0.01);
+        while ((index = _members.FindIndex(static member => member.Process.HasExited)) < 0)
+            await run.DelayAsync(0.01);
         Restart(index);
     }
 
@@ -75,30 +77,36 @@ internal sealed class Cluster(Run run, string name, int clientPorts, int ports =
             catch (Exception error)
                 when (error is SocketException or IOException or HttpRequestException or NpgsqlException or CommandException)
             {
-                if (clock.Elapsed > s_startTimeout) throw new IOException($"{name} is not serving after {s_startTimeout}: {error.Message}");
+                if (clock.Elapsed > s_startTimeout)
+                    throw new IOException($"{name} is not serving after {s_startTimeout}: {error.Message}");
             }
         }
     }
 
     /// <summary>Waits until a member acknowledges a write through the ZooKeeper protocol.</summary>
-    public Task UntilServingAsync(int index) => RetryAsync(() =>
-    {
-        using var connection = BenchConnection.Open(Client(index));
-        int error = connection.Create($"/ready-{Guid.NewGuid():N}", []).Error;
-        return error == 0 ? Task.CompletedTask : throw new IOException($"a write returned ZooKeeper error {error}");
-    });
+    public Task UntilServingAsync(int index) =>
+        RetryAsync(() =>
+        {
+            using var connection = BenchConnection.Open(Client(index));
+            int error = connection.Create($"/ready-{Guid.NewGuid():N}", []).Error;
+            return error == 0 ? Task.CompletedTask : throw new IOException($"a write returned ZooKeeper error {error}");
+        });
 
     public void ThrowIfExited()
     {
         int index = _members.FindIndex(static member => member.Process.HasExited);
-        if (index < 0) return;
-        throw new IOException($"server {index + 1} of {name} exited with code {_members[index].Process.ExitCode}:\n"
-            + string.Join('\n', File.ReadLines(DataOf(index) + ".log").TakeLast(15)));
+        if (index < 0)
+            return;
+        throw new IOException(
+            $"server {index + 1} of {name} exited with code {_members[index].Process.ExitCode}:\n"
+                + string.Join('\n', File.ReadLines(DataOf(index) + ".log").TakeLast(15))
+        );
     }
 
     public ValueTask DisposeAsync()
     {
-        for (int i = 0; i < _members.Count; i++) Stop(i);
+        for (int i = 0; i < _members.Count; i++)
+            Stop(i);
         _members.ForEach(static member => member.Process.Dispose());
         Directory.Delete(Folder, recursive: true);
         return ValueTask.CompletedTask;

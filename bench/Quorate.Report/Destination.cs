@@ -16,13 +16,15 @@ internal sealed partial class Destination(string repository, string draft, bool 
     {
         string published = Path.GetFullPath(Published, repository);
         string file = Path.GetFullPath(output ?? (isComplete ? published : Path.Combine(repository, "artifacts/benchmarks.md")));
-        if (Path.GetExtension(file) != ".md") throw new CommandException($"--output: {file} must end with .md");
+        if (Path.GetExtension(file) != ".md")
+            throw new CommandException($"--output: {file} must end with .md");
         bool publishes = await ResolveAsync(file) == await ResolveAsync(published);
         if (publishes && !isComplete)
             throw new CommandException($"--output: a partial or smoke run cannot replace {Published}; choose another file");
 
         // This draft has its own directory, so that repeating a failed section with --only does not overwrite it.
-        if (publishes) file = Path.GetFullPath("artifacts/complete/benchmarks.md", repository);
+        if (publishes)
+            file = Path.GetFullPath("artifacts/complete/benchmarks.md", repository);
         var destination = new Destination(repository, file, publishes);
         if (publishes && !HeadlineRows().IsMatch(File.ReadAllText(destination.Readme)))
             throw new CommandException("cannot update README.md: it has no table with the header `| | ZooKeeper | Quorate |`");
@@ -38,7 +40,8 @@ internal sealed partial class Destination(string repository, string draft, bool 
         Page.Save();
         if (failed.Count > 0)
             throw new CommandException($"failed sections: {string.Join(',', failed)}; the other results are in {draft}", 1);
-        if (!publishes) return draft;
+        if (!publishes)
+            return draft;
         string published = Path.GetFullPath(Published, repository);
         Page.SaveAs(published);
         File.WriteAllText(Readme, HeadlineRows().Replace(File.ReadAllText(Readme), _ => string.Join('\n', Page.Headlines) + "\n"));

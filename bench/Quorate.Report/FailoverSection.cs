@@ -7,13 +7,17 @@ internal static class FailoverSection
 
     public static async Task MeasureAsync(Run run)
     {
-        int ourKills = run.Size(100, 3), theirKills = run.Size(15, 2);
-        run.Page.Section("Leader failover", $"""
+        int ourKills = run.Size(100, 3),
+            theirKills = run.Size(15, 2);
+        run.Page.Section(
+            "Leader failover",
+            $"""
             Under a write load, Quorate's leader is killed {ourKills} times, and ZooKeeper's, which restarts more slowly, {theirKills}
             times. Failover lasts from `kill -9` until a surviving server acknowledges a new write. Each killed server restarts before
             the next kill, so neither system is warm. The reset of the leader's connections starts the election immediately. When a
             machine fails silently, Quorate first waits for its election timeout of 150 to 250 ms.
-            """);
+            """
+        );
         run.Page.Table("system", "kills", "median and range, ms", "p90, ms");
         var plot = new Plot("failover time, ms", "failovers completed, %", isLogarithmic: false);
         double[] ours = await RowAsync(0, Systems.QuorateAsync(run), ourKills);
@@ -38,7 +42,8 @@ internal static class FailoverSection
         var times = new List<double>();
         while (times.Count < kills)
         {
-            if (times.Count > 0) await cluster.RestartKilledAsync();
+            if (times.Count > 0)
+                await cluster.RestartKilledAsync();
             times.Add(await KillOnceAsync(run, cluster));
             run.Log($"{cluster.Name}, kill {times.Count} of {kills}: {times[^1]:0.0} ms");
         }
@@ -59,7 +64,8 @@ internal static class FailoverSection
         });
         try
         {
-            return await new Failover(cluster, loadConnections: 0, static _ => { }).RunAsync(1, run.Cancelled) is [var millis] ? millis
+            return await new Failover(cluster, loadConnections: 0, static _ => { }).RunAsync(1, run.Cancelled) is [var millis]
+                ? millis
                 : throw new IOException($"{cluster.Name} acknowledged no write after its leader was killed");
         }
         finally

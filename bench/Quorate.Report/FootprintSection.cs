@@ -17,11 +17,14 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
         await using var current = await Systems.QuorateAsync(run, run.Command, _ => flags);
         await using var baseline = await Systems.QuorateAsync(run, run.Baseline, _ => flags);
         var section = new FootprintSection(run, [current, baseline]);
-        run.Page.Section("Footprint and stalls", $"""
+        run.Page.Section(
+            "Footprint and stalls",
+            $"""
             Each cluster has a group of one partition. After the idle measurement, it receives {section.Nodes:N0} znodes of 100 bytes.
             The ranges of CPU, memory and disk use are over the three members. A restart lasts from starting a killed follower until it
             acknowledges a write. Idle CPU use is measured after {section.SettleSeconds} s, because a new process also compiles code.
-            """);
+            """
+        );
         run.Page.Table("measurement", "this build", "a2f511f", "ratio");
         await section.IdleAsync();
         await section.FilledAsync();
@@ -30,21 +33,30 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
 
     private async Task IdleAsync()
     {
-        foreach (var cluster in clusters) await Systems.CreateGroupAsync(run, cluster, "idle", 1);
+        foreach (var cluster in clusters)
+            await Systems.CreateGroupAsync(run, cluster, "idle", 1);
         await run.DelayAsync(SettleSeconds);
-        Row("idle member, % of one core", await Task.WhenAll(clusters.Select(async cluster =>
-        {
-            double[] before = cluster.Each(static process => process.TotalProcessorTime.TotalSeconds);
-            var clock = Stopwatch.StartNew();
-            await run.DelayAsync(run.Size(15, 1));
-            return cluster.Each(static process => process.TotalProcessorTime.TotalSeconds)
-                .Zip(before, (now, then) => 100 * (now - then) / clock.Elapsed.TotalSeconds).ToArray();
-        })));
+        Row(
+            "idle member, % of one core",
+            await Task.WhenAll(
+                clusters.Select(async cluster =>
+                {
+                    double[] before = cluster.Each(static process => process.TotalProcessorTime.TotalSeconds);
+                    var clock = Stopwatch.StartNew();
+                    await run.DelayAsync(run.Size(15, 1));
+                    return cluster
+                        .Each(static process => process.TotalProcessorTime.TotalSeconds)
+                        .Zip(before, (now, then) => 100 * (now - then) / clock.Elapsed.TotalSeconds)
+                        .ToArray();
+                })
+            )
+        );
     }
 
     private async Task FilledAsync()
     {
-        foreach (var cluster in clusters) Fill(cluster);
+        foreach (var cluster in clusters)
+            Fill(cluster);
         await run.DelayAsync(run.Size(10, 0)); // until snapshots in progress are complete
         Row("resident memory per member, MB", [.. clusters.Select(static c => c.Each(static process => process.WorkingSet64 / 1e6))]);
         Row("disk space per member, MB", await Task.WhenAll(clusters.Select(DiskAsync)));
@@ -61,7 +73,8 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
         Check(connection.Create("/nodes", []));
         using var replies = new BufferedStream(new NetworkStream(connection.Socket));
         var requests = new ByteWriter(1 << 17);
-        byte[] value = new byte[100], frame = new byte[256];
+        byte[] value = new byte[100],
+            frame = new byte[256];
         foreach (int[] batch in Enumerable.Range(1, Nodes).Chunk(Batch))
         {
             run.Cancelled.ThrowIfCancellationRequested();
@@ -82,7 +95,8 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
 
         static void Check(ReplyHeader reply)
         {
-            if (reply.Error != 0) throw new IOException($"creating a znode failed with ZooKeeper error {reply.Error}");
+            if (reply.Error != 0)
+                throw new IOException($"creating a znode failed with ZooKeeper error {reply.Error}");
         }
     }
 

@@ -16,11 +16,14 @@ internal static class Machine
     {
         if (selected.Intersect(["zookeeper", "latency", "failover", "import"]).Any() && ZooKeeperEnsemble.Missing() is { } missing)
             throw new CommandException("the comparison with ZooKeeper " + missing);
-        if (!selected.Contains("stores")) return;
+        if (!selected.Contains("stores"))
+            return;
         foreach (var (program, package) in new[] { (Etcd, "etcd-server"), (Redis, "redis-server"), (Postgres, "postgresql") })
         {
-            if (program is not null) continue;
-            if (isComplete) throw new CommandException($"a complete run needs the Debian package {package}; install it, or use --only");
+            if (program is not null)
+                continue;
+            if (isComplete)
+                throw new CommandException($"a complete run needs the Debian package {package}; install it, or use --only");
             Console.Error.WriteLine($"{package} is not installed, so the comparison omits it");
         }
     }
@@ -31,16 +34,23 @@ internal static class Machine
         string kind = Builds.KindOf(run.Command);
         var page = run.Page;
         page.Text("# Benchmarks");
-        if (run.IsSmoke) page.Text("**Smoke run: the sizes are tiny and the servers are cold. Do not quote these figures.**");
-        if (Sections.Names.Except(run.Selected).Any()) page.Text($"**Partial run: {string.Join(", ", run.Selected)}.**");
-        page.Text($"""
+        if (run.IsSmoke)
+            page.Text("**Smoke run: the sizes are tiny and the servers are cold. Do not quote these figures.**");
+        if (Sections.Names.Except(run.Selected).Any())
+            page.Text($"**Partial run: {string.Join(", ", run.Selected)}.**");
+        page.Text(
+            $"""
             `bench/report` generates this page in one run. All servers and the load generator share one machine. A Quorate cluster has
             three members, which acknowledge a write when two of them have synced it to disk. Unless a section says otherwise, a cell
             shows the median and the range of {run.Rounds} rounds of {run.Seconds} s. The systems take turns in each round, and ratios
             are computed per round, because the speed of a machine drifts. Compare figures only within one table.
-            """);
-        string processor = File.ReadLines("/proc/cpuinfo").FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))
-            ?.Split(':', 2)[1].Trim() ?? RuntimeInformation.OSArchitecture.ToString();
+            """
+        );
+        string processor = File.ReadLines("/proc/cpuinfo")
+            .FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))
+            ?.Split(':', 2)[1]
+            .Trim()
+            ?? RuntimeInformation.OSArchitecture.ToString();
         page.Table("environment", "value");
         page.Row("date", $"{DateTime.UtcNow:yyyy-MM-dd}");
         page.Row("measured build", $"{FileVersionInfo.GetVersionInfo(run.Command + ".dll").ProductVersion}, {kind}");
@@ -56,7 +66,8 @@ internal static class Machine
     {
         const string Versions = "/usr/lib/postgresql"; // Debian does not put PostgreSQL's server on the PATH
         IEnumerable<string> folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
-        if (Directory.Exists(Versions)) folders = folders.Concat(Directory.GetDirectories(Versions).Select(static path => path + "/bin"));
+        if (Directory.Exists(Versions))
+            folders = folders.Concat(Directory.GetDirectories(Versions).Select(static path => path + "/bin"));
         return folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
     }
 }

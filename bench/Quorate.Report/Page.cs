@@ -12,13 +12,14 @@ internal sealed partial class Page(string file)
     /// <summary>Gets the rows of the README's performance table.</summary>
     public List<string> Headlines { get; } = [];
 
-    public static string Number(double value) => Math.Abs(value) switch
-    {
-        >= 100 and < double.PositiveInfinity => $"{value:N0}",
-        >= 10 and < 100 => $"{value:0.0}",
-        < 10 => $"{value:0.00}",
-        _ => throw new IOException("a result is not a finite number, because a measurement completed no operations"),
-    };
+    public static string Number(double value) =>
+        Math.Abs(value) switch
+        {
+            >= 100 and < double.PositiveInfinity => $"{value:N0}",
+            >= 10 and < 100 => $"{value:0.0}",
+            < 10 => $"{value:0.00}",
+            _ => throw new IOException("a result is not a finite number, because a measurement completed no operations"),
+        };
 
     /// <summary>Formats the median and the range of some values.</summary>
     public static string Spread(IEnumerable<double> values)
@@ -51,10 +52,16 @@ internal sealed partial class Page(string file)
         foreach (string line in lines[true])
         {
             var parts = Measurement().Match(line).Groups;
-            string unit = parts["unit"].Value switch { "/s" => "per second", "us" => "µs", var other => other };
+            string unit = parts["unit"].Value switch
+            {
+                "/s" => "per second",
+                "us" => "µs",
+                var other => other,
+            };
             Row((line[0] == ' ' ? "&emsp;" : "") + parts["title"].Value, $"{parts["number"].Value} {unit}");
         }
-        foreach (string line in lines[false]) Text($"{char.ToUpperInvariant(line[0])}{line[1..]}.");
+        foreach (string line in lines[false])
+            Text($"{char.ToUpperInvariant(line[0])}{line[1..]}.");
     }
 
     public void Image(string name, string description, string svg)
@@ -68,7 +75,8 @@ internal sealed partial class Page(string file)
 
     public void SaveAs(string path)
     {
-        foreach (var (image, svg) in _plots) File.WriteAllText(Path.Combine(Path.GetDirectoryName(path)!, image), svg);
+        foreach (var (image, svg) in _plots)
+            File.WriteAllText(Path.Combine(Path.GetDirectoryName(path)!, image), svg);
         File.WriteAllText(path, _text.ToString());
     }
 

@@ -10,8 +10,11 @@ if (args is [BarePath.Verb, var journal, .. var ports])
 
 const int DefaultRounds = 3;
 var only = Flag.Optional<string?>("--only", "SECTION,...", "Measure only these sections: " + string.Join(", ", Sections.Names));
-var output = Flag.Optional<string?>("--output", "FILE",
-    "The page to write; default: docs/benchmarks.md, or artifacts/benchmarks.md with --only or --smoke");
+var output = Flag.Optional<string?>(
+    "--output",
+    "FILE",
+    "The page to write; default: docs/benchmarks.md, or artifacts/benchmarks.md with --only or --smoke"
+);
 var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli to measure; default: the build that ./quorate runs");
 var baseline = Flag.Optional<string?>("--baseline", "PATH", "The built Quorate.Cli of commit a2f511f; default: built from the Git history");
 var smoke = Flag.Switch("--smoke", "Use tiny sizes, to test the benchmark itself");
@@ -21,29 +24,50 @@ var firstPort = Flag.WithDefault("--port", "N", 28900, $"The first of {Run.PortC
 var repository = new Option<string>("--repository") { Hidden = true, Required = true };
 var command = new RootCommand("Measure Quorate and its alternatives, and write the benchmark page with its plots.")
 {
-    only, output, program, baseline, smoke, rounds, seconds, firstPort, repository,
+    only,
+    output,
+    program,
+    baseline,
+    smoke,
+    rounds,
+    seconds,
+    firstPort,
+    repository,
 };
-command.SetAction(parsed => Interrupt.Run(async cancelled =>
-{
-    string root = parsed.GetValue(repository)!;
-    string[] selected = parsed.GetValue(only)?.Split(',') ?? Sections.Names;
-    foreach (string name in selected) CommandException.ThrowIfNotAllowed(Sections.Names, "--only", name);
-    bool isSmoke = parsed.GetValue(smoke);
-    int port = parsed.GetInRange(firstPort, 1024, 65536 - Run.PortCount), count = parsed.GetInRange(rounds, 1, 100);
-    double duration = parsed.GetInRange(seconds, 0.01, 600);
-    bool isComplete = parsed.GetValue(only) is null && !isSmoke && count >= DefaultRounds;
-    var destination = await Destination.ChooseAsync(root, parsed.GetValue(output), isComplete, cancelled);
-    Machine.CheckPrograms(selected, isComplete);
-    string measured = await Builds.CurrentAsync(root, parsed.GetValue(program), cancelled);
-    var run = new Run
+command.SetAction(parsed =>
+    Interrupt.Run(async cancelled =>
     {
-        Repository = root, Selected = selected, IsSmoke = isSmoke, Page = destination.Page, Cancelled = cancelled, FirstPort = port,
-        Rounds = isSmoke ? Math.Min(count, 2) : count, Seconds = isSmoke ? 0.15 : duration, Command = measured,
-        Baseline = selected.Contains("footprint") ? await Builds.BaselineAsync(root, parsed.GetValue(baseline), measured, cancelled) : null,
-    };
-    run.Log("wrote " + destination.Finish(await Sections.MeasureAsync(run, cancelled)));
-    return 0;
-}));
+        string root = parsed.GetValue(repository)!;
+        string[] selected = parsed.GetValue(only)?.Split(',') ?? Sections.Names;
+        foreach (string name in selected)
+            CommandException.ThrowIfNotAllowed(Sections.Names, "--only", name);
+        bool isSmoke = parsed.GetValue(smoke);
+        int port = parsed.GetInRange(firstPort, 1024, 65536 - Run.PortCount),
+            count = parsed.GetInRange(rounds, 1, 100);
+        double duration = parsed.GetInRange(seconds, 0.01, 600);
+        bool isComplete = parsed.GetValue(only) is null && !isSmoke && count >= DefaultRounds;
+        var destination = await Destination.ChooseAsync(root, parsed.GetValue(output), isComplete, cancelled);
+        Machine.CheckPrograms(selected, isComplete);
+        string measured = await Builds.CurrentAsync(root, parsed.GetValue(program), cancelled);
+        var run = new Run
+        {
+            Repository = root,
+            Selected = selected,
+            IsSmoke = isSmoke,
+            Page = destination.Page,
+            Cancelled = cancelled,
+            FirstPort = port,
+            Rounds = isSmoke ? Math.Min(count, 2) : count,
+            Seconds = isSmoke ? 0.15 : duration,
+            Command = measured,
+            Baseline = selected.Contains("footprint")
+                ? await Builds.BaselineAsync(root, parsed.GetValue(baseline), measured, cancelled)
+                : null,
+        };
+        run.Log("wrote " + destination.Finish(await Sections.MeasureAsync(run, cancelled)));
+        return 0;
+    })
+);
 try
 {
     return command.Parse(args).Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false });

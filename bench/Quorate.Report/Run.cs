@@ -32,19 +32,21 @@ internal sealed class Run
 
     public T Size<T>(T full, T smoke) => IsSmoke ? smoke : full;
 
-    public void Log(string text) => Console.Error.WriteLine($"[{_clock.Elapsed.TotalSeconds,4:0} s] {text}");
+    public void Log(string text) => Console.Error.WriteLine($"[{_clock.Elapsed.TotalSeconds, 4:0} s] {text}");
 
     public Task DelayAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Cancelled);
 
     /// <summary>Returns the first of some consecutive ports. Fails if one is in use, so that no foreign server receives load.</summary>
     public int TakePorts(int count)
     {
-        if (_usedPorts + count > PortCount) _usedPorts = 0;
+        if (_usedPorts + count > PortCount)
+            _usedPorts = 0;
         int first = FirstPort + _usedPorts;
         _usedPorts += count;
         var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
         return listeners.FirstOrDefault(at => at.Port >= first && at.Port < first + count) is { } taken
-            ? throw new IOException($"port {taken.Port} is in use; choose another range with --port") : first;
+            ? throw new IOException($"port {taken.Port} is in use; choose another range with --port")
+            : first;
     }
 
     /// <summary>Measures each subject once per round, reversing the order in every other round. Returns each subject's results.</summary>
@@ -52,12 +54,12 @@ internal sealed class Run
     {
         List<TResult>[] results = [.. subjects.Select(static _ => new List<TResult>())];
         for (int round = 0; round < Rounds; round++)
-            for (int turn = 0; turn < subjects.Count; turn++)
-            {
-                Cancelled.ThrowIfCancellationRequested();
-                int index = round % 2 == 0 ? turn : subjects.Count - 1 - turn;
-                results[index].Add(await measure(subjects[index]));
-            }
+        for (int turn = 0; turn < subjects.Count; turn++)
+        {
+            Cancelled.ThrowIfCancellationRequested();
+            int index = round % 2 == 0 ? turn : subjects.Count - 1 - turn;
+            results[index].Add(await measure(subjects[index]));
+        }
         return results;
     }
 }

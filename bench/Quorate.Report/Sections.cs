@@ -31,7 +31,8 @@ internal static class Sections
         foreach (var (names, measure) in s_all)
         {
             string selected = string.Join(',', names.Intersect(run.Selected));
-            if (selected.Length == 0) continue;
+            if (selected.Length == 0)
+                continue;
             run.Log("measuring " + selected);
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
             timeout.CancelAfter(run.SectionTimeout);
@@ -43,8 +44,10 @@ internal static class Sections
             catch (Exception error)
             {
                 interrupted.ThrowIfCancellationRequested();
-                string cause = timeout.IsCancellationRequested ? $"it did not finish within {run.SectionTimeout}"
-                    : error is CommandException or IOException ? error.Message : error.ToString();
+                string cause =
+                    timeout.IsCancellationRequested ? $"it did not finish within {run.SectionTimeout}"
+                    : error is CommandException or IOException ? error.Message
+                    : error.ToString();
                 run.Log($"section {selected} failed");
                 run.Page.Text($"**Section `{selected}` failed, so its results are incomplete.**\n\n```text\n{cause}\n```");
                 failed.Add(selected);
@@ -55,12 +58,15 @@ internal static class Sections
                 run.Page.Save();
             }
         }
-        run.Page.Section("Other measurements", """
+        run.Page.Section(
+            "Other measurements",
+            """
             - [Choosing a protocol](protocols/compare.md#measured) compares the replication protocols with each other.
             - [Scaling](scaling.md#measurements) compares clusters of three and nine members.
             - [The chaos comparison](evidence/runs.md#chaos-comparison-with-zookeeper) covers paused leaders and faulty links.
             - [Running the benchmarks](../bench/README.md) explains how to measure your own hardware, an earlier release or the simulator.
-            """);
+            """
+        );
         return failed;
     }
 }

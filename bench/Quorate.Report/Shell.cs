@@ -9,7 +9,9 @@ internal static class Shell
     {
         var start = new ProcessStartInfo(command[0], command[1..])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Path.GetTempPath(),
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = Path.GetTempPath(),
         };
         foreach (string key in start.Environment.Keys.Where(static key => key.StartsWith("QUORATE_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(key);
@@ -22,10 +24,13 @@ internal static class Shell
         using var process = Start(command);
         using var stop = cancelled.Register(() => Signals.Send(process.Id, Signals.Term));
         string[] output = await Task.WhenAll(
-            process.StandardOutput.ReadToEndAsync(CancellationToken.None), process.StandardError.ReadToEndAsync(CancellationToken.None));
+            process.StandardOutput.ReadToEndAsync(CancellationToken.None),
+            process.StandardError.ReadToEndAsync(CancellationToken.None)
+        );
         await process.WaitForExitAsync(CancellationToken.None);
         cancelled.ThrowIfCancellationRequested();
-        return process.ExitCode == 0 ? output[0].TrimEnd()
+        return process.ExitCode == 0
+            ? output[0].TrimEnd()
             : throw new IOException($"`{string.Join(' ', command)}` exited with code {process.ExitCode}: {string.Concat(output)}");
     }
 }

@@ -14,25 +14,29 @@ internal sealed class Stalls(Run run, Cluster cluster)
     public async Task MeasureAsync()
     {
         Workload.Writes.Prepare(run, cluster);
-        List<double> snapshots = [], catchUps = [];
+        List<double> snapshots = [],
+            catchUps = [];
         for (int round = 0; round < run.Size(run.Rounds, 1); round++)
         {
             await Workload.Writes.MeasureAsync(run, cluster, run.Size(8, 0.2)); // warms up the restarted member
-            int leader = await Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled), follower = (leader + 1) % 3;
+            int leader = await Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled),
+                follower = (leader + 1) % 3;
             snapshots.Add(await WorstSecondAsync(cluster.Servers, () => UntilTwoSnapshotsAsync(leader)));
             Address[] others = [.. cluster.Servers.Where((_, i) => i != follower)];
             cluster.Stop(follower);
             await WorstSecondAsync(others, () => UntilTwoSnapshotsAsync(leader));
             catchUps.Add(await WorstSecondAsync(others, () =>
-            {
-                cluster.Restart(follower);
-                return cluster.UntilServingAsync(follower);
-            }));
+                {
+                    cluster.Restart(follower);
+                    return cluster.UntilServingAsync(follower);
+                }));
         }
-        run.Page.Text($"""
+        run.Page.Text(
+            $"""
             This build then receives 100-byte writes at full speed, until an event is complete and for at least {MinSeconds} s. The worst
             second is a sliding window.
-            """);
+            """
+        );
         run.Page.Table("event", "writes in the worst second, as a share of the mean");
         run.Page.Row("the leader completes two snapshots", Page.Spread(snapshots));
         run.Page.Row("a follower that missed two snapshots restarts and catches up", Page.Spread(catchUps));
@@ -53,8 +57,10 @@ internal sealed class Stalls(Run run, Cluster cluster)
             await run.DelayAsync(1.0 / SamplesPerSecond);
         }
         await stop.CancelAsync();
-        if (await running is { Clean: false } result) throw new IOException($"writes failed during a snapshot or catch-up: {result}");
-        if (!work.IsCompleted) throw new IOException($"a snapshot or catch-up did not complete within {s_timeout}");
+        if (await running is { Clean: false } result)
+            throw new IOException($"writes failed during a snapshot or catch-up: {result}");
+        if (!work.IsCompleted)
+            throw new IOException($"a snapshot or catch-up did not complete within {s_timeout}");
         await work;
         return samples.Zip(samples.Skip(SamplesPerSecond), Rate).Min() / Rate(samples[0], samples[^1]);
 
@@ -67,10 +73,13 @@ internal sealed class Stalls(Run run, Cluster cluster)
     {
         using var http = new HttpClient();
         double before = await CountAsync();
-        while (await CountAsync() < before + 2) await run.DelayAsync(1);
+        while (await CountAsync() < before + 2)
+            await run.DelayAsync(1);
 
-        async Task<double> CountAsync() => (await http.GetStringAsync(new Uri($"http://{cluster.Extra(member)}/metrics"), run.Cancelled))
-            .Split('\n').Where(static line => line.StartsWith("quorate_snapshots_written_total", StringComparison.Ordinal))
-            .Max(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+        async Task<double> CountAsync() =>
+            (await http.GetStringAsync(new Uri($"http://{cluster.Extra(member)}/metrics"), run.Cancelled))
+                .Split('\n')
+                .Where(static line => line.StartsWith("quorate_snapshots_written_total", StringComparison.Ordinal))
+                .Max(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
     }
 }

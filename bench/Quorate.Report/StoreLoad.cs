@@ -31,26 +31,40 @@ internal sealed class StoreLoad(IStore store, double seconds, CancellationToken 
     /// <summary>Throws unless a read returned a value of the length that was written.</summary>
     public static void Verify(IStore store, long? length)
     {
-        if (length != Value.Length) throw new IOException($"a read from {store.Name} returned {length ?? 0} of {Value.Length} bytes");
+        if (length != Value.Length)
+            throw new IOException($"a read from {store.Name} returned {length ?? 0} of {Value.Length} bytes");
     }
 
     /// <summary>Calls an action for each number below a count, with the concurrency of the standard load.</summary>
-    public static Task ForEachAsync(int count, Func<int, Task> act, CancellationToken cancelled) => Parallel.ForAsync(0, count,
-        new ParallelOptions { MaxDegreeOfParallelism = Clients * Callers, CancellationToken = cancelled }, (i, _) => new(act(i)));
+    public static Task ForEachAsync(int count, Func<int, Task> act, CancellationToken cancelled) =>
+        Parallel.ForAsync(
+            0,
+            count,
+            new ParallelOptions { MaxDegreeOfParallelism = Clients * Callers, CancellationToken = cancelled },
+            (i, _) => new(act(i))
+        );
 
     public Task FillAsync() => ForEachAsync(Keys, key => store.SetAsync(key % Clients, key), cancelled);
 
     /// <summary>Measures calls per second, with many callers on each client.</summary>
     public async Task<double> ManyAsync(Func<int, int, Task> act)
     {
-        long done = 0, began = Stopwatch.GetTimestamp();
-        await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
-        {
-            long mine = 0;
-            for (int key = caller; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; key += Clients * Callers, mine++)
-                await act(caller % Clients, key % Keys);
-            Interlocked.Add(ref done, mine);
-        }))).WaitAsync(cancelled);
+        long done = 0,
+            began = Stopwatch.GetTimestamp();
+        await Task.WhenAll(
+                Enumerable
+                    .Range(0, Clients * Callers)
+                    .Select(caller =>
+                        Task.Run(async () =>
+                        {
+                            long mine = 0;
+                            for (int key = caller; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; key += Clients * Callers, mine++)
+                                await act(caller % Clients, key % Keys);
+                            Interlocked.Add(ref done, mine);
+                        })
+                    )
+            )
+            .WaitAsync(cancelled);
         return done / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 

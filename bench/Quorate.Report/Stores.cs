@@ -51,7 +51,8 @@ internal sealed class RedisStore(ConnectionMultiplexer[] clients) : IStore
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var client in clients) await client.DisposeAsync();
+        foreach (var client in clients)
+            await client.DisposeAsync();
     }
 
     private static string Key(int key) => $"beside/{key}";
@@ -88,7 +89,8 @@ internal sealed class PostgresStore(NpgsqlDataSource database, string connection
     private async Task RunAsync(string text, params object[] values)
     {
         await using var command = database.CreateCommand(text);
-        foreach (object value in values) command.Parameters.AddWithValue(value);
+        foreach (object value in values)
+            command.Parameters.AddWithValue(value);
         await command.ExecuteNonQueryAsync();
     }
 }
@@ -119,7 +121,8 @@ internal sealed class EtcdStore(string connection) : IStore
 
     public ValueTask DisposeAsync()
     {
-        foreach (var client in _clients) client.Dispose();
+        foreach (var client in _clients)
+            client.Dispose();
         return ValueTask.CompletedTask;
     }
 

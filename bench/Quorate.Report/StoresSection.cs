@@ -17,15 +17,19 @@ internal static partial class StoresSection
             postgresStore = postgres is null ? null : await PostgresStore.OpenAsync(Systems.PostgresConnection(postgres));
         IStore[] stores = [.. new[] { quorateStore, etcdStore, redisStore, postgresStore }.OfType<IStore>()];
         if (!run.IsSmoke)
-            foreach (var store in stores) await RoundAsync(run, store);
+            foreach (var store in stores)
+                await RoundAsync(run, store);
         var results = await run.AlternateAsync(stores, store => RoundAsync(run, store));
 
-        run.Page.Section("Comparison with other stores", """
+        run.Page.Section(
+            "Comparison with other stores",
+            """
             The same .NET workload runs against each store through its common client package, with 480 callers and 100-byte values.
             An additional first round warms up each store. Redis has no wait queue, so clients that wait for a lock poll for it.
             The callers share 30 clients, or a pool of 100 connections for PostgreSQL. The clients of Quorate and etcd choose their own
             member, and their reads are linearizable. The other stores keep running while one is under load.
-            """);
+            """
+        );
         run.Page.Table("store", "sets per second", "gets per second", "one set, µs", "lock acquire and release, µs", "lock handoff, µs");
         foreach (var (store, rounds) in stores.Zip(results))
             run.Page.Row([store.Name, .. rounds[0].Select((_, column) => Page.Spread(rounds.Select(round => round[column])))]);
@@ -44,8 +48,11 @@ internal static partial class StoresSection
         await load.FillAsync();
         return
         [
-            await load.ManyAsync(store.SetAsync), await load.ManyAsync(store.GetAsync), await load.OneAsync(() => store.SetAsync(0, 0)),
-            await load.OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync()), await load.HandoffAsync(run.Size(7, 1)),
+            await load.ManyAsync(store.SetAsync),
+            await load.ManyAsync(store.GetAsync),
+            await load.OneAsync(() => store.SetAsync(0, 0)),
+            await load.OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync()),
+            await load.HandoffAsync(run.Size(7, 1)),
         ];
     }
 

@@ -16,9 +16,23 @@ internal static class Systems
         {
             string members = string.Join(',', s_members.Select(i => $"{i + 1}={cluster.Peer(i)}"));
             foreach (int i in s_members)
-                cluster.Add([command ?? run.Command, "serve", "--id", $"{i + 1}", "--members", members, "--data", cluster.DataOf(i),
-                    "--zookeeper", $"{cluster.Client(i)}", "--http", $"{cluster.Extra(i)}", .. flags?.Invoke(cluster.DataOf(i)) ?? []]);
-            foreach (int i in s_members) await cluster.UntilServingAsync(i);
+                cluster.Add([
+                    command ?? run.Command,
+                    "serve",
+                    "--id",
+                    $"{i + 1}",
+                    "--members",
+                    members,
+                    "--data",
+                    cluster.DataOf(i),
+                    "--zookeeper",
+                    $"{cluster.Client(i)}",
+                    "--http",
+                    $"{cluster.Extra(i)}",
+                    .. flags?.Invoke(cluster.DataOf(i)) ?? [],
+                ]);
+            foreach (int i in s_members)
+                await cluster.UntilServingAsync(i);
         });
 
     public static async Task CreateGroupAsync(Run run, Cluster cluster, string name, int partitions)
@@ -28,60 +42,116 @@ internal static class Systems
     }
 
     public static Task<Cluster> ZooKeeperAsync(Run run) => StartAsync(new Cluster(run, "ZooKeeper", 3), async cluster =>
-    {
-        foreach (int i in s_members)
         {
-            string data = Directory.CreateDirectory(cluster.DataOf(i)).FullName;
-            File.WriteAllText(Path.Combine(data, "myid"), $"{i + 1}");
-            File.WriteAllLines(data + ".cfg",
-            [
-                "tickTime=2000", "initLimit=10", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false", $"dataDir={data}",
-                "clientPortAddress=127.0.0.1", $"clientPort={cluster.Client(i).Port}",
-                .. s_members.Select(peer => $"server.{peer + 1}={cluster.Peer(peer)}:{cluster.Extra(peer).Port}"),
-            ]);
-            cluster.Add("/usr/bin/java", "-Xmx2g", "-cp", ZooKeeperEnsemble.ClassPath,
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain", data + ".cfg");
-        }
-        await cluster.RetryAsync(() => Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled));
-    });
+            foreach (int i in s_members)
+            {
+                string data = Directory.CreateDirectory(cluster.DataOf(i)).FullName;
+                File.WriteAllText(Path.Combine(data, "myid"), $"{i + 1}");
+                File.WriteAllLines(
+                    data + ".cfg",
+                    [
+                        "tickTime=2000",
+                        "initLimit=10",
+                        "syncLimit=5",
+                        "maxClientCnxns=0",
+                        "admin.enableServer=false",
+                        $"dataDir={data}",
+                        "clientPortAddress=127.0.0.1",
+                        $"clientPort={cluster.Client(i).Port}",
+                        .. s_members.Select(peer => $"server.{peer + 1}={cluster.Peer(peer)}:{cluster.Extra(peer).Port}"),
+                    ]
+                );
+                cluster.Add(
+                    "/usr/bin/java",
+                    "-Xmx2g",
+                    "-cp",
+                    ZooKeeperEnsemble.ClassPath,
+                    "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                    data + ".cfg"
+                );
+            }
+            await cluster.RetryAsync(() => Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled));
+        });
 
     public static Task<Cluster> BareAsync(Run run) => StartAsync(new Cluster(run, "bare data path", 1, ports: 4), async cluster =>
-    {
-        string[] serve = [Environment.ProcessPath!, BarePath.Verb];
-        cluster.Add([.. serve, cluster.DataOf(0), $"{cluster.Peer(0).Port}", $"{cluster.Client(0).Port}"]);
-        await UntilListeningAsync(cluster);
-        foreach (int i in s_members[1..]) cluster.Add([.. serve, cluster.DataOf(i), $"{cluster.Peer(0).Port}"]);
-        await cluster.UntilServingAsync(0);
-    });
+        {
+            string[] serve = [Environment.ProcessPath!, BarePath.Verb];
+            cluster.Add([.. serve, cluster.DataOf(0), $"{cluster.Peer(0).Port}", $"{cluster.Client(0).Port}"]);
+            await UntilListeningAsync(cluster);
+            foreach (int i in s_members[1..])
+                cluster.Add([.. serve, cluster.DataOf(i), $"{cluster.Peer(0).Port}"]);
+            await cluster.UntilServingAsync(0);
+        });
 
     public static Task<Cluster> EtcdAsync(Run run) => StartAsync(new Cluster(run, "etcd", 3, ports: 6), async cluster =>
-    {
-        string members = string.Join(',', s_members.Select(i => $"e{i}=http://{cluster.Peer(i)}"));
-        foreach (int i in s_members)
-            cluster.Add(Machine.Etcd!, "--name", $"e{i}", "--data-dir", cluster.DataOf(i), "--initial-cluster", members,
-                "--listen-peer-urls", $"http://{cluster.Peer(i)}", "--initial-advertise-peer-urls", $"http://{cluster.Peer(i)}",
-                "--listen-client-urls", $"http://{cluster.Client(i)}", "--advertise-client-urls", $"http://{cluster.Client(i)}");
-        using var http = new HttpClient();
-        foreach (var server in cluster.Servers) await cluster.RetryAsync(() => http.GetStringAsync(new Uri($"http://{server}/health")));
-    });
+        {
+            string members = string.Join(',', s_members.Select(i => $"e{i}=http://{cluster.Peer(i)}"));
+            foreach (int i in s_members)
+                cluster.Add(
+                    Machine.Etcd!,
+                    "--name",
+                    $"e{i}",
+                    "--data-dir",
+                    cluster.DataOf(i),
+                    "--initial-cluster",
+                    members,
+                    "--listen-peer-urls",
+                    $"http://{cluster.Peer(i)}",
+                    "--initial-advertise-peer-urls",
+                    $"http://{cluster.Peer(i)}",
+                    "--listen-client-urls",
+                    $"http://{cluster.Client(i)}",
+                    "--advertise-client-urls",
+                    $"http://{cluster.Client(i)}"
+                );
+            using var http = new HttpClient();
+            foreach (var server in cluster.Servers)
+                await cluster.RetryAsync(() => http.GetStringAsync(new Uri($"http://{server}/health")));
+        });
 
     public static Task<Cluster> RedisAsync(Run run) => StartAsync(new Cluster(run, "Redis", 1, ports: 1), cluster =>
-    {
-        cluster.Add(Machine.Redis!, "--bind", "127.0.0.1", "--port", $"{cluster.Client(0).Port}", "--dir", cluster.Folder,
-            "--save", "", "--appendonly", "yes", "--appendfsync", "always");
-        return UntilListeningAsync(cluster);
-    });
+        {
+            cluster.Add(
+                Machine.Redis!,
+                "--bind",
+                "127.0.0.1",
+                "--port",
+                $"{cluster.Client(0).Port}",
+                "--dir",
+                cluster.Folder,
+                "--save",
+                "",
+                "--appendonly",
+                "yes",
+                "--appendfsync",
+                "always"
+            );
+            return UntilListeningAsync(cluster);
+        });
 
     public static Task<Cluster> PostgresAsync(Run run) =>
         StartAsync(new Cluster(run, "PostgreSQL", 1, ports: 1) { StopSignal = Quit }, async cluster =>
         {
             // PostgreSQL does not run as root.
             string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];
-            if (user.Length > 0) await Shell.OutputAsync(["chown", "postgres", cluster.Folder], run.Cancelled);
+            if (user.Length > 0)
+                await Shell.OutputAsync(["chown", "postgres", cluster.Folder], run.Cancelled);
             string initdb = Path.Combine(Path.GetDirectoryName(Machine.Postgres)!, "initdb");
             await Shell.OutputAsync([.. user, initdb, "-D", cluster.DataOf(0), "-U", "bench", "-A", "trust"], run.Cancelled);
-            cluster.Add([.. user, Machine.Postgres!, "-D", cluster.DataOf(0), "-h", "127.0.0.1", "-p", $"{cluster.Client(0).Port}",
-                "-k", "", "-c", "max_connections=150"]);
+            cluster.Add([
+                .. user,
+                Machine.Postgres!,
+                "-D",
+                cluster.DataOf(0),
+                "-h",
+                "127.0.0.1",
+                "-p",
+                $"{cluster.Client(0).Port}",
+                "-k",
+                "",
+                "-c",
+                "max_connections=150",
+            ]);
             await cluster.RetryAsync(async () =>
             {
                 await using var connection = new NpgsqlConnection(PostgresConnection(cluster));
@@ -92,11 +162,12 @@ internal static class Systems
     public static string PostgresConnection(Cluster cluster) =>
         $"Host=127.0.0.1;Port={cluster.Client(0).Port};Username=bench;Database=postgres;Maximum Pool Size=100;Max Auto Prepare=8";
 
-    private static Task UntilListeningAsync(Cluster cluster) => cluster.RetryAsync(async () =>
-    {
-        using var client = new TcpClient();
-        await client.ConnectAsync(cluster.Client(0).Host, cluster.Client(0).Port);
-    });
+    private static Task UntilListeningAsync(Cluster cluster) =>
+        cluster.RetryAsync(async () =>
+        {
+            using var client = new TcpClient();
+            await client.ConnectAsync(cluster.Client(0).Host, cluster.Client(0).Port);
+        });
 
     private static async Task<Cluster> StartAsync(Cluster cluster, Func<Cluster, Task> start)
     {

@@ -11,12 +11,19 @@ internal sealed record Workload(LoadMode Mode, int Size = 100, int Connections =
     /// <summary>Creates the znodes that all reads and writes of this size use.</summary>
     public void Prepare(Run run, Cluster cluster) => new Load(Options(run, cluster.Servers)).Prepare();
 
-    public LoadOptions Options(Run run, IReadOnlyList<Address> servers) => new()
-    {
-        Servers = servers, Mode = Mode, Size = Size, Connections = Connections, Pipeline = Pipeline, IsPolled = IsPolled,
-        Keys = run.Size(1000, 20), WarmSeconds = run.Size(0.25, 0.02),
-        Root = Mode == LoadMode.Create ? $"/{Random.Shared.Next():x8}" : $"/b{Size}",
-    };
+    public LoadOptions Options(Run run, IReadOnlyList<Address> servers) =>
+        new()
+        {
+            Servers = servers,
+            Mode = Mode,
+            Size = Size,
+            Connections = Connections,
+            Pipeline = Pipeline,
+            IsPolled = IsPolled,
+            Keys = run.Size(1000, 20),
+            WarmSeconds = run.Size(0.25, 0.02),
+            Root = Mode == LoadMode.Create ? $"/{Random.Shared.Next():x8}" : $"/b{Size}",
+        };
 
     /// <summary>Measures the load. Throws if a reply is wrong or a connection fails.</summary>
     public async Task<LoadResult> MeasureAsync(Run run, Cluster cluster, double? seconds = null)
@@ -27,12 +34,14 @@ internal sealed record Workload(LoadMode Mode, int Size = 100, int Connections =
             var servers = cluster.Servers;
             int leader = servers.Count == 1 ? 0 : await Failover.WaitUntilAllServeAsync(servers, 0, run.Cancelled);
             var load = new Load(Options(run, [.. servers.Skip(leader), .. servers.Take(leader)]) with { Seconds = seconds ?? run.Seconds });
-            if (Mode == LoadMode.Create) load.Prepare();
+            if (Mode == LoadMode.Create)
+                load.Prepare();
             load.Open();
             var result = await load.MeasureAsync(null, run.Cancelled);
             run.Cancelled.ThrowIfCancellationRequested();
             // A cold server can take longer for its first reply than a smoke measurement lasts.
-            if (run.IsSmoke && result is { Clean: true, Ops: 0 } && seconds is not >= 2) return await MeasureAsync(run, cluster, 2);
+            if (run.IsSmoke && result is { Clean: true, Ops: 0 } && seconds is not >= 2)
+                return await MeasureAsync(run, cluster, 2);
             return result is { Clean: true, Ops: > 0 } ? result : throw new IOException($"replies were wrong or missing: {result}");
         }
         catch (Exception error) when (error is SocketException or IOException or CommandException)

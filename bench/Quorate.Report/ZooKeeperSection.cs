@@ -3,11 +3,19 @@ namespace Quorate.Report;
 /// <summary>Compares Quorate with a warm ZooKeeper and the bare data path, and the typed client with the ZooKeeper port.</summary>
 internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeeper, Cluster bare)
 {
-    private static readonly Workload s_large = new(LoadMode.Set, Size: 1024), s_single = new(LoadMode.Set, Connections: 1, Pipeline: 1),
-        s_wide = new(LoadMode.Set, Connections: 200, Pipeline: 1), s_creates = new(LoadMode.Create);
+    private static readonly Workload s_large = new(LoadMode.Set, Size: 1024),
+        s_single = new(LoadMode.Set, Connections: 1, Pipeline: 1),
+        s_wide = new(LoadMode.Set, Connections: 200, Pipeline: 1),
+        s_creates = new(LoadMode.Create);
 
     private static readonly (Workload Load, double Share)[] s_warmUp =
-        [(Workload.Writes, 0.35), (new(LoadMode.Mix), 0.1), (Workload.Reads, 0.2), (s_single, 0.1), (Workload.Writes, 0.25)];
+    [
+        (Workload.Writes, 0.35),
+        (new(LoadMode.Mix), 0.1),
+        (Workload.Reads, 0.2),
+        (s_single, 0.1),
+        (Workload.Writes, 0.25),
+    ];
 
     private static readonly (int Connections, int Pipeline)[] s_steps = [(1, 1), (6, 1), (30, 2), (30, 16), (30, 64)];
     private readonly Cluster[] _all = [quorate, zookeeper, bare];
@@ -28,8 +36,10 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
         if (run.Selected.Contains("latency"))
             foreach (var (connections, pipeline) in s_steps)
                 curve.Add(await section.RoundsAsync(Workload.Writes with { Connections = connections, Pipeline = pipeline }));
-        if (run.Selected.Contains("zookeeper")) await section.CompareAsync();
-        if (curve.Count > 0) section.WriteCurve(curve);
+        if (run.Selected.Contains("zookeeper"))
+            await section.CompareAsync();
+        if (curve.Count > 0)
+            section.WriteCurve(curve);
     }
 
     private async Task WarmAsync()
@@ -39,18 +49,23 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
             run.Log($"warming up {cluster.Name} for {seconds} s");
             Workload.Writes.Prepare(run, cluster);
             s_large.Prepare(run, cluster);
-            foreach (var (load, share) in s_warmUp) await load.MeasureAsync(run, cluster, seconds * share);
+            foreach (var (load, share) in s_warmUp)
+                await load.MeasureAsync(run, cluster, seconds * share);
         }
         await Workload.Writes.MeasureAsync(run, bare);
     }
 
-    private Task<List<LoadResult>[]> RoundsAsync(Workload load) => run.AlternateAsync(load.Mode == LoadMode.Set ? _all : _all[..2],
-        cluster => load.MeasureAsync(run, cluster, cluster == bare ? run.Seconds / 2 : run.Seconds));
+    private Task<List<LoadResult>[]> RoundsAsync(Workload load) =>
+        run.AlternateAsync(load.Mode == LoadMode.Set ? _all : _all[..2], cluster =>
+            load.MeasureAsync(run, cluster, cluster == bare ? run.Seconds / 2 : run.Seconds)
+        );
 
     private async Task CompareAsync()
     {
         string version = FourLetterClient.Send(zookeeper.Servers[0], "srvr").Split(':', '-', ',')[1].Trim();
-        run.Page.Section("Comparison with ZooKeeper", $"""
+        run.Page.Section(
+            "Comparison with ZooKeeper",
+            $"""
             Three servers of ZooKeeper {version} also sync each write on a majority. They are first warmed up for {WarmSeconds} s, and
             Quorate for {OwnWarmSeconds} s.
             One thread generates the load and checks every reply. Unless a row says otherwise, it uses 30 connections with 16 requests in
@@ -58,7 +73,8 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
 
             The bare data path estimates the limit of this machine. Its three processes only send, write and sync the requests, one batch
             at a time, and reply when two have synced. All its clients connect to the leader, and its rounds are half as long.
-            """);
+            """
+        );
         run.Page.Table("workload", "Quorate", "ZooKeeper", "factor", "bare data path");
         await RateAsync("writes of 100 bytes per second", Workload.Writes, isHeadline: true);
         await RateAsync("writes of 1 KiB per second", s_large);
@@ -74,15 +90,20 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
 
         // Creates run last, because their znodes enlarge every later snapshot.
         var typed = await TypedAsync();
-        foreach (var cluster in _all[..2]) await s_creates.MeasureAsync(run, cluster);
+        foreach (var cluster in _all[..2])
+            await s_creates.MeasureAsync(run, cluster);
         await RateAsync("creates of 100 bytes per second", s_creates);
 
-        run.Page.Section("Typed client and ZooKeeper port", $"""
+        run.Page.Section(
+            "Typed client and ZooKeeper port",
+            $"""
             The typed load has 30 clients with 16 callers each, and 100-byte values. In both groups, each client has its own map, and the
             maps have {StoreLoad.Keys} keys in total. Here, both the typed load and the load on the ZooKeeper port run on the thread pool.
-            """);
+            """
+        );
         run.Page.Table("workload", "per second", "compared with", "per second", "share");
-        foreach (string[] row in typed) run.Page.Row(row);
+        foreach (string[] row in typed)
+            run.Page.Row(row);
     }
 
     private async Task RateAsync(string title, Workload load, bool isHeadline = false) =>
@@ -90,21 +111,31 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
 
     private void Row(string title, List<LoadResult>[] rounds, Converter<LoadResult, double> metric, bool isLatency, bool isHeadline = false)
     {
-        List<double> ours = rounds[0].ConvertAll(metric), theirs = rounds[1].ConvertAll(metric);
-        if (isHeadline) run.Page.Headline(title, theirs, ours);
-        run.Page.Row(title, Page.Spread(ours), Page.Spread(theirs), isLatency ? Page.Ratio(theirs, ours) : Page.Ratio(ours, theirs),
-            rounds.Length > 2 ? Page.Spread(rounds[2].ConvertAll(metric)) : "not applicable");
+        List<double> ours = rounds[0].ConvertAll(metric),
+            theirs = rounds[1].ConvertAll(metric);
+        if (isHeadline)
+            run.Page.Headline(title, theirs, ours);
+        run.Page.Row(
+            title,
+            Page.Spread(ours),
+            Page.Spread(theirs),
+            isLatency ? Page.Ratio(theirs, ours) : Page.Ratio(ours, theirs),
+            rounds.Length > 2 ? Page.Spread(rounds[2].ConvertAll(metric)) : "not applicable"
+        );
     }
 
     private async Task<string[][]> TypedAsync()
     {
         await Systems.CreateGroupAsync(run, quorate, "eight", 8);
-        await using QuorateStore plain = new(quorate.Connection), grouped = new(quorate.Connection, "eight");
+        await using QuorateStore plain = new(quorate.Connection),
+            grouped = new(quorate.Connection, "eight");
         await new StoreLoad(grouped, run.Seconds, run.Cancelled).FillAsync();
         var load = new StoreLoad(plain, run.Seconds, run.Cancelled);
         await load.FillAsync();
-        Func<Task<double>> portWrites = () => PortAsync(Workload.Writes), portReads = () => PortAsync(Workload.Reads),
-            sets = () => load.ManyAsync(plain.SetAsync), gets = () => load.ManyAsync(plain.GetAsync),
+        Func<Task<double>> portWrites = () => PortAsync(Workload.Writes),
+            portReads = () => PortAsync(Workload.Reads),
+            sets = () => load.ManyAsync(plain.SetAsync),
+            gets = () => load.ManyAsync(plain.GetAsync),
             groupSets = () => load.ManyAsync(grouped.SetAsync);
         await run.AlternateAsync([sets, gets, portWrites, groupSets], static warmUp => warmUp());
         var rates = await run.AlternateAsync([portWrites, sets, groupSets, portReads, gets], static measure => measure());
@@ -123,18 +154,26 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
 
     private void WriteCurve(List<List<LoadResult>[]> curve)
     {
-        run.Page.Section("Latency against load", """
+        run.Page.Section(
+            "Latency against load",
+            """
             Each point keeps a fixed number of 100-byte writes in flight. Such a closed loop sends less while a server stalls, so its
             percentiles are lower than those of clients that send at a fixed rate.
-            """);
+            """
+        );
         run.Page.Table("system", "writes in flight", "writes per second", "median, µs", "p99, µs");
         var plot = new Plot("writes per second", "latency, ms", isLogarithmic: true);
         foreach (var (system, cluster) in _all.Index())
         {
             var steps = curve.ConvertAll(step => step[system]);
             foreach (var rounds in steps)
-                run.Page.Row(cluster.Name, $"{rounds[0].Conns * rounds[0].Pipeline:N0}", Page.Spread(rounds.Select(static r => r.OpsPerS)),
-                    Page.Spread(rounds.Select(static r => r.P50Us)), Page.Spread(rounds.Select(static r => r.P99Us)));
+                run.Page.Row(
+                    cluster.Name,
+                    $"{rounds[0].Conns * rounds[0].Pipeline:N0}",
+                    Page.Spread(rounds.Select(static r => r.OpsPerS)),
+                    Page.Spread(rounds.Select(static r => r.P50Us)),
+                    Page.Spread(rounds.Select(static r => r.P99Us))
+                );
             plot.Add(system, cluster.Name + ", median", steps.Select(static rounds => Point(rounds, static r => r.P50Us)));
             plot.Add(system, cluster.Name + ", p99", steps.Select(static rounds => Point(rounds, static r => r.P99Us)), isDashed: true);
         }

@@ -10,7 +10,8 @@ internal sealed class DiesAt(string step, ICommitResource resource) : ICommitRes
 
     /// <param name="step">One of <see cref="Steps"/>, or null to never kill the process.</param>
     /// <param name="resource">The database.</param>
-    public static ICommitResource Step(string? step, ICommitResource resource) => step is null ? resource
+    public static ICommitResource Step(string? step, ICommitResource resource) =>
+        step is null ? resource
         : Steps.Contains(step) ? new DiesAt(step, resource)
         : throw new ArgumentException($"--dies must be one of {string.Join(", ", Steps)}");
 
@@ -18,10 +19,10 @@ internal sealed class DiesAt(string step, ICommitResource resource) : ICommitRes
         PassAsync("prepare", () => resource.PrepareAsync(transaction, cancellationToken));
 
     public Task CommitAsync(string transaction, CancellationToken cancellationToken) => PassAsync("commit", async () =>
-    {
-        await resource.CommitAsync(transaction, cancellationToken);
-        return true;
-    });
+        {
+            await resource.CommitAsync(transaction, cancellationToken);
+            return true;
+        });
 
     public Task<bool> AbortAsync(string transaction, CancellationToken cancellationToken) =>
         resource.AbortAsync(transaction, cancellationToken);
@@ -31,9 +32,11 @@ internal sealed class DiesAt(string step, ICommitResource resource) : ICommitRes
 
     private async Task<T> PassAsync<T>(string what, Func<Task<T>> call)
     {
-        if (step == "before-" + what) Die();
+        if (step == "before-" + what)
+            Die();
         var answer = await call();
-        if (step == "after-" + what) Die();
+        if (step == "after-" + what)
+            Die();
         return answer;
     }
 

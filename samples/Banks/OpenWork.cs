@@ -14,15 +14,18 @@ internal sealed class OpenWork(NpgsqlConnection connection)
 
     /// <summary>Returns the connection to the pool, which rolls back what is still open.</summary>
     /// <param name="lastStatement">Runs first, unless an earlier statement has failed.</param>
-    public Task CloseAsync(string? lastStatement = null) => InTurnAsync(async () =>
-    {
-        if (!_isClosed && lastStatement is not null) await RunAsync(lastStatement);
-        await RollBackAsync();
-    });
+    public Task CloseAsync(string? lastStatement = null) =>
+        InTurnAsync(async () =>
+        {
+            if (!_isClosed && lastStatement is not null)
+                await RunAsync(lastStatement);
+            await RollBackAsync();
+        });
 
     private Task InTurnAsync(Func<Task> step)
     {
-        lock (_gate) return _last = _last.ContinueWith(_ => step(), TaskScheduler.Default).Unwrap();
+        lock (_gate)
+            return _last = _last.ContinueWith(_ => step(), TaskScheduler.Default).Unwrap();
     }
 
     private async Task RunAsync(string sql)

@@ -30,14 +30,18 @@ internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResou
     /// Executes a statement in an open part. It never opens one: after a timeout or a restart the earlier statements are gone, and the
     /// later ones must not be committed without them.
     /// </summary>
-    public Task DoAsync(string transaction, string sql) => _open.TryGetValue(transaction, out var work) ? work.ExecuteAsync(sql)
-        : throw new InvalidOperationException($"Transaction {transaction} is not open: it has not begun, or it was rolled back.");
+    public Task DoAsync(string transaction, string sql) =>
+        _open.TryGetValue(transaction, out var work)
+            ? work.ExecuteAsync(sql)
+            : throw new InvalidOperationException($"Transaction {transaction} is not open: it has not begun, or it was rolled back.");
 
     public async Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
     {
         bool isOpen = _open.TryRemove(transaction, out var work);
-        if (work is not null) await work.CloseAsync($"PREPARE TRANSACTION '{transaction}{_suffix}'");
-        if ((await FindPreparedAsync(cancellationToken)).Contains(transaction)) return CommitVote.Yes;
+        if (work is not null)
+            await work.CloseAsync($"PREPARE TRANSACTION '{transaction}{_suffix}'");
+        if ((await FindPreparedAsync(cancellationToken)).Contains(transaction))
+            return CommitVote.Yes;
         return isOpen ? CommitVote.No : CommitVote.Nothing;
     }
 
@@ -52,13 +56,15 @@ internal sealed class PostgresResource(NpgsqlDataSource database) : ICommitResou
         await using var find = database.CreateCommand("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()");
         await using var rows = await find.ExecuteReaderAsync(cancellationToken);
         var found = new HashSet<string>();
-        while (await rows.ReadAsync(cancellationToken)) found.Add(rows.GetString(0).Replace(_suffix, ""));
+        while (await rows.ReadAsync(cancellationToken))
+            found.Add(rows.GetString(0).Replace(_suffix, ""));
         return found;
     }
 
     private async Task<bool> UndoAsync(string transaction)
     {
-        if (!_open.TryRemove(transaction, out var work)) return false;
+        if (!_open.TryRemove(transaction, out var work))
+            return false;
         await work.CloseAsync();
         return true;
     }

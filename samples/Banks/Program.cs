@@ -12,25 +12,31 @@ using Quorate;
 
 var builder = WebApplication.CreateBuilder(args);
 var settings = builder.Configuration;
-int here = settings.GetValue("bank", 1), there = 3 - here;
+int here = settings.GetValue("bank", 1),
+    there = 3 - here;
 builder.WebHost.UseUrls(settings[$"Banks:{here}:Http"]!);
 await using var app = builder.Build();
 
 await using var database = NpgsqlDataSource.Create(settings.GetConnectionString($"{here}")!);
-await using (var make = database.CreateCommand(
-    "CREATE TABLE IF NOT EXISTS safe (id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0));" +
-    "INSERT INTO safe SELECT 1, 1000 WHERE NOT EXISTS (SELECT FROM safe)")) // must not wait for in-doubt transactions
+await using (
+    var make = database.CreateCommand(
+        "CREATE TABLE IF NOT EXISTS safe (id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0));"
+            + "INSERT INTO safe SELECT 1, 1000 WHERE NOT EXISTS (SELECT FROM safe)"
+    )
+) // must not wait for in-doubt transactions
     await make.ExecuteNonQueryAsync();
 
 var safe = new PostgresResource(database);
-await using var commit = TwoPhaseCommit.Start(new TwoPhaseCommitOptions
-{
-    Data = settings["data"] ?? $"data/bank{here}",
-    Here = new Dictionary<int, ICommitResource> { [here] = DiesAt.Step(settings["dies"], safe) },
-    Elsewhere = new Dictionary<int, string> { [there] = settings[$"Banks:{there}:Commit"]! },
-    Address = settings[$"Banks:{here}:Commit"]!,
-    Logger = app.Logger,
-});
+await using var commit = TwoPhaseCommit.Start(
+    new TwoPhaseCommitOptions
+    {
+        Data = settings["data"] ?? $"data/bank{here}",
+        Here = new Dictionary<int, ICommitResource> { [here] = DiesAt.Step(settings["dies"], safe) },
+        Elsewhere = new Dictionary<int, string> { [there] = settings[$"Banks:{there}:Commit"]! },
+        Address = settings[$"Banks:{here}:Commit"]!,
+        Logger = app.Logger,
+    }
+);
 using var other = new HttpClient { BaseAddress = new Uri(settings[$"Banks:{there}:Http"]!), Timeout = TimeSpan.FromSeconds(5) };
 
 // Each bank first does its work under the same transaction name. The work takes effect only if the commit succeeds.
@@ -42,8 +48,10 @@ app.MapPost("/transfers", async (int amount) =>
     {
         for (int bank = 1; bank <= 2; bank++)
         {
-            if (bank == here) await AddAsync(transaction, -amount);
-            else (await other.PostAsync($"parts/{transaction}?amount={amount}", null)).EnsureSuccessStatusCode();
+            if (bank == here)
+                await AddAsync(transaction, -amount);
+            else
+                (await other.PostAsync($"parts/{transaction}?amount={amount}", null)).EnsureSuccessStatusCode();
         }
     }
     catch (Exception no) when (no is NpgsqlException or InvalidOperationException or HttpRequestException or TaskCanceledException)

@@ -19,7 +19,8 @@ var reading = ReadAsync(await room.SubscribeAsync(leaving.Token));
 var watching = WatchAsync();
 await using (await people.RegisterAsync(name, Environment.MachineName)) // removed when this program exits or crashes
     while (Console.ReadLine() is { } text)
-        if (text.Length > 0) await room.PublishAsync(new Line(name, text));
+        if (text.Length > 0)
+            await room.PublishAsync(new Line(name, text));
 await leaving.CancelAsync();
 await Task.WhenAll(reading, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 return 0;
@@ -28,15 +29,18 @@ async Task ReadAsync(IAsyncEnumerable<Message<Line>> lines)
 {
     await foreach (var line in lines)
     {
-        if (line.Missed > 0) Console.WriteLine($"({line.Missed} lines were missed)");
-        if (line.Value.From != name) Console.WriteLine($"{line.Value.From}: {line.Value.Text}");
+        if (line.Missed > 0)
+            Console.WriteLine($"({line.Missed} lines were missed)");
+        if (line.Value.From != name)
+            Console.WriteLine($"{line.Value.From}: {line.Value.Text}");
     }
 }
 
 async Task WatchAsync()
 {
     await foreach (var change in people.WatchAsync(leaving.Token))
-        if (change.Key != name) Console.WriteLine(change.Entry is null ? $"{change.Key} left" : $"{change.Key} is online");
+        if (change.Key != name)
+            Console.WriteLine(change.Entry is null ? $"{change.Key} left" : $"{change.Key} is online");
 }
 
 internal sealed record Line(string From, string Text);

@@ -17,6 +17,7 @@ internal sealed class Billing(Leadership leadership, ILogger<Billing> log) : Bac
     {
         log.LogInformation("This instance is the leader in term {Term}", leadership.Term);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        while (await timer.WaitForNextTickAsync(stoppingToken)) log.LogInformation("Sending invoices");
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+            log.LogInformation("Sending invoices");
     }
 }

@@ -17,8 +17,10 @@ internal sealed class Postgres : IDisposable
     }
 
     /// <summary>Gets the directory of PostgreSQL's programs, or null if it is not installed.</summary>
-    public static string? Programs { get; } = Directory.Exists(Installed)
-        ? Path.GetDirectoryName(Directory.GetFiles(Installed, "initdb", SearchOption.AllDirectories).Max()) : null;
+    public static string? Programs { get; } =
+        Directory.Exists(Installed)
+            ? Path.GetDirectoryName(Directory.GetFiles(Installed, "initdb", SearchOption.AllDirectories).Max())
+            : null;
 
     public NpgsqlDataSource Database { get; }
 
@@ -34,10 +36,14 @@ internal sealed class Postgres : IDisposable
         // PostgreSQL refuses to run as root.
         string[] user = Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--"] : [];
         string[] words = [.. user, Path.Join(Programs, program), .. arguments];
-        using var process = Process.Start(new ProcessStartInfo(words[0], words[1..])
-        {
-            RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Path.GetTempPath(),
-        })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(words[0], words[1..])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                WorkingDirectory = Path.GetTempPath(),
+            }
+        )!;
         string errors = process.StandardError.ReadToEnd();
         process.WaitForExit();
         Assert.True(process.ExitCode == 0, $"{program}: {errors}");

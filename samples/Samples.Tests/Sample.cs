@@ -11,23 +11,27 @@ internal sealed class Sample : IDisposable
     private bool _isOver;
 
     /// <summary>Starts the sample with the specified connection strings.</summary>
-    public Sample(string name, params (string Name, string Value)[] connectionStrings) : this(name, [], connectionStrings)
-    {
-    }
+    public Sample(string name, params (string Name, string Value)[] connectionStrings)
+        : this(name, [], connectionStrings) { }
 
     public Sample(string name, string[] arguments, params (string Name, string Value)[] connectionStrings)
     {
         string built = AppContext.BaseDirectory.Replace("Samples.Tests", name, StringComparison.Ordinal);
         var start = new ProcessStartInfo("dotnet", [Path.Combine(built, name + ".dll"), .. arguments])
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, WorkingDirectory = built,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            WorkingDirectory = built,
         };
-        foreach (var (key, value) in connectionStrings) start.Environment["ConnectionStrings__" + key] = value;
+        foreach (var (key, value) in connectionStrings)
+            start.Environment["ConnectionStrings__" + key] = value;
         _process = new Process { StartInfo = start };
         _process.OutputDataReceived += (_, line) =>
         {
-            if (line.Data is not null) _lines.Writer.TryWrite(line.Data.Trim());
-            else _lines.Writer.Complete();
+            if (line.Data is not null)
+                _lines.Writer.TryWrite(line.Data.Trim());
+            else
+                _lines.Writer.Complete();
         };
         _process.Start();
         _process.BeginOutputReadLine();
@@ -47,7 +51,8 @@ internal sealed class Sample : IDisposable
             {
                 heard.Add(line);
                 int at = line.IndexOf(words, StringComparison.Ordinal);
-                if (at >= 0) return line[(at + words.Length)..].Trim();
+                if (at >= 0)
+                    return line[(at + words.Length)..].Trim();
             }
         }
         catch (OperationCanceledException)
@@ -59,7 +64,8 @@ internal sealed class Sample : IDisposable
 
     public void Dispose()
     {
-        if (_isOver) return;
+        if (_isOver)
+            return;
         _isOver = true;
         _process.Kill();
         _process.WaitForExit();

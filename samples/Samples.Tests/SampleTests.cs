@@ -33,7 +33,8 @@ public class SampleTests
         two.Dispose();
         Assert.Equal("0 1 2 3 4 5 6 7", await one.HearAsync("1 instances; this one owns shards"));
         var positions = cluster.GetMap<int, long>("importers:positions");
-        while (await positions.CountAsync() < 8) await Task.Delay(20);
+        while (await positions.CountAsync() < 8)
+            await Task.Delay(20);
     }
 
     [Fact]
@@ -65,7 +66,8 @@ public class SampleTests
 
         Assert.Equal("""{"id":"tea","price":12.00}""", await here.GetStringAsync("products/tea"));
         await cluster.GetMap<string, decimal>("settings").SetAsync("Shop:Discount", 0.25m);
-        while (await there.GetStringAsync("products/tea") != """{"id":"tea","price":9.0000}""") await Task.Delay(20);
+        while (await there.GetStringAsync("products/tea") != """{"id":"tea","price":9.0000}""")
+            await Task.Delay(20);
 
         var ordered = await here.PostAsync("orders?customer=Ann&product=tea", null);
         string order = await ordered.Content.ReadAsStringAsync();
@@ -75,7 +77,8 @@ public class SampleTests
         Assert.Equal("tea", await await Task.WhenAny(mails));
 
         int taken = 1;
-        while ((await (taken % 2 == 0 ? here : there).PostAsync("orders?customer=Ann&product=cake", null)).IsSuccessStatusCode) taken++;
+        while ((await (taken % 2 == 0 ? here : there).PostAsync("orders?customer=Ann&product=cake", null)).IsSuccessStatusCode)
+            taken++;
         Assert.InRange(taken, 1, 10); // one instance may have prefetched tokens
         Assert.True((await there.PostAsync("orders?customer=Bob&product=cake", null)).IsSuccessStatusCode);
     }
@@ -88,14 +91,17 @@ public class SampleTests
         var connections = new[] { ("quorate", address + ";sessionTimeout=00:00:02"), ("bank", "Data Source=" + file) };
         using var one = new Sample("ScheduledJob", connections);
         using var two = new Sample("ScheduledJob", connections);
-        Task<string> first = one.HearAsync("the balance is"), second = two.HearAsync("the balance is");
+        Task<string> first = one.HearAsync("the balance is"),
+            second = two.HearAsync("the balance is");
         var balances = new List<string>();
         for (int i = 0; i < 4; i++)
         {
             var paid = await Task.WhenAny(first, second);
             balances.Add(await paid);
-            if (paid == first) first = one.HearAsync("the balance is");
-            else second = two.HearAsync("the balance is");
+            if (paid == first)
+                first = one.HearAsync("the balance is");
+            else
+                second = two.HearAsync("the balance is");
         }
         // If one instance overwrote the other's payment, it would report a balance twice.
         Assert.Equal(["1010", "1020", "1030", "1040"], balances.Order());

@@ -24,15 +24,30 @@ internal sealed class Bank
 
     /// <summary>Reads the account and records the token, so that an earlier holder cannot write after this read.</summary>
     public Task<(long Balance, long Paid)> ReadAsync(Fence fence, CancellationToken cancellationToken) =>
-        RunAsync("UPDATE account SET fence = $fence WHERE id = 1 AND fence <= $fence RETURNING balance, paid",
-            fence, 0, 0, cancellationToken);
+        RunAsync(
+            "UPDATE account SET fence = $fence WHERE id = 1 AND fence <= $fence RETURNING balance, paid",
+            fence,
+            0,
+            0,
+            cancellationToken
+        );
 
     public Task WriteAsync(Fence fence, long balance, long paid, CancellationToken cancellationToken) =>
-        RunAsync("UPDATE account SET balance = $balance, paid = $paid WHERE id = 1 AND fence = $fence RETURNING balance, paid",
-            fence, balance, paid, cancellationToken);
+        RunAsync(
+            "UPDATE account SET balance = $balance, paid = $paid WHERE id = 1 AND fence = $fence RETURNING balance, paid",
+            fence,
+            balance,
+            paid,
+            cancellationToken
+        );
 
     private async Task<(long Balance, long Paid)> RunAsync(
-        string sql, Fence fence, long balance, long paid, CancellationToken cancellationToken)
+        string sql,
+        Fence fence,
+        long balance,
+        long paid,
+        CancellationToken cancellationToken
+    )
     {
         await using var connection = new SqliteConnection(_database);
         await connection.OpenAsync(cancellationToken);
@@ -42,7 +57,8 @@ internal sealed class Bank
         command.Parameters.AddWithValue("$balance", balance);
         command.Parameters.AddWithValue("$paid", paid);
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
-        return await row.ReadAsync(cancellationToken) ? (row.GetInt64(0), row.GetInt64(1))
+        return await row.ReadAsync(cancellationToken)
+            ? (row.GetInt64(0), row.GetInt64(1))
             : throw new QuorateLostException("A later holder of the lock has used the account.");
     }
 }

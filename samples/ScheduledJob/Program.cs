@@ -32,7 +32,8 @@ internal sealed class Interest(QuorateClient quorate, Bank bank, ILogger<Interes
     {
         long today = DateTimeOffset.UtcNow.ToUnixTimeSeconds(); // a day lasts one second in this sample
         var (balance, paid) = await bank.ReadAsync(grant, cancellationToken);
-        if (paid >= today) return; // another instance has already paid
+        if (paid >= today)
+            return; // another instance has already paid
         balance += balance / 100;
         await bank.WriteAsync(grant, balance, today, cancellationToken);
         log.LogInformation("Paid interest; the balance is {Balance}", balance);

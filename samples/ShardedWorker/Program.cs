@@ -22,7 +22,8 @@ internal sealed class Importer(QuorateClient quorate, ILogger<Importer> log) : B
         await using var here = await instances.RegisterAsync(_me, Environment.MachineName, stoppingToken);
         try
         {
-            await foreach (var alive in instances.FollowAsync(stoppingToken)) await ShareOutAsync([.. alive.Keys.Order()], stoppingToken);
+            await foreach (var alive in instances.FollowAsync(stoppingToken))
+                await ShareOutAsync([.. alive.Keys.Order()], stoppingToken);
         }
         finally
         {
@@ -59,6 +60,7 @@ internal sealed class Importer(QuorateClient quorate, ILogger<Importer> log) : B
         var positions = quorate.GetMap<int, long>("importers:positions").FencedBy(term.Fence);
         long position = await positions.GetValueOrDefaultAsync(shard, cancellationToken);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (await timer.WaitForNextTickAsync(cancellationToken)) await positions.SetAsync(shard, ++position, cancellationToken);
+        while (await timer.WaitForNextTickAsync(cancellationToken))
+            await positions.SetAsync(shard, ++position, cancellationToken);
     }
 }

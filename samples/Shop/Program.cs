@@ -16,12 +16,22 @@ builder.Services.AddQuorateClient(); // ConnectionStrings:quorate in appsettings
 builder.Services.AddHealthChecks().AddQuorateClient();
 builder.Services.AddQuorateCache().AddHybridCache();
 builder.Services.AddHostedService<Mailer>();
-builder.Services.AddRateLimiter(limits => limits.AddPolicy("each customer", http => RateLimitPartition.Get(
-    http.Request.Query["customer"].ToString(),
-    customer => http.RequestServices.GetRequiredService<QuorateClient>().GetRateLimiter($"customers/{customer}", new()
-    {
-        TokenLimit = 10, TokensPerPeriod = 10, ReplenishmentPeriod = TimeSpan.FromMinutes(1), // shared by all instances
-    }))));
+builder.Services.AddRateLimiter(limits =>
+    limits.AddPolicy("each customer", http =>
+        RateLimitPartition.Get(http.Request.Query["customer"].ToString(), customer =>
+            http.RequestServices.GetRequiredService<QuorateClient>()
+                .GetRateLimiter(
+                    $"customers/{customer}",
+                    new()
+                    {
+                        TokenLimit = 10,
+                        TokensPerPeriod = 10,
+                        ReplenishmentPeriod = TimeSpan.FromMinutes(1), // shared by all instances
+                    }
+                )
+        )
+    )
+);
 
 var app = builder.Build();
 app.UseRateLimiter();
@@ -34,19 +44,21 @@ app.MapGet("/products/{id}", async (string id, HybridCache cache, IConfiguration
 });
 
 // The transaction queues the mail if and only if it stores the order, regardless of failures.
-app.MapPost("/orders", (string customer, string product, QuorateClient quorate, CancellationToken stop) =>
-    quorate.TransactAsync((all, _) =>
-    {
-        var order = new Order(Guid.NewGuid(), customer, product);
-        all.Set(quorate.GetMap<Guid, Order>("shop:orders"), order.Id, order);
-        all.Add(quorate.GetWorkQueue<Order>("shop:mail"), order);
-        return Task.FromResult(order);
-    }, stop)).RequireRateLimiting("each customer");
+app.MapPost("/orders", (string customer, string product, QuorateClient quorate, CancellationToken stop) => quorate.TransactAsync(
+            (all, _) =>
+            {
+                var order = new Order(Guid.NewGuid(), customer, product);
+                all.Set(quorate.GetMap<Guid, Order>("shop:orders"), order.Id, order);
+                all.Add(quorate.GetWorkQueue<Order>("shop:mail"), order);
+                return Task.FromResult(order);
+            },
+            stop
+        ))
+    .RequireRateLimiting("each customer");
 
 app.MapGet("/orders/{id}", async (Guid id, QuorateClient quorate, CancellationToken stop) =>
-    await quorate.GetMap<Guid, Order>("shop:orders").GetValueOrDefaultAsync(id, stop) is { } order
-        ? Results.Ok(order)
-        : Results.NotFound());
+    await quorate.GetMap<Guid, Order>("shop:orders").GetValueOrDefaultAsync(id, stop) is { } order ? Results.Ok(order) : Results.NotFound()
+);
 
 await app.RunAsync();
 
@@ -55,11 +67,17 @@ internal sealed record Order(Guid Id, string Customer, string Product);
 internal sealed class Mailer(QuorateClient quorate, ILogger<Mailer> log) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        quorate.GetWorkQueue<Order>("shop:mail").RunAsync(parallelism: 4, (item, _) =>
-        {
-            // A failed item is retried, so this may run twice. Include the item's ID so that the receiver can detect duplicates.
-            var (_, customer, product) = item.Value;
-            log.LogInformation("Mail {Id} to {Customer}: thank you for ordering {Product}", item.Id, customer, product);
-            return Task.CompletedTask;
-        }, stoppingToken);
+        quorate
+            .GetWorkQueue<Order>("shop:mail")
+            .RunAsync(
+                parallelism: 4,
+                (item, _) =>
+                {
+                    // A failed item is retried, so this may run twice. Include the item's ID so that the receiver can detect duplicates.
+                    var (_, customer, product) = item.Value;
+                    log.LogInformation("Mail {Id} to {Customer}: thank you for ordering {Product}", item.Id, customer, product);
+                    return Task.CompletedTask;
+                },
+                stoppingToken
+            );
 }

@@ -13,8 +13,10 @@ public class OrdersTests
     [Fact]
     public async Task A_client_reaches_the_member()
     {
-        await using var member =
-            new QuorateMember(new QuorateOptions { Storage = "memory", ZooKeeper = "127.0.0.1:0" }, NullLogger.Instance);
+        await using var member = new QuorateMember(
+            new QuorateOptions { Storage = "memory", ZooKeeper = "127.0.0.1:0" },
+            NullLogger.Instance
+        );
         member.Start();
         await member.Serving;
 

@@ -9,7 +9,8 @@ namespace Quorate.AspNetCore;
 /// </summary>
 internal readonly record struct CacheExpiration
 {
-    private const byte Never = 0, Expiring = 1;
+    private const byte Never = 0,
+        Expiring = 1;
 
     /// <summary>A hundred years. It caps expirations that use the maximum date to mean "never".</summary>
     private const long MaxMillis = 100L * 365 * 24 * 60 * 60 * 1000;
@@ -26,7 +27,8 @@ internal readonly record struct CacheExpiration
     public static CacheExpiration Of(DistributedCacheEntryOptions options, DateTimeOffset now, out long left)
     {
         var end = options.AbsoluteExpiration;
-        if (options.AbsoluteExpirationRelativeToNow is { } after && after < (end ?? DateTimeOffset.MaxValue) - now) end = now + after;
+        if (options.AbsoluteExpirationRelativeToNow is { } after && after < (end ?? DateTimeOffset.MaxValue) - now)
+            end = now + after;
         if (end <= now)
             throw new ArgumentOutOfRangeException(nameof(options), end, "The absolute expiration is in the past.");
         var expiry = new CacheExpiration
@@ -34,7 +36,8 @@ internal readonly record struct CacheExpiration
             SlidingMillis = options.SlidingExpiration is { } sliding ? (long)Math.Ceiling(sliding.TotalMilliseconds) : 0,
             EndUnixMillis = end?.ToUnixTimeMilliseconds() ?? 0,
         };
-        if (expiry.IsExpired(now, out left)) left = 1; // it ends within this millisecond
+        if (expiry.IsExpired(now, out left))
+            left = 1; // it ends within this millisecond
         return expiry;
     }
 
@@ -42,7 +45,8 @@ internal readonly record struct CacheExpiration
     public bool IsExpired(DateTimeOffset now, out long left)
     {
         left = Math.Min(SlidingMillis + GraceMillis, MaxMillis);
-        if (EndUnixMillis == 0) return false;
+        if (EndUnixMillis == 0)
+            return false;
         long atMost = Math.Min(EndUnixMillis - now.ToUnixTimeMilliseconds(), MaxMillis);
         left = left == 0 ? atMost : Math.Min(left, atMost);
         return atMost <= 0;
@@ -51,7 +55,8 @@ internal readonly record struct CacheExpiration
     public void Write(ByteWriter into)
     {
         into.Byte(this == default ? Never : Expiring);
-        if (this == default) return;
+        if (this == default)
+            return;
         into.Int64(SlidingMillis);
         into.Int64(EndUnixMillis);
     }

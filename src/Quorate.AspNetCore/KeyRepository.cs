@@ -33,7 +33,10 @@ internal sealed class KeyRepository(BlockingMap map)
         ArgumentNullException.ThrowIfNull(element);
         bool isFirst = _wasEmpty && element.Name.LocalName == "key";
         _wasEmpty = false;
-        string name = isFirst ? FirstKey : string.IsNullOrEmpty(friendlyName) ? Guid.NewGuid().ToString() : friendlyName;
+        string name =
+            isFirst ? FirstKey
+            : string.IsNullOrEmpty(friendlyName) ? Guid.NewGuid().ToString()
+            : friendlyName;
         var call = map.Begin(name, out int keyLength);
         call.Bytes.Bytes(Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting)));
         Blocking.Run(() => map.SetAsync(call, keyLength, 0, isFirst ? DataCondition.IsAbsent : default, default));

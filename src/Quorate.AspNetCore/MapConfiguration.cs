@@ -16,7 +16,8 @@ internal sealed record MapConfigurationSource(QuorateClientOptions Client, strin
 /// </summary>
 internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5), s_optionalWait = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5),
+        s_optionalWait = TimeSpan.FromSeconds(1.5);
     private readonly MapConfigurationSource _source;
     private readonly CancellationTokenSource _disposal = new();
     private readonly ConnectedClient _client;
@@ -31,7 +32,8 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
 
     public override void Load()
     {
-        if (_isFollowing) return; // the settings are current already
+        if (_isFollowing)
+            return; // the settings are current already
         try
         {
             Data = SettingsOf(ReadEntries());
@@ -47,7 +49,8 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
 
     public void Dispose()
     {
-        if (_disposal.IsCancellationRequested) return;
+        if (_disposal.IsCancellationRequested)
+            return;
         _disposal.Cancel();
         _client.Dispose();
     }
@@ -61,9 +64,11 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         {
             var map = new BlockingMap(_client, GroupRow.DefaultName, _source.Map, timeout);
             var entries = Blocking.Run(() => map.ReadAllAsync(default));
-            return entries.Count > 0 || _source.IsOptional ? entries.Select(static e => KeyValuePair.Create(e.Key, e.Value))
+            return entries.Count > 0 || _source.IsOptional
+                ? entries.Select(static e => KeyValuePair.Create(e.Key, e.Value))
                 : throw new QuorateConfigurationException(
-                    $"The settings map \"{_source.Map}\" is empty. Add entries to it, or call AddQuorate with optional: true.");
+                    $"The settings map \"{_source.Map}\" is empty. Add entries to it, or call AddQuorate with optional: true."
+                );
         }
         catch (QuorateUnavailableException) when (_source.IsOptional)
         {
@@ -74,7 +79,8 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
             throw new QuorateUnavailableException(
                 $"Cannot load the required settings from the map \"{_source.Map}\". {missing.Message} "
                     + "If this application embeds a member, start it before loading settings, and pass the member to Services.AddQuorate.",
-                missing);
+                missing
+            );
         }
     }
 
@@ -85,7 +91,8 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
         {
             try
             {
-                await foreach (var entries in map.FollowAsync(over).ConfigureAwait(false)) Apply(SettingsOf(entries));
+                await foreach (var entries in map.FollowAsync(over).ConfigureAwait(false))
+                    Apply(SettingsOf(entries));
             }
             catch (Exception) when (over.IsCancellationRequested)
             {
@@ -113,7 +120,8 @@ internal sealed class MapConfigurationProvider : ConfigurationProvider, IDisposa
     private void Apply(Dictionary<string, string?> settings)
     {
         var before = Data;
-        if (settings.Count == before.Count && settings.All(s => before.TryGetValue(s.Key, out string? value) && value == s.Value)) return;
+        if (settings.Count == before.Count && settings.All(s => before.TryGetValue(s.Key, out string? value) && value == s.Value))
+            return;
         Data = settings;
         try
         {

@@ -16,8 +16,7 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
 
     public byte[]? Get(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: true, default));
 
-    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
-        ReadAsync(key, null, isArray: true, token);
+    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => ReadAsync(key, null, isArray: true, token);
 
     public bool TryGet(string key, IBufferWriter<byte> destination)
     {
@@ -41,13 +40,15 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
         Blocking.Run(() => WriteAsync(key, value, options, default));
 
     public ValueTask SetAsync(
-        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
-        new(WriteAsync(key, value, options, token));
+        string key,
+        ReadOnlySequence<byte> value,
+        DistributedCacheEntryOptions options,
+        CancellationToken token = default
+    ) => new(WriteAsync(key, value, options, token));
 
     public void Refresh(string key) => Blocking.Run(() => ReadAsync(key, null, isArray: false, default));
 
-    public Task RefreshAsync(string key, CancellationToken token = default) =>
-        ReadAsync(key, null, isArray: false, token);
+    public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(key, null, isArray: false, token);
 
     public void Remove(string key) => Blocking.Run(() => map.RemoveAsync(key, default));
 
@@ -63,18 +64,22 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
     /// Reads an entry and renews its sliding expiration. Returns null if it is missing, and an empty array unless
     /// <paramref name="isArray"/> is set.
     /// </summary>
-    private async Task<byte[]?> ReadAsync(
-        string key, IBufferWriter<byte>? into, bool isArray, CancellationToken cancellationToken)
+    private async Task<byte[]?> ReadAsync(string key, IBufferWriter<byte>? into, bool isArray, CancellationToken cancellationToken)
     {
         var found = await map.FindAsync(key, cancellationToken).ConfigureAwait(false);
-        if (found is null) return null;
-        var expiry = CacheExpiration.Read(BlockingMap.ValueOf(found, out long version), out var value) ?? throw new QuorateException(
-            $"Cannot read the entry \"{key}\" of {map}: it is not a cache entry. Use a separate map for the cache.");
+        if (found is null)
+            return null;
+        var expiry = CacheExpiration.Read(BlockingMap.ValueOf(found, out long version), out var value)
+            ?? throw new QuorateException(
+                $"Cannot read the entry \"{key}\" of {map}: it is not a cache entry. Use a separate map for the cache."
+            );
         bool isOver = expiry.IsExpired(DateTimeOffset.UtcNow, out long left);
-        if (!isOver) into?.Write(value);
+        if (!isOver)
+            into?.Write(value);
         byte[] array = isArray ? value.ToArray() : [];
         found.Recycle();
-        if (isOver) return null;
+        if (isOver)
+            return null;
         if (expiry.SlidingMillis > 0 && _renewals.IsDue(key, expiry.GraceMillis))
         {
             long askedAt = ClientClock.Micros();
@@ -85,20 +90,29 @@ internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
     }
 
     private async Task<bool> WriteAsync(
-        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken cancellationToken)
+        string key,
+        ReadOnlySequence<byte> value,
+        DistributedCacheEntryOptions options,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(options);
         var expiry = CacheExpiration.Of(options, DateTimeOffset.UtcNow, out long left);
         long askedAt = ClientClock.Micros();
-        for (bool isStored = false; !isStored;)
+        for (bool isStored = false; !isStored; )
         {
             var call = map.Begin(key, out int keyLength);
             expiry.Write(call.Bytes);
-            foreach (var part in value) call.Bytes.Bytes(part.Span);
-            isStored = await (sizeLimit is { } limit ? map.TrySetBoundedAsync(call, keyLength, left, limit, askedAt, cancellationToken)
-                : map.SetAsync(call, keyLength, left, condition: default, cancellationToken)).ConfigureAwait(false);
+            foreach (var part in value)
+                call.Bytes.Bytes(part.Span);
+            isStored = await (
+                sizeLimit is { } limit
+                    ? map.TrySetBoundedAsync(call, keyLength, left, limit, askedAt, cancellationToken)
+                    : map.SetAsync(call, keyLength, left, condition: default, cancellationToken)
+            ).ConfigureAwait(false);
         }
-        if (expiry.SlidingMillis > 0) _renewals.Add(key, askedAt);
+        if (expiry.SlidingMillis > 0)
+            _renewals.Add(key, askedAt);
         return true;
     }
 }

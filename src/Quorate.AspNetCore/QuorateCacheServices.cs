@@ -40,10 +40,13 @@ public static class QuorateCacheServiceCollectionExtensions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.SizeLimit ?? 1, "options.SizeLimit");
-        return services.AddSingleton<IDistributedCache>(provider =>
-            new QuorateCache(new BlockingMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout), options.SizeLimit));
+        return services.AddSingleton<IDistributedCache>(provider => new QuorateCache(
+            new BlockingMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout),
+            options.SizeLimit
+        ));
     }
 
-    internal static QuorateClient FindQuorate(this IServiceProvider provider) => provider.GetService<QuorateClient>()
+    internal static QuorateClient FindQuorate(this IServiceProvider provider) =>
+        provider.GetService<QuorateClient>()
         ?? throw new InvalidOperationException("No QuorateClient is registered. Call services.AddQuorateClient().");
 }

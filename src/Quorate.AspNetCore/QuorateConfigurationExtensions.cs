@@ -40,28 +40,38 @@ public static class QuorateConfigurationExtensions
     /// </param>
     /// <exception cref="QuorateConfigurationException">The settings are required, but there is no connection string.</exception>
     public static IConfigurationBuilder AddQuorate(
-        this IConfigurationBuilder builder, string map = "settings", bool optional = false, Action<QuorateClientOptions>? configure = null)
+        this IConfigurationBuilder builder,
+        string map = "settings",
+        bool optional = false,
+        Action<QuorateClientOptions>? configure = null
+    )
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(map);
         var options = new QuorateClientOptions { ConnectionString = FindConnectionString(builder) ?? "", IsHidden = true };
         configure?.Invoke(options);
-        if (!string.IsNullOrWhiteSpace(options.ConnectionString)) return builder.Add(new MapConfigurationSource(options, map, optional));
-        return optional ? builder : throw new QuorateConfigurationException(
-            $"Cannot load the settings from the map \"{map}\": \"ConnectionStrings:quorate\" is not set. Set it to member addresses, "
-            + "such as \"10.0.0.1:2181,10.0.0.2:2181\", in a configuration source that is added before AddQuorate.");
+        if (!string.IsNullOrWhiteSpace(options.ConnectionString))
+            return builder.Add(new MapConfigurationSource(options, map, optional));
+        return optional
+            ? builder
+            : throw new QuorateConfigurationException(
+                $"Cannot load the settings from the map \"{map}\": \"ConnectionStrings:quorate\" is not set. Set it to member addresses, "
+                    + "such as \"10.0.0.1:2181,10.0.0.2:2181\", in a configuration source that is added before AddQuorate."
+            );
     }
 
     /// <summary>A plain builder has no values yet, so its sources are built on trial. A stream can be read only once.</summary>
     private static string? FindConnectionString(IConfigurationBuilder builder)
     {
-        if (builder is IConfiguration present) return present.GetConnectionString("quorate");
+        if (builder is IConfiguration present)
+            return present.GetConnectionString("quorate");
         foreach (var source in builder.Sources.Reverse().Where(static s => s is not (MapConfigurationSource or StreamConfigurationSource)))
         {
             var provider = source.Build(builder);
             using var owned = source is ChainedConfigurationSource ? null : provider as IDisposable;
             provider.Load();
-            if (provider.TryGet("ConnectionStrings:quorate", out string? found)) return found;
+            if (provider.TryGet("ConnectionStrings:quorate", out string? found))
+                return found;
         }
         return null;
     }

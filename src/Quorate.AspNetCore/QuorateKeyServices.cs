@@ -25,8 +25,11 @@ public static class QuorateDataProtectionBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(map);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider => new ConfigureOptions<KeyManagementOptions>(
-            options => options.XmlRepository = new KeyRepository(
-                new BlockingMap(provider.FindQuorate(), GroupRow.DefaultName, map, BlockingMap.DefaultTimeout))));
+            options =>
+                options.XmlRepository = new KeyRepository(
+                    new BlockingMap(provider.FindQuorate(), GroupRow.DefaultName, map, BlockingMap.DefaultTimeout)
+                )
+        ));
         return builder;
     }
 }

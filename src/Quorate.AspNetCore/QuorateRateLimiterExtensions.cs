@@ -36,7 +36,11 @@ public static class QuorateRateLimiterExtensions
     /// </param>
     /// <param name="outage">What the limiter does while the cluster is unavailable.</param>
     public static RateLimiter GetRateLimiter(
-        this QuorateGroup group, string name, TokenBucketRateLimiterOptions options, RateLimiterOutage outage)
+        this QuorateGroup group,
+        string name,
+        TokenBucketRateLimiterOptions options,
+        RateLimiterOutage outage
+    )
     {
         ArgumentNullException.ThrowIfNull(group);
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -45,17 +49,25 @@ public static class QuorateRateLimiterExtensions
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.TokensPerPeriod);
         ArgumentOutOfRangeException.ThrowIfNegative(options.QueueLimit);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.ReplenishmentPeriod, TimeSpan.Zero);
-        if (!Enum.IsDefined(outage)) throw new ArgumentOutOfRangeException(nameof(outage), outage, "Use Throw, Allow or Reject.");
+        if (!Enum.IsDefined(outage))
+            throw new ArgumentOutOfRangeException(nameof(outage), outage, "Use Throw, Allow or Reject.");
         if (!options.AutoReplenishment)
             throw new ArgumentException("A shared bucket cannot be refilled manually. Set AutoReplenishment to true.", nameof(options));
         var copy = new TokenBucketRateLimiterOptions
         {
-            TokenLimit = options.TokenLimit, TokensPerPeriod = options.TokensPerPeriod, ReplenishmentPeriod = options.ReplenishmentPeriod,
-            QueueLimit = options.QueueLimit, QueueProcessingOrder = options.QueueProcessingOrder,
+            TokenLimit = options.TokenLimit,
+            TokensPerPeriod = options.TokensPerPeriod,
+            ReplenishmentPeriod = options.ReplenishmentPeriod,
+            QueueLimit = options.QueueLimit,
+            QueueProcessingOrder = options.QueueProcessingOrder,
         };
         var map = group.GetMap<string, byte[]>(Map);
-        return new SharedRateLimiter((map as ConnectedMap<string, byte[]>)?.FailingFast(BlockingMap.DefaultTimeout) ?? map, name, copy,
-            outage);
+        return new SharedRateLimiter(
+            (map as ConnectedMap<string, byte[]>)?.FailingFast(BlockingMap.DefaultTimeout) ?? map,
+            name,
+            copy,
+            outage
+        );
     }
 }
 

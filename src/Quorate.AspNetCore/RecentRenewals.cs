@@ -11,7 +11,8 @@ internal sealed class RecentRenewals
 
     public bool IsDue(string key, long graceMillis)
     {
-        lock (_gate) return !_at.TryGetValue(key, out long at) || ClientClock.Micros() - at >= graceMillis * 1000;
+        lock (_gate)
+            return !_at.TryGetValue(key, out long at) || ClientClock.Micros() - at >= graceMillis * 1000;
     }
 
     /// <param name="askedAt">The client's time before the request. The members' timer starts no earlier.</param>
@@ -19,7 +20,8 @@ internal sealed class RecentRenewals
     {
         lock (_gate)
         {
-            if (_at.Count >= MaxEntries) _at.Clear();
+            if (_at.Count >= MaxEntries)
+                _at.Clear();
             _at[key] = askedAt;
         }
     }

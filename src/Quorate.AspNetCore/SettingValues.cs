@@ -19,7 +19,8 @@ internal sealed class SettingValues(ISet<string> unreadable)
     public static Dictionary<string, string?> Of(IEnumerable<KeyValuePair<string, byte[]>> entries, ISet<string> unreadable)
     {
         var values = new SettingValues(unreadable);
-        foreach (var (key, value) in entries) values.Add(key, value);
+        foreach (var (key, value) in entries)
+            values.Add(key, value);
         return values._settings;
     }
 
@@ -43,20 +44,23 @@ internal sealed class SettingValues(ISet<string> unreadable)
         if (value.ValueKind == JsonValueKind.Object)
         {
             foreach (var member in value.EnumerateObject())
-                Try(ConfigurationPath.Combine(key, $"(member {++members})"),
-                    () => Add(ConfigurationPath.Combine(key, member.Name), member.Value));
+                Try(ConfigurationPath.Combine(key, $"(member {++members})"), () =>
+                    Add(ConfigurationPath.Combine(key, member.Name), member.Value)
+                );
         }
         else if (value.ValueKind == JsonValueKind.Array)
         {
-            foreach (var item in value.EnumerateArray()) Add(ConfigurationPath.Combine(key, $"{members++}"), item);
+            foreach (var item in value.EnumerateArray())
+                Add(ConfigurationPath.Combine(key, $"{members++}"), item);
         }
-        if (members > 0) return;
+        if (members > 0)
+            return;
         Try(key, () => _settings[key] = value.ValueKind switch
-        {
-            JsonValueKind.Null or JsonValueKind.Object => null,
-            JsonValueKind.Array => Environment.Version.Major >= 10 ? "" : null, // as the JSON provider of that version
-            _ => value.ToString(),
-        });
+            {
+                JsonValueKind.Null or JsonValueKind.Object => null,
+                JsonValueKind.Array => Environment.Version.Major >= 10 ? "" : null, // as the JSON provider of that version
+                _ => value.ToString(),
+            });
     }
 
     /// <summary>The parser accepts strings and names that it cannot decode, and throws when they are read.</summary>

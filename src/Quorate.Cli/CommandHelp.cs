@@ -10,10 +10,42 @@ internal static class CommandHelp
     public static IReadOnlyList<(string Title, string[] Commands)> Groups { get; } =
     [
         ("Run", ["serve", "dev", "settings"]),
-        ("Data", ["list", "delete", "lock", "holder", "map", "counter", "queue", "gossip", "publish", "subscribe", "ring",
-            "export", "load", "shell"]),
-        ("Operate", ["status", "members", "groups", "sessions", "break", "transfer-leadership", "user", "keys",
-            "backup", "restore", "recover", "import"]),
+        (
+            "Data",
+            [
+                "list",
+                "delete",
+                "lock",
+                "holder",
+                "map",
+                "counter",
+                "queue",
+                "gossip",
+                "publish",
+                "subscribe",
+                "ring",
+                "export",
+                "load",
+                "shell",
+            ]
+        ),
+        (
+            "Operate",
+            [
+                "status",
+                "members",
+                "groups",
+                "sessions",
+                "break",
+                "transfer-leadership",
+                "user",
+                "keys",
+                "backup",
+                "restore",
+                "recover",
+                "import",
+            ]
+        ),
         ("Test", ["bench", "sim", "explore", "chaos", "replay"]),
     ];
 
@@ -31,14 +63,16 @@ internal static class CommandHelp
         }
         // The standard layout cannot be customized. The descriptions are restored because a shell reuses its commands.
         var originals = command.Subcommands.Select(static child => (child, child.Description)).ToList();
-        foreach (var child in command.Subcommands) child.Description = SummaryOf(child);
+        foreach (var child in command.Subcommands)
+            child.Description = SummaryOf(child);
         try
         {
             return standard.Invoke(parsed);
         }
         finally
         {
-            foreach (var (child, description) in originals) child.Description = description;
+            foreach (var (child, description) in originals)
+                child.Description = description;
         }
     }
 
@@ -49,13 +83,16 @@ internal static class CommandHelp
         foreach (var (title, names) in Groups)
         {
             var commands = names.SelectMany(name => root.Subcommands.Where(command => command.Name == name)).ToList();
-            if (commands.Count == 0) continue;
+            if (commands.Count == 0)
+                continue;
             output.WriteLine(title + ":");
-            foreach (var command in commands) output.WriteLine($"  {command.Name,-20} {SummaryOf(command)}");
+            foreach (var command in commands)
+                output.WriteLine($"  {command.Name, -20} {SummaryOf(command)}");
             output.WriteLine();
         }
         output.WriteLine("Options:");
-        foreach (var option in root.Options) output.WriteLine($"  {option.Name,-20} {option.Description}");
+        foreach (var option in root.Options)
+            output.WriteLine($"  {option.Name, -20} {option.Description}");
         output.WriteLine("\nAdd --help to a command for its details and options.\n");
     }
 }

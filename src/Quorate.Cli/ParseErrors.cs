@@ -13,14 +13,17 @@ internal static partial class ParseErrors
 
     public static string Describe(ParseResult parsed)
     {
-        if (SwallowedOption(parsed) is { } swallowed) return swallowed;
+        if (SwallowedOption(parsed) is { } swallowed)
+            return swallowed;
         var error = parsed.Errors.FirstOrDefault(e => e.Message.StartsWith("Unrecognized", StringComparison.Ordinal)) ?? parsed.Errors[0];
         if (Unknown().Match(error.Message) is { Success: true } unknown)
             return DescribeUnknown(parsed.CommandResult.Command, unknown.Groups["value"].Value);
         string about = Program.NameOf(parsed.CommandResult);
-        if (about == "quorate members add") return $"expected a member ID followed by its peer address: {Examples.Of(about)[0]}";
+        if (about == "quorate members add")
+            return $"expected a member ID followed by its peer address: {Examples.Of(about)[0]}";
         var match = NoNumber().Match(error.Message);
-        if (!match.Success) return error.Message.TrimEnd('.');
+        if (!match.Success)
+            return error.Message.TrimEnd('.');
         return $"'{match.Groups["value"].Value}' is not a number; for example: {Examples.Of(about)[0]}";
     }
 
@@ -28,16 +31,17 @@ internal static partial class ParseErrors
     public static string? SwallowedOption(ParseResult parsed)
     {
         foreach (var option in parsed.CommandResult.Children.OfType<OptionResult>())
-            foreach (var token in option.Tokens)
-                if (parsed.CommandResult.Command.Options.Any(o => o.Name == token.Value))
-                    return $"{option.Option.Name} has no value: the next argument is the option {token.Value}. Is a shell variable empty?";
+        foreach (var token in option.Tokens)
+            if (parsed.CommandResult.Command.Options.Any(o => o.Name == token.Value))
+                return $"{option.Option.Name} has no value: the next argument is the option {token.Value}. Is a shell variable empty?";
         return null;
     }
 
     private static string DescribeUnknown(Command command, string typed)
     {
         bool isOption = typed.StartsWith('-');
-        if (!isOption && command.Subcommands.Count == 0) return $"unexpected argument '{typed}'";
+        if (!isOption && command.Subcommands.Count == 0)
+            return $"unexpected argument '{typed}'";
         var known = isOption ? command.Options.Where(o => !o.Hidden).Select(o => o.Name) : command.Subcommands.Select(c => c.Name);
         string hint = Settings.Nearest(typed, known) is { } near ? $"; did you mean {near}?" : "";
         return $"unknown {(isOption ? "option" : "command")} {typed}{hint}";

@@ -31,36 +31,69 @@ internal static class Program
 
     private static int RunAny(string[] args)
     {
-        if (Console.IsOutputRedirected) Spectre.Console.AnsiConsole.Profile.Width = 140;
+        if (Console.IsOutputRedirected)
+            Spectre.Console.AnsiConsole.Profile.Width = 140;
         return Run(Root(), args);
     }
 
     /// <summary>Creates the tree of all commands.</summary>
-    internal static Command Root() => RootOf(
-        ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(),
-        ExportCommand.Create(), LoadCommand.Create(), PrimitiveCommands.List(), PrimitiveCommands.Delete(),
-        LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
-        QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(), ShellCommand.Create(), Backup.BackupCommand.Create(),
-        SessionsCommand.Create(), BreakCommand.Create(), RestoreCommand.Create(), Import.ImportCommand.Create(), RingCommand.Create(),
-        KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(),
-        BenchCommand.Create(), SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create());
+    internal static Command Root() =>
+        RootOf(
+            ServeCommand.Create(),
+            DevCommand.Create(),
+            StatusCommand.Create(),
+            MembersCommand.Create(),
+            GroupsCommand.Create(),
+            ExportCommand.Create(),
+            LoadCommand.Create(),
+            PrimitiveCommands.List(),
+            PrimitiveCommands.Delete(),
+            LockCommand.Create(),
+            HolderCommand.Create(),
+            MapCommand.Create(),
+            CounterCommand.Create(),
+            GossipCommand.Create(),
+            QueueCommand.Create(),
+            MessageCommands.Publish(),
+            MessageCommands.Subscribe(),
+            ShellCommand.Create(),
+            Backup.BackupCommand.Create(),
+            SessionsCommand.Create(),
+            BreakCommand.Create(),
+            RestoreCommand.Create(),
+            Import.ImportCommand.Create(),
+            RingCommand.Create(),
+            KeysCommand.Create(),
+            UserCommand.Create(),
+            SettingsCommand.Create(),
+            TransferCommand.Create(),
+            RecoverCommand.Create(),
+            BenchCommand.Create(),
+            SimCommand.Create(),
+            ExploreCommand.Create(),
+            ChaosCommand.Create(),
+            ReplayCommand.Create()
+        );
 
     /// <summary>Creates a root. It is a plain command, so that its name does not depend on the executable.</summary>
     private static Command RootOf(params Command[] commands)
     {
         var root = new Command("quorate", "Distributed coordination for .NET: embed it, run it, or point your ZooKeeper clients at it.")
         {
-            new HelpOption(), new Option<bool>("--version") { Description = "Show the version", Action = new ShowVersion() },
+            new HelpOption(),
+            new Option<bool>("--version") { Description = "Show the version", Action = new ShowVersion() },
         };
-        foreach (var command in commands) root.Add(command);
+        foreach (var command in commands)
+            root.Add(command);
         return WithExamples(root);
     }
 
     /// <summary>Describes an exception that no command has handled, in one line unless QUORATE_STACK_TRACE is set.</summary>
     private static string Describe(Exception unexpected) =>
-        Environment.GetEnvironmentVariable(EnvironmentSettings.StackTrace) is { Length: > 0 } ? unexpected.ToString()
-        : $"{unexpected.Message.ReplaceLineEndings(" ")} "
-            + $"({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows the stack trace)";
+        Environment.GetEnvironmentVariable(EnvironmentSettings.StackTrace) is { Length: > 0 }
+            ? unexpected.ToString()
+            : $"{unexpected.Message.ReplaceLineEndings(" ")} "
+                + $"({unexpected.GetType().Name}; {EnvironmentSettings.StackTrace}=1 shows the stack trace)";
 
     internal static int Fail(string message, int code = UsageError)
     {
@@ -91,8 +124,10 @@ internal static class Program
         var parsed = root.Parse(args, how);
         if (parsed.Errors.Count > 0 && parsed.Action is not (HelpWithExample or ShowVersion))
         {
-            if (ParseErrors.IsCommandMissing(parsed)) parsed = root.Parse([.. args, "--help"], how);
-            else return Fail($"{ParseErrors.Describe(parsed)} (see: {NameOf(parsed.CommandResult)} --help)");
+            if (ParseErrors.IsCommandMissing(parsed))
+                parsed = root.Parse([.. args, "--help"], how);
+            else
+                return Fail($"{ParseErrors.Describe(parsed)} (see: {NameOf(parsed.CommandResult)} --help)");
         }
         return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }
@@ -101,7 +136,8 @@ internal static class Program
     internal static string NameOf(CommandResult command)
     {
         string name = command.Command.Name;
-        for (var parent = command.Parent as CommandResult; parent is not null; parent = parent.Parent as CommandResult) name = parent.Command.Name + " " + name;
+        for (var parent = command.Parent as CommandResult; parent is not null; parent = parent.Parent as CommandResult)
+            name = parent.Command.Name + " " + name;
         return name;
     }
 
@@ -109,7 +145,8 @@ internal static class Program
     internal static Command WithExamples(Command root, Func<string, IEnumerable<string>>? examples = null)
     {
         foreach (var option in root.Options)
-            if (option is HelpOption { Action: HelpAction help }) option.Action = new HelpWithExample(help, examples ?? Examples.Of);
+            if (option is HelpOption { Action: HelpAction help })
+                option.Action = new HelpWithExample(help, examples ?? Examples.Of);
         return root;
     }
 
@@ -128,7 +165,8 @@ internal static class Program
         {
             int code = CommandHelp.Show(help, parseResult);
             Console.WriteLine("Example:");
-            foreach (string line in examples(NameOf(parseResult.CommandResult))) Console.WriteLine("  " + line);
+            foreach (string line in examples(NameOf(parseResult.CommandResult)))
+                Console.WriteLine("  " + line);
             Console.WriteLine();
             return code;
         }

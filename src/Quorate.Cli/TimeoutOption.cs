@@ -14,11 +14,16 @@ internal sealed class TimeoutOption
 
     /// <summary>Adds the option to a command, and with <paramref name="isRecursive"/> to its subcommands.</summary>
     public TimeoutOption(
-        Command command, string description = "Time to wait for the cluster before exiting with 1; default: 10", bool isRecursive = false)
+        Command command,
+        string description = "Time to wait for the cluster before exiting with 1; default: 10",
+        bool isRecursive = false
+    )
     {
         _seconds = new Option<double?>("--timeout")
         {
-            Description = description, HelpName = "SECONDS", Recursive = isRecursive,
+            Description = description,
+            HelpName = "SECONDS",
+            Recursive = isRecursive,
             CustomParser = Flag.ParseOptionalSeconds,
         };
         command.Options.Add(_seconds);
@@ -35,14 +40,25 @@ internal sealed class TimeoutOption
     /// Runs a few calls of the client. Without the option their token cannot be cancelled, so they fail when no member has answered for
     /// the session timeout. With it they wait through an outage until the time is up.
     /// </summary>
-    public int RunCalls(ParseResult parsed, Func<CancellationToken, Task<int>> work) => RunAsync(
-        parsed, work, static () => "the members did not answer (see: quorate status). A change that was sent may still take effect",
-        CancellationToken.None).GetAwaiter().GetResult();
+    public int RunCalls(ParseResult parsed, Func<CancellationToken, Task<int>> work) =>
+        RunAsync(
+                parsed,
+                work,
+                static () => "the members did not answer (see: quorate status). A change that was sent may still take effect",
+                CancellationToken.None
+            )
+            .GetAwaiter()
+            .GetResult();
 
     private async Task<int> RunAsync(
-        ParseResult parsed, Func<CancellationToken, Task<int>> work, Func<string> status, CancellationToken interrupted)
+        ParseResult parsed,
+        Func<CancellationToken, Task<int>> work,
+        Func<string> status,
+        CancellationToken interrupted
+    )
     {
-        if (parsed.GetValue(_seconds) is not { } seconds) return await work(interrupted);
+        if (parsed.GetValue(_seconds) is not { } seconds)
+            return await work(interrupted);
         if (seconds is not (> 0 and <= MaxSeconds))
             throw new CommandException("--timeout: must be a number of seconds above 0 and at most 4000000");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(interrupted);

@@ -8,8 +8,10 @@ internal static class UserConfirmation
     /// <summary>Prints the warning, and fails with the message <paramref name="otherwise"/> unless the operator enters yes.</summary>
     public static void Require(string warning, string otherwise)
     {
-        if (Console.IsInputRedirected) throw new CommandException($"{otherwise}: pass --yes to confirm");
+        if (Console.IsInputRedirected)
+            throw new CommandException($"{otherwise}: pass --yes to confirm");
         Console.Write($"{warning}Continue? (yes/no) ");
-        if (!string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase)) throw new CommandException(otherwise);
+        if (!string.Equals(Console.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase))
+            throw new CommandException(otherwise);
     }
 }

@@ -7,10 +7,13 @@ internal sealed class ClientOptionsCheck(string client) : IValidateOptions<Quora
 {
     public ValidateOptionsResult Validate(string? name, QuorateClientOptions options)
     {
-        if (name != client) return ValidateOptionsResult.Skip;
+        if (name != client)
+            return ValidateOptionsResult.Skip;
         if (string.IsNullOrWhiteSpace(options.ConnectionString))
-            return ValidateOptionsResult.Fail($"The configuration has no \"ConnectionStrings:{client}\". Set it to member "
-                + "addresses, such as \"10.0.0.1:2181,10.0.0.2:2181\".");
+            return ValidateOptionsResult.Fail(
+                $"The configuration has no \"ConnectionStrings:{client}\". Set it to member "
+                    + "addresses, such as \"10.0.0.1:2181,10.0.0.2:2181\"."
+            );
         try
         {
             ConnectionString.Apply(options);

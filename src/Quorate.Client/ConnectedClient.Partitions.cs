@@ -42,11 +42,11 @@ internal sealed partial class ConnectedClient
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         name = name.Trim(); // group names contain no spaces, but pasted names often do
-        if (name.Equals(Name, StringComparison.OrdinalIgnoreCase)) return this;
+        if (name.Equals(Name, StringComparison.OrdinalIgnoreCase))
+            return this;
         int bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes > GroupRow.MaxNameBytes)
-            throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MaxNameBytes}.",
-                nameof(name));
+            throw new ArgumentException($"The group name has {bytes} bytes in UTF-8. The limit is {GroupRow.MaxNameBytes}.", nameof(name));
         return _groups.GetOrAdd(name, static (key, client) => new ConnectedGroup(client, key), this);
     }
 
@@ -61,8 +61,10 @@ internal sealed partial class ConnectedClient
     {
         lock (_gossipConnections)
         {
-            if (_isClosed) throw Closed();
-            if (_gossipConnections.TryGetValue(group, out var known)) return known;
+            if (_isClosed)
+                throw Closed();
+            if (_gossipConnections.TryGetValue(group, out var known))
+                return known;
             var settings = SettingsOf(_options.ConnectionString.Split(','), partition: 0, root: Root.Core.Servers);
             return _gossipConnections[group] = new GossipClientConnection(this, _options, settings, group);
         }
@@ -72,14 +74,16 @@ internal sealed partial class ConnectedClient
     public async Task ExpireSessionsAsync(CancellationToken cancellationToken)
     {
         PartitionSession[] all;
-        lock (_partitions) all = [Root, .. _partitions.Values];
+        lock (_partitions)
+            all = [Root, .. _partitions.Values];
         await Task.WhenAll(all.Select(session => SessionExpiry.RunAsync(session, cancellationToken))).ConfigureAwait(false);
     }
 
     /// <summary>Gets a partition's session, or null if the partition was never used.</summary>
     public PartitionSession? Find(int partition)
     {
-        lock (_partitions) return _partitions.GetValueOrDefault(partition);
+        lock (_partitions)
+            return _partitions.GetValueOrDefault(partition);
     }
 
     /// <summary>Gets or opens a partition's session. Returns null if the client is closed. Called only on the root's thread.</summary>
@@ -87,10 +91,13 @@ internal sealed partial class ConnectedClient
     {
         lock (_partitions)
         {
-            if (_isClosed) return null;
-            if (_partitions.TryGetValue(partition, out var known)) return known;
+            if (_isClosed)
+                return null;
+            if (_partitions.TryGetValue(partition, out var known))
+                return known;
             int[] over = [.. _partitions.Where(static p => p.Value.HasEnded).Select(static p => p.Key)]; // deleted groups
-            foreach (int number in over) _partitions.Remove(number);
+            foreach (int number in over)
+                _partitions.Remove(number);
             return _partitions[partition] = Begin(Root.Core.Servers.All, partition);
         }
     }
@@ -98,21 +105,27 @@ internal sealed partial class ConnectedClient
     private async Task ClosePartitionsAsync()
     {
         Task[] closing;
-        lock (_gossipConnections) closing = [.. _gossipConnections.Values.Select(static gossip => gossip.CloseAsync())];
+        lock (_gossipConnections)
+            closing = [.. _gossipConnections.Values.Select(static gossip => gossip.CloseAsync())];
         await Task.WhenAll(closing).ConfigureAwait(false);
         PartitionSession[] open;
-        lock (_partitions) open = [.. _partitions.Values];
-        foreach (var one in open) one.TryPost(static at => at.Core.Close());
-        foreach (var one in open) await one.Ended.ConfigureAwait(false);
+        lock (_partitions)
+            open = [.. _partitions.Values];
+        foreach (var one in open)
+            one.TryPost(static at => at.Core.Close());
+        foreach (var one in open)
+            await one.Ended.ConfigureAwait(false);
     }
 
     /// <summary>Forgets where groups are, and wakes the cores of their partitions, which end. Called on the root's thread.</summary>
     private void OnReplaced()
     {
-        foreach (var group in _groups.Values) group.Route!.Group = null;
+        foreach (var group in _groups.Values)
+            group.Route!.Group = null;
         lock (_partitions)
         {
-            foreach (var partition in _partitions.Values) partition.TryPost(static _ => { });
+            foreach (var partition in _partitions.Values)
+                partition.TryPost(static _ => { });
             _partitions.Clear();
         }
     }
@@ -121,19 +134,20 @@ internal sealed partial class ConnectedClient
         new(SettingsOf(servers, partition, partition == 0 ? null : Root.Core.Servers), Log, _driver);
 
     /// <summary>Creates the settings of a core. <paramref name="root"/> is null for the root's own core.</summary>
-    private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) => new()
-    {
-        Servers = servers,
-        WatchesAddresses = root is null,
-        Root = root,
-        Partition = partition,
-        Identity = Identity,
-        OnReplaced = OnReplaced,
-        Name = _options.ClientName,
-        User = _options.User,
-        Password = _options.Password,
-        SessionTimeoutMillis = (int)_options.SessionTimeout.TotalMilliseconds,
-        Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
-        Presence = root is null && !_options.IsHidden ? NewPresence() : null,
-    };
+    private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) =>
+        new()
+        {
+            Servers = servers,
+            WatchesAddresses = root is null,
+            Root = root,
+            Partition = partition,
+            Identity = Identity,
+            OnReplaced = OnReplaced,
+            Name = _options.ClientName,
+            User = _options.User,
+            Password = _options.Password,
+            SessionTimeoutMillis = (int)_options.SessionTimeout.TotalMilliseconds,
+            Seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
+            Presence = root is null && !_options.IsHidden ? NewPresence() : null,
+        };
 }

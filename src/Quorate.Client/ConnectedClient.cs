@@ -48,16 +48,24 @@ internal sealed partial class ConnectedClient : QuorateClient
         ConnectWait.WaitAsync(DefaultGroup.PartitionOf(Name), cancellationToken);
 
     public override Task<QuorateBackupResult> BackupAsync(
-        Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default) =>
-        CopyAsync(destination, commit: static () => { }, progress, cancellationToken);
+        Stream destination,
+        IProgress<QuorateBackupProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    ) => CopyAsync(destination, commit: static () => { }, progress, cancellationToken);
 
     /// <summary>Copies the cluster in the backup format. Only a copy with a <see cref="BackupRun.Commit"/> counts as a backup.</summary>
     public Task<QuorateBackupResult> CopyAsync(
-        Stream destination, Action? commit, IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
+        Stream destination,
+        Action? commit,
+        IProgress<QuorateBackupProgress>? progress,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(destination);
-        if (!destination.CanWrite) throw new ArgumentException("The stream is not writable.", nameof(destination));
-        return HasEnded ? Task.FromException<QuorateBackupResult>(Closed())
+        if (!destination.CanWrite)
+            throw new ArgumentException("The stream is not writable.", nameof(destination));
+        return HasEnded
+            ? Task.FromException<QuorateBackupResult>(Closed())
             : new BackupRun(_options, Root.Core.Servers.All, destination) { Commit = commit }.RunAsync(progress, cancellationToken);
     }
 
@@ -68,7 +76,8 @@ internal sealed partial class ConnectedClient : QuorateClient
         Root.TryPost(static root => root.Core.Close());
         await ClosePartitionsAsync().ConfigureAwait(false);
         await Root.Ended.ConfigureAwait(false);
-        if (Member is not null) await Member.DisposeAsync().ConfigureAwait(false);
+        if (Member is not null)
+            await Member.DisposeAsync().ConfigureAwait(false);
         await Log.FlushAsync().ConfigureAwait(false);
         await base.DisposeAsync().ConfigureAwait(false);
     }
@@ -76,28 +85,42 @@ internal sealed partial class ConnectedClient : QuorateClient
     public static Exception InternalError(Exception failure) =>
         new QuorateException("The client stopped because of an internal error. Please report it, and create a new client.", failure);
 
-    public Exception Closed() => Root.Failure is { } failure ? InternalError(failure)
-        : new ObjectDisposedException(nameof(QuorateClient), "The client was disposed. Keep one client until the application stops.");
+    public Exception Closed() =>
+        Root.Failure is { } failure
+            ? InternalError(failure)
+            : new ObjectDisposedException(nameof(QuorateClient), "The client was disposed. Keep one client until the application stops.");
 
     /// <summary>Creates the exception for a call that ended without an answer.</summary>
     public Exception Unavailable(string reason)
     {
-        if (Root.Core.IsClosed) return Closed();
-        if (Root.Core.LoginError is { Length: > 0 } denied) return NotAllowed(denied);
+        if (Root.Core.IsClosed)
+            return Closed();
+        if (Root.Core.LoginError is { Length: > 0 } denied)
+            return NotAllowed(denied);
         return NoAnswer("", SessionTimeout, reason);
     }
 
-    public QuorateNotAllowedException NotAllowed(string reason) => new(_options.Password is not ['"', .., '"'] ? reason
-        : reason + ". The quotes around the password were sent as part of the password. Remove them from the connection string.");
+    public QuorateNotAllowedException NotAllowed(string reason) =>
+        new(
+            _options.Password is not ['"', .., '"']
+                ? reason
+                : reason + ". The quotes around the password were sent as part of the password. Remove them from the connection string."
+        );
 
     /// <summary>Creates the error for a call that had no effect because no member answered. Subject and reason may be empty.</summary>
     public QuorateUnavailableException NoAnswer(string subject, TimeSpan waited, string reason)
     {
         string seconds = waited.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
         string tried = _options.ConnectionString.Replace(",", ", ", StringComparison.Ordinal);
-        string advice = Identity.Mismatch is { Length: > 0 } mismatch ? mismatch
+        string advice = Identity.Mismatch is { Length: > 0 } mismatch
+            ? mismatch
             : "Check that the addresses are correct and that a majority of the members is running.";
-        return new($"No member answered for {seconds} s{(subject.Length > 0 ? $" (request for {subject})" : "")}; tried {tried}. "
-            + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. {advice}") { IsOutage = true };
+        return new(
+            $"No member answered for {seconds} s{(subject.Length > 0 ? $" (request for {subject})" : "")}; tried {tried}. "
+                + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. {advice}"
+        )
+        {
+            IsOutage = true,
+        };
     }
 }

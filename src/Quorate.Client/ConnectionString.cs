@@ -7,7 +7,8 @@ namespace Quorate.Client;
 /// <summary>Parses connection strings of the form "HOST:PORT,HOST:PORT;name=value;name=value".</summary>
 internal static partial class ConnectionString
 {
-    private const int DefaultPort = 2181, MaxNameBytes = 512;
+    private const int DefaultPort = 2181,
+        MaxNameBytes = 512;
     private const string Example = "\"10.0.0.1:2181,10.0.0.2:2181;sessionTimeout=10s\"";
 
     /// <summary>Returns a validated copy of the options, with the values from their connection string applied.</summary>
@@ -19,14 +20,16 @@ internal static partial class ConnectionString
         bool followsSecret = false;
         for (int i = 1; i < parts.Count; i++)
         {
-            if (parts[i].Length > 0 && !TrySet(copy, tls, parts[i])) throw Unknown(parts[i], i, followsSecret);
+            if (parts[i].Length > 0 && !TrySet(copy, tls, parts[i]))
+                throw Unknown(parts[i], i, followsSecret);
             followsSecret |= Secret().IsMatch(parts[i]);
         }
         tls.Apply(copy);
         copy.ConnectionString = string.Join(',', Addresses(parts[0]));
         if (copy.SessionTimeout < TimeSpan.FromMilliseconds(1) || copy.SessionTimeout > TimeSpan.FromDays(1))
             throw new QuorateConfigurationException($"The session timeout is {copy.SessionTimeout}. It must be from 1 ms to 1 day.");
-        if (copy.OperationTimeout == Timeout.InfiniteTimeSpan) copy.OperationTimeout = null;
+        if (copy.OperationTimeout == Timeout.InfiniteTimeSpan)
+            copy.OperationTimeout = null;
         if (copy.OperationTimeout < TimeSpan.FromMilliseconds(1) || copy.OperationTimeout > TimeSpan.FromDays(1))
             throw new QuorateConfigurationException($"The operation timeout is {copy.OperationTimeout}. It must be from 1 ms to 1 day.");
         copy.ClientName ??= "";
@@ -49,7 +52,8 @@ internal static partial class ConnectionString
     private static string Address(string text)
     {
         // A colon outside of brackets begins the port; several are an IPv6 address without one.
-        int colon = text.LastIndexOf(':'), bracket = text.LastIndexOf(']');
+        int colon = text.LastIndexOf(':'),
+            bracket = text.LastIndexOf(']');
         bool hasPort = colon > bracket && (bracket >= 0 || text.IndexOf(':', StringComparison.Ordinal) == colon);
         string host = hasPort ? text[..colon] : text;
         int port = DefaultPort;
@@ -90,26 +94,34 @@ internal static partial class ConnectionString
         return new QuorateConfigurationException(
             (isName ? $"The connection string option \"{name}\" is unknown" : $"Option {position} of the connection string is unknown")
                 + ". The options are clientName, sessionTimeout, operationTimeout, user, password, "
-                + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and put a value that contains a semicolon in double quotes.");
+                + $"{TlsOptions.Names}. Write each as ;NAME=VALUE, and put a value that contains a semicolon in double quotes."
+        );
     }
 
     /// <summary>Returns false if there is no such option.</summary>
     private static bool TrySet(QuorateClientOptions options, TlsOptions tls, string part)
     {
         int equals = part.IndexOf('=', StringComparison.Ordinal);
-        string name = equals < 0 ? part : part[..equals].Trim(), value = equals < 0 ? "" : part[(equals + 1)..].Trim();
+        string name = equals < 0 ? part : part[..equals].Trim(),
+            value = equals < 0 ? "" : part[(equals + 1)..].Trim();
         value = Unquoted(name, value, part);
         // Messages and the log show other values, so a password must not end up in one.
         if (!Secret().IsMatch(name) && MisplacedPassword().IsMatch(value))
             throw new QuorateConfigurationException("The connection string needs a semicolon before its password option.");
-        if (tls.TrySet(name, value)) return true;
-        if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase)) options.ClientName = value;
-        else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase)) options.User = value;
-        else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase)) options.Password = value;
+        if (tls.TrySet(name, value))
+            return true;
+        if (name.Equals(nameof(options.ClientName), StringComparison.OrdinalIgnoreCase))
+            options.ClientName = value;
+        else if (name.Equals(nameof(options.User), StringComparison.OrdinalIgnoreCase))
+            options.User = value;
+        else if (name.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase))
+            options.Password = value;
         else if (name.Equals(nameof(options.SessionTimeout), StringComparison.OrdinalIgnoreCase))
             options.SessionTimeout = TimeOf(name, value);
-        else if (!name.Equals(nameof(options.OperationTimeout), StringComparison.OrdinalIgnoreCase)) return false;
-        else options.OperationTimeout = TimeOf(name, value);
+        else if (!name.Equals(nameof(options.OperationTimeout), StringComparison.OrdinalIgnoreCase))
+            return false;
+        else
+            options.OperationTimeout = TimeOf(name, value);
         return true;
     }
 
@@ -119,16 +131,21 @@ internal static partial class ConnectionString
     /// </summary>
     private static string Unquoted(string name, string value, string part)
     {
-        if (Quoted().Match(part) is not { Success: true } quoted) return value;
+        if (Quoted().Match(part) is not { Success: true } quoted)
+            return value;
         string inner = quoted.Groups["value"].Value;
         bool needsQuotes = inner.AsSpan().ContainsAny(';', '"') || inner != inner.Trim();
         return Secret().IsMatch(name) && !needsQuotes ? value : inner.Replace("\"\"", "\"", StringComparison.Ordinal);
     }
 
     /// <summary>A number alone is refused unless it is a day, which is how earlier releases read "1".</summary>
-    private static TimeSpan TimeOf(string name, string value) => Durations.Parse(value)
-        ?? (TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) && time <= TimeSpan.FromDays(1) ? time
-            : throw new QuorateConfigurationException($"The option {name} must be a duration such as {Durations.Examples}."));
+    private static TimeSpan TimeOf(string name, string value) =>
+        Durations.Parse(value)
+        ?? (
+            TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out var time) && time <= TimeSpan.FromDays(1)
+                ? time
+                : throw new QuorateConfigurationException($"The option {name} must be a duration such as {Durations.Examples}.")
+        );
 
     [GeneratedRegex("""\G[^;=]+=\s*"(?<value>(?:[^"]|"")*)"\s*(?=;|\z)""")]
     private static partial Regex Quoted();

@@ -121,8 +121,10 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <exception cref="QuorateNotAllowedException">The user is not an administrator, or may not read all names.</exception>
     /// <exception cref="QuorateUnavailableException">A partition stayed unavailable, or the backup could not start again.</exception>
     public virtual Task<QuorateBackupResult> BackupAsync(
-        Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        Stream destination,
+        IProgress<QuorateBackupProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Gets the API that creates, lists and deletes partition groups.</summary>
     public virtual QuorateGroups Groups => throw new NotSupportedException();
@@ -198,7 +200,8 @@ public abstract class QuorateGroup
     /// <typeparam name="TValue">The value type. A byte array is stored as it is, and other values are serialized.</typeparam>
     /// <param name="name">The name of the map.</param>
     /// <exception cref="NotSupportedException"><typeparamref name="TKey"/> is not a supported key type.</exception>
-    public virtual QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
+    public virtual QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Gets a variable that holds a single versioned value.</summary>
     /// <param name="name">The name of the variable.</param>
@@ -212,7 +215,8 @@ public abstract class QuorateGroup
     /// <typeparam name="TKey">The key type.</typeparam>
     /// <param name="name">The name of the counter map.</param>
     /// <exception cref="NotSupportedException"><typeparamref name="TKey"/> is not a supported key type.</exception>
-    public virtual QuorateCounterMap<TKey> GetCounterMap<TKey>(string name) where TKey : notnull => throw new NotSupportedException();
+    public virtual QuorateCounterMap<TKey> GetCounterMap<TKey>(string name)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Gets a list whose items are addressed by their index.</summary>
     /// <param name="name">The name of the list.</param>
@@ -232,7 +236,8 @@ public abstract class QuorateGroup
 
     /// <summary>Gets a set of distinct items.</summary>
     /// <param name="name">The name of the set.</param>
-    public virtual QuorateSet<T> GetSet<T>(string name) where T : notnull => throw new NotSupportedException();
+    public virtual QuorateSet<T> GetSet<T>(string name)
+        where T : notnull => throw new NotSupportedException();
 
     /// <summary>Gets a bounded first-in, first-out queue.</summary>
     /// <param name="name">The name of the queue.</param>
@@ -265,8 +270,8 @@ public abstract class QuorateGroup
     /// Gets a map that holds a set of small values under each key. It supports the same key types as <see cref="GetMap"/>.
     /// </summary>
     /// <param name="name">The name of the multimap.</param>
-    public virtual QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Gets an ordered topic, which delivers messages to all of its current subscribers in the same order.</summary>
     /// <param name="name">The name of the topic.</param>
@@ -300,8 +305,10 @@ public abstract class QuorateGroup
     /// <param name="kind">The kind to list, or <see langword="null"/> for all kinds.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
-        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        string prefix = "",
+        QuoratePrimitiveKind? kind = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Lists the holders and then the waiters of a lock, a reader-writer lock, a semaphore or an election.</summary>
     /// <remarks>Waiters are listed in order of arrival. A long list is read in pages and is not a snapshot.</remarks>
@@ -310,8 +317,10 @@ public abstract class QuorateGroup
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="ArgumentException">This kind of primitive has no holders.</exception>
     public virtual IAsyncEnumerable<LockRequestInfo> ListLockRequestsAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Deletes all data of a primitive, including the dead letters of a work queue. A log keeps its last position.</summary>
     /// <remarks>A large primitive is deleted in several steps. If the call fails, some entries may remain; call it again.</remarks>
@@ -322,8 +331,7 @@ public abstract class QuorateGroup
     /// <exception cref="InvalidOperationException">
     /// The primitive is a lock, semaphore, election or barrier that has holders or waiters, or an id generator, which would repeat its ids.
     /// </exception>
-    public virtual Task<bool> DeletePrimitiveAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+    public virtual Task<bool> DeletePrimitiveAsync(QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>
@@ -348,8 +356,9 @@ public abstract class QuorateGroup
     /// The callback used a fenced view whose grant is no longer held. Nothing was written.
     /// </exception>
     public virtual Task<T> TransactAsync<T>(
-        Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        Func<QuorateTransaction, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>
     /// Runs an optimistic transaction that returns no result. See <see cref="TransactAsync{T}"/> for guarantees and exceptions.
@@ -361,10 +370,13 @@ public abstract class QuorateGroup
     public Task TransactAsync(Func<QuorateTransaction, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return TransactAsync<bool>(async (transaction, token) =>
-        {
-            await work(transaction, token).ConfigureAwait(false);
-            return true;
-        }, cancellationToken);
+        return TransactAsync<bool>(
+            async (transaction, token) =>
+            {
+                await work(transaction, token).ConfigureAwait(false);
+                return true;
+            },
+            cancellationToken
+        );
     }
 }

@@ -13,14 +13,24 @@ internal static class Telemetry
     private static readonly CallbackQueue s_listeners = new("telemetry-listener");
 
     private static readonly Histogram<double> s_duration = s_meter.CreateHistogram(
-        "db.client.operation.duration", "s", "Duration of operations, including the wait for other holders.", tags: null,
-        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
+        "db.client.operation.duration",
+        "s",
+        "Duration of operations, including the wait for other holders.",
+        tags: null,
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] }
+    );
 
     private static readonly UpDownCounter<long> s_held = s_meter.CreateUpDownCounter<long>(
-        "quorate.client.grants.held", "{grant}", "Locks, permits, leaderships and work items that this process holds.");
+        "quorate.client.grants.held",
+        "{grant}",
+        "Locks, permits, leaderships and work items that this process holds."
+    );
 
     private static readonly Counter<long> s_lost = s_meter.CreateCounter<long>(
-        "quorate.client.grants.lost", "{grant}", "Grants that were lost before they were released.");
+        "quorate.client.grants.lost",
+        "{grant}",
+        "Grants that were lost before they were released."
+    );
 
     /// <summary>Gets whether there is a listener. Frequent calls need not prepare their names otherwise.</summary>
     public static bool HasListeners => s_duration.Enabled || s_source.HasListeners();
@@ -28,12 +38,14 @@ internal static class Telemetry
     /// <summary>Counts held grants. It is called on the client's thread, so the listeners are called later.</summary>
     public static void Held(int change)
     {
-        if (s_held.Enabled) s_listeners.TryPost(change > 0 ? static () => s_held.Add(1) : static () => s_held.Add(-1));
+        if (s_held.Enabled)
+            s_listeners.TryPost(change > 0 ? static () => s_held.Add(1) : static () => s_held.Add(-1));
     }
 
     public static void Lost()
     {
-        if (s_lost.Enabled) s_listeners.TryPost(static () => s_lost.Add(1));
+        if (s_lost.Enabled)
+            s_listeners.TryPost(static () => s_lost.Add(1));
     }
 
     /// <summary>Begins an operation. The span is named after the operation alone, because the names of primitives are often ids.</summary>
@@ -66,11 +78,13 @@ internal static class Telemetry
 
         public void Dispose()
         {
-            if (activity is null && !s_duration.Enabled) return;
+            if (activity is null && !s_duration.Enabled)
+                return;
             var tags = Tags();
             try
             {
-                foreach (var (key, value) in tags) activity?.SetTag(key, value);
+                foreach (var (key, value) in tags)
+                    activity?.SetTag(key, value);
                 activity?.Dispose();
                 s_duration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, tags);
             }
@@ -84,7 +98,9 @@ internal static class Telemetry
         {
             var tags = new TagList
             {
-                { "db.system.name", "quorate" }, { "db.operation.name", operation }, { "db.namespace", client.GroupName },
+                { "db.system.name", "quorate" },
+                { "db.operation.name", operation },
+                { "db.namespace", client.GroupName },
             };
             string server = client.Session?.Core.Server ?? "";
             int colon = server.LastIndexOf(':');
@@ -93,7 +109,8 @@ internal static class Telemetry
                 tags.Add("server.address", server[..colon].Trim('[', ']'));
                 tags.Add("server.port", port);
             }
-            if (_error is not null) tags.Add("error.type", _error);
+            if (_error is not null)
+                tags.Add("error.type", _error);
             return tags;
         }
     }

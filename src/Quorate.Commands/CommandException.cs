@@ -10,7 +10,8 @@ internal sealed class CommandException(string message, int code = 2) : Exception
 
     public static void ThrowIfNotAllowed(IReadOnlyList<string> allowed, string option, string value)
     {
-        if (allowed.Contains(value)) return;
+        if (allowed.Contains(value))
+            return;
         string choices = allowed.Count > 2 ? "one of " + string.Join(", ", allowed) : string.Join(" or ", allowed);
         throw new CommandException($"{option}: '{value}' is not allowed; it must be {choices}");
     }

@@ -13,11 +13,17 @@ internal sealed class Interrupt : IDisposable
     {
         foreach (var signal in new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP })
             _registrations.Add(PosixSignalRegistration.Create(signal, context =>
-            {
-                context.Cancel = true;
-                Raise(signal switch { PosixSignal.SIGINT => "Ctrl-C (SIGINT)", PosixSignal.SIGHUP => "the terminal was closed (SIGHUP)",
-                    _ => signal.ToString() });
-            }));
+                {
+                    context.Cancel = true;
+                    Raise(
+                        signal switch
+                        {
+                            PosixSignal.SIGINT => "Ctrl-C (SIGINT)",
+                            PosixSignal.SIGHUP => "the terminal was closed (SIGHUP)",
+                            _ => signal.ToString(),
+                        }
+                    );
+                }));
     }
 
     public CancellationToken Token => _source.Token;
@@ -49,7 +55,8 @@ internal sealed class Interrupt : IDisposable
 
     public void Dispose()
     {
-        foreach (var registration in _registrations) registration.Dispose();
+        foreach (var registration in _registrations)
+            registration.Dispose();
         _source.Dispose();
     }
 }

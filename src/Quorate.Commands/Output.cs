@@ -11,7 +11,8 @@ internal static class Output
         try
         {
             long lost = Interlocked.Read(ref s_lost);
-            if (lost > 0) Console.Out.WriteLine($"({lost} lines before this one could not be written)");
+            if (lost > 0)
+                Console.Out.WriteLine($"({lost} lines before this one could not be written)");
             Console.Out.WriteLine(text);
             Interlocked.Add(ref s_lost, -lost);
         }

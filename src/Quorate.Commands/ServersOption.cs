@@ -7,7 +7,8 @@ namespace Quorate.Commands;
 internal sealed class ServersOption : Option<string>
 {
     // The variable is not the option's default value, because the help would print a password in it.
-    public ServersOption() : base("--servers")
+    public ServersOption()
+        : base("--servers")
     {
         HelpName = "HOST:PORT,...";
         Description = $"Client addresses of the members; {EnvironmentSettings.Servers} replaces the default";
@@ -31,7 +32,8 @@ internal sealed class ServersOption : Option<string>
         try
         {
             var options = ConnectionString.Apply(new QuorateClientOptions { ConnectionString = Of(parsed), Tls = tls?.Of(parsed) });
-            var servers = options.ConnectionString.Split(',')
+            var servers = options
+                .ConnectionString.Split(',')
                 .Select(text => Address.Parse(text, out string reason) ?? throw Invalid(parsed, $"'{text}': {reason}"));
             return new ClusterAddresses([.. servers], options.Tls);
         }

@@ -5,7 +5,10 @@ namespace Quorate.DistributedLock;
 
 /// <summary>Implements the four acquire methods of DistributedLock's interfaces. Their timeouts also apply during an outage.</summary>
 internal class LockAcquirer<TGrant>(
-    string name, Func<CancellationToken, Task<TGrant>> acquire, Func<TimeSpan, CancellationToken, Task<TGrant?>> tryAcquire)
+    string name,
+    Func<CancellationToken, Task<TGrant>> acquire,
+    Func<TimeSpan, CancellationToken, Task<TGrant?>> tryAcquire
+)
     where TGrant : Grant
 {
     /// <summary>The time that the members get to answer, however short the caller's timeout is.</summary>
@@ -26,10 +29,11 @@ internal class LockAcquirer<TGrant>(
         RequireAsync(EnterAsync(Checked(timeout), cancellationToken), timeout);
 
     /// <returns>The timeout, or <see langword="null"/> if it is infinite.</returns>
-    private static TimeSpan? Checked(TimeSpan? timeout) => timeout == Timeout.InfiniteTimeSpan ? null
+    private static TimeSpan? Checked(TimeSpan? timeout) =>
+        timeout == Timeout.InfiniteTimeSpan ? null
         : timeout < TimeSpan.Zero || timeout?.TotalMilliseconds > int.MaxValue
             ? throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be 0 to Int32.MaxValue ms, or infinite.")
-            : timeout;
+        : timeout;
 
     private IDistributedSynchronizationHandle? Enter(TimeSpan? timeout, CancellationToken cancellationToken) =>
         Blocking.Run(() => EnterAsync(timeout, cancellationToken));
@@ -41,7 +45,8 @@ internal class LockAcquirer<TGrant>(
         bool isShort = timeout < s_roundTrip;
         try
         {
-            var grant = await Deadline.RunAsync(isShort ? s_roundTrip : timeout, AttemptAsync, static () => null, cancelable.Token)
+            var grant = await Deadline
+                .RunAsync(isShort ? s_roundTrip : timeout, AttemptAsync, static () => null, cancelable.Token)
                 .ConfigureAwait(false);
             return grant is null ? null : new AdaptedHandle(grant);
         }
@@ -59,8 +64,9 @@ internal class LockAcquirer<TGrant>(
     }
 
     private async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
-        Task<IDistributedSynchronizationHandle?> acquiring, TimeSpan? timeout) =>
-        await acquiring.ConfigureAwait(false) ?? throw TimedOut(timeout);
+        Task<IDistributedSynchronizationHandle?> acquiring,
+        TimeSpan? timeout
+    ) => await acquiring.ConfigureAwait(false) ?? throw TimedOut(timeout);
 
     private TimeoutException TimedOut(TimeSpan? timeout) =>
         new($"Could not acquire \"{name}\" within {timeout}: it was held by another caller, or the cluster was unavailable.");

@@ -21,10 +21,12 @@ public static class QuorateDistributedHandles
         {
             AdaptedHandle { Grant: ExclusiveGrant grant } => grant.Fence,
             AdaptedHandle => throw new InvalidOperationException(
-                "A read lock or a semaphore has no fence, because it has several holders at once. Use a lock or a write lock."),
+                "A read lock or a semaphore has no fence, because it has several holders at once. Use a lock or a write lock."
+            ),
             _ => throw new InvalidOperationException(
-                $"A handle of type {handle.GetType().Name} has no fence. To get a fence, acquire each lock separately from " +
-                $"a {nameof(QuorateDistributedSynchronizationProvider)}."),
+                $"A handle of type {handle.GetType().Name} has no fence. To get a fence, acquire each lock separately from "
+                    + $"a {nameof(QuorateDistributedSynchronizationProvider)}."
+            ),
         };
     }
 }

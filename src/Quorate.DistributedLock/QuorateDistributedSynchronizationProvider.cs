@@ -12,7 +12,9 @@ namespace Quorate;
 /// </summary>
 /// <param name="client">The client that holds the locks.</param>
 public sealed class QuorateDistributedSynchronizationProvider(QuorateClient client)
-    : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
+    : IDistributedLockProvider,
+        IDistributedReaderWriterLockProvider,
+        IDistributedSemaphoreProvider
 {
     private readonly QuorateClient _client = client ?? throw new ArgumentNullException(nameof(client));
 
@@ -48,7 +50,8 @@ public sealed class QuorateDistributedSynchronizationProvider(QuorateClient clie
     {
         ArgumentNullException.ThrowIfNull(name);
         byte[] bytes = Encoding.UTF8.GetBytes(name);
-        if (bytes.Length is > 0 and <= ConnectedClient.MaxNameBytes && !name.Contains('\0', StringComparison.Ordinal)) return name;
+        if (bytes.Length is > 0 and <= ConnectedClient.MaxNameBytes && !name.Contains('\0', StringComparison.Ordinal))
+            return name;
         return $"{name[..Math.Min(name.Length, 64)].Replace('\0', ' ')}... {Convert.ToHexString(SHA256.HashData(bytes))}";
     }
 }

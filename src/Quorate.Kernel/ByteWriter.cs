@@ -28,20 +28,23 @@ internal sealed class ByteWriter(int capacity = 0)
     /// <summary>Releases a scratch buffer, with its content, if it has grown beyond the specified size.</summary>
     public void Trim(int max)
     {
-        if (_buffer.Length > max) Release();
+        if (_buffer.Length > max)
+            Release();
     }
 
     public void Consume(int count)
     {
         Length -= count;
-        if (Length > 0) Buffer.BlockCopy(_buffer, count, _buffer, 0, Length);
+        if (Length > 0)
+            Buffer.BlockCopy(_buffer, count, _buffer, 0, Length);
     }
 
     /// <summary>Appends <paramref name="count"/> bytes with undefined content, and returns them for the caller to fill.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Take(int count)
     {
-        if (_buffer.Length - Length < count) Grow(count);
+        if (_buffer.Length - Length < count)
+            Grow(count);
         var span = _buffer.AsSpan(Length, count);
         Length += count;
         return span;
@@ -49,7 +52,8 @@ internal sealed class ByteWriter(int capacity = 0)
 
     public void Ensure(int count)
     {
-        if (_buffer.Length - Length < count) Grow(count);
+        if (_buffer.Length - Length < count)
+            Grow(count);
     }
 
     private void Grow(int count)
@@ -62,14 +66,23 @@ internal sealed class ByteWriter(int capacity = 0)
     }
 
     public void Bytes(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
+
     public void Byte(byte value) => Take(1)[0] = value;
+
     public void Bool(bool value) => Take(1)[0] = value ? (byte)1 : (byte)0;
+
     public void UInt16(ushort value) => BinaryPrimitives.WriteUInt16LittleEndian(Take(2), value);
+
     public void Int32(int value) => BinaryPrimitives.WriteInt32LittleEndian(Take(4), value);
+
     public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
+
     public void Int64(long value) => BinaryPrimitives.WriteInt64LittleEndian(Take(8), value);
+
     public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+
     public void Int32Big(int value) => BinaryPrimitives.WriteInt32BigEndian(Take(4), value);
+
     public void Int64Big(long value) => BinaryPrimitives.WriteInt64BigEndian(Take(8), value);
 
     /// <summary>Writes an Int32 length, followed by the bytes.</summary>
@@ -88,7 +101,10 @@ internal sealed class ByteWriter(int capacity = 0)
     }
 
     public void PatchInt32(int at, int value) => BinaryPrimitives.WriteInt32LittleEndian(_buffer.AsSpan(at), value);
+
     public void PatchUInt32(int at, uint value) => BinaryPrimitives.WriteUInt32LittleEndian(_buffer.AsSpan(at), value);
+
     public void PatchInt64(int at, long value) => BinaryPrimitives.WriteInt64LittleEndian(_buffer.AsSpan(at), value);
+
     public void PatchInt32Big(int at, int value) => BinaryPrimitives.WriteInt32BigEndian(_buffer.AsSpan(at), value);
 }

@@ -11,7 +11,16 @@ namespace Quorate.Kernel;
 /// <param name="Weight">The weight of its vote in weighted quorums. A member with weight 0 is never counted.</param>
 /// <param name="Zone">The member's zone in hierarchical quorums.</param>
 /// <param name="Key">The key that verifies its signatures in Byzantine fault-tolerant groups (pbft.md §17 H6).</param>
-public sealed record ConfiguredMember(ReplicaId Id, ulong Directory, bool Voter, string Address, bool Returning = false, byte Weight = 1, byte Zone = 0, PublicKey Key = default)
+public sealed record ConfiguredMember(
+    ReplicaId Id,
+    ulong Directory,
+    bool Voter,
+    string Address,
+    bool Returning = false,
+    byte Weight = 1,
+    byte Zone = 0,
+    PublicKey Key = default
+)
 {
     /// <summary>Gets the member's ZooKeeper server line, if it has one. Use <see cref="ServerLine.Of"/> for its current role.</summary>
     internal ServerLine? Server { get; init; }
@@ -56,9 +65,16 @@ internal sealed class ClusterConfiguration
     /// <summary>Gets the empty configuration, which a replica has before bootstrap.</summary>
     public static ClusterConfiguration None { get; } = new([]);
 
-    private const byte PlainFormat = 1, QuorumFormat = 2, KeyedFormat = 3, ServersFormat = 4;
+    private const byte PlainFormat = 1,
+        QuorumFormat = 2,
+        KeyedFormat = 3,
+        ServersFormat = 4;
 
-    public ClusterConfiguration(IEnumerable<ConfiguredMember> members, IEnumerable<ConfiguredMember>? outgoing = null, QuorumRule rule = default)
+    public ClusterConfiguration(
+        IEnumerable<ConfiguredMember> members,
+        IEnumerable<ConfiguredMember>? outgoing = null,
+        QuorumRule rule = default
+    )
     {
         Rule = rule;
         Members = [.. members.OrderBy(m => m.Id)];
@@ -82,7 +98,8 @@ internal sealed class ClusterConfiguration
     public ConfiguredMember? Find(ReplicaId id)
     {
         foreach (var m in Members)
-            if (m.Id == id) return m;
+            if (m.Id == id)
+                return m;
         return null;
     }
 
@@ -95,10 +112,11 @@ internal sealed class ClusterConfiguration
     /// </summary>
     public bool IsVoter(ReplicaId id, ulong directory) => Find(id) is { Voter: true } m && m.Directory == directory;
 
-    public ClusterConfiguration With(ConfiguredMember member) => new(Members.Where(m => m.Id != member.Id).Append(member), Outgoing, Rule)
-    {
-        Version = HasServerLines && Find(member.Id) is { } old && ServerLine.Of(old) == ServerLine.Of(member) ? Version : NextVersion,
-    };
+    public ClusterConfiguration With(ConfiguredMember member) =>
+        new(Members.Where(m => m.Id != member.Id).Append(member), Outgoing, Rule)
+        {
+            Version = HasServerLines && Find(member.Id) is { } old && ServerLine.Of(old) == ServerLine.Of(member) ? Version : NextVersion,
+        };
 
     public ClusterConfiguration Without(ReplicaId id) => new(Members.Where(m => m.Id != id), Outgoing, Rule) { Version = NextVersion };
 
@@ -108,8 +126,13 @@ internal sealed class ClusterConfiguration
     public byte[] Encode()
     {
         // Unweighted majorities keep the original format.
-        bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0), keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
-        byte format = keyed ? KeyedFormat : HasServerLines ? ServersFormat : ruled ? QuorumFormat : PlainFormat;
+        bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0),
+            keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
+        byte format =
+            keyed ? KeyedFormat
+            : HasServerLines ? ServersFormat
+            : ruled ? QuorumFormat
+            : PlainFormat;
         var w = new ByteWriter(64);
         w.Byte(format);
         if (format != PlainFormat)
@@ -133,13 +156,15 @@ internal sealed class ClusterConfiguration
     {
         var r = new ByteReader(bytes);
         byte format = r.Byte();
-        if (format is not (PlainFormat or QuorumFormat or KeyedFormat or ServersFormat)) return null;
+        if (format is not (PlainFormat or QuorumFormat or KeyedFormat or ServersFormat))
+            return null;
         var rule = format != PlainFormat ? new QuorumRule((QuorumKind)r.Byte(), r.Byte(), r.Byte()) : default;
         var members = Read(ref r, format);
         var outgoing = Read(ref r, format);
         var version = format == ServersFormat ? new EnsembleVersion(r.Int64(), r.Int64()) : default;
         return r.Ok && r.AtEnd && rule.Kind <= QuorumKind.Byzantine
-            ? new ClusterConfiguration(members, outgoing, rule) { Version = version } : null;
+            ? new ClusterConfiguration(members, outgoing, rule) { Version = version }
+            : null;
     }
 
     public override string ToString() => string.Join(",", Members.Select(m => $"{m.Id.Value}{(m.Voter ? "" : "(learner)")}={m.Address}"));
@@ -153,11 +178,14 @@ internal sealed class ClusterConfiguration
             w.UInt64(m.Directory);
             w.Byte((byte)((m.Voter ? 1 : 0) | (m.Returning ? 2 : 0)));
             w.Text(m.Address);
-            if (format == PlainFormat) continue;
+            if (format == PlainFormat)
+                continue;
             w.Byte(m.Weight);
             w.Byte(m.Zone);
-            if (format == KeyedFormat) w.Bytes(m.Key.ToBytes());
-            if (format == ServersFormat) ServerLine.Write(w, m);
+            if (format == KeyedFormat)
+                w.Bytes(m.Key.ToBytes());
+            if (format == ServersFormat)
+                ServerLine.Write(w, m);
         }
     }
 
@@ -171,9 +199,12 @@ internal sealed class ClusterConfiguration
             int flags = r.Byte();
             string address = r.Text();
             var member = new ConfiguredMember(id, directory, (flags & 1) != 0, address, (flags & 2) != 0);
-            if (format != PlainFormat) member = member with { Weight = r.Byte(), Zone = r.Byte() };
-            if (format == KeyedFormat && r.Bytes(PublicKey.Bytes) is { Length: PublicKey.Bytes } key) member = member with { Key = PublicKey.Of(key) };
-            if (format == ServersFormat) member = member with { Server = ServerLine.Read(ref r, member) };
+            if (format != PlainFormat)
+                member = member with { Weight = r.Byte(), Zone = r.Byte() };
+            if (format == KeyedFormat && r.Bytes(PublicKey.Bytes) is { Length: PublicKey.Bytes } key)
+                member = member with { Key = PublicKey.Of(key) };
+            if (format == ServersFormat)
+                member = member with { Server = ServerLine.Read(ref r, member) };
             members[i] = member;
         }
         return members;

@@ -13,9 +13,11 @@ namespace Quorate.Kernel;
 /// </summary>
 internal static class Crc32C
 {
-    private const int Lane = 128, LaneWords = Lane / sizeof(ulong);
+    private const int Lane = 128,
+        LaneWords = Lane / sizeof(ulong);
 
-    private static readonly Vector128<ulong> s_overOne = Vector128.CreateScalar((ulong)Ahead(Lane)), s_overTwo = Vector128.CreateScalar((ulong)Ahead(2 * Lane));
+    private static readonly Vector128<ulong> s_overOne = Vector128.CreateScalar((ulong)Ahead(Lane)),
+        s_overTwo = Vector128.CreateScalar((ulong)Ahead(2 * Lane));
 
     public static uint Of(ReadOnlySpan<byte> bytes) => ~Continue(~0u, bytes);
 
@@ -30,7 +32,8 @@ internal static class Crc32C
         if (Pclmulqdq.IsSupported && Sse42.X64.IsSupported && bytes.Length >= 3 * Lane)
         {
             var (overOne, overTwo) = (s_overOne, s_overTwo);
-            for (; bytes.Length >= 3 * Lane; bytes = bytes[(3 * Lane)..]) state = ThreeLanes(state, bytes, overOne, overTwo);
+            for (; bytes.Length >= 3 * Lane; bytes = bytes[(3 * Lane)..])
+                state = ThreeLanes(state, bytes, overOne, overTwo);
         }
         while (bytes.Length >= 8)
         {
@@ -42,14 +45,17 @@ internal static class Crc32C
             state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt32LittleEndian(bytes));
             bytes = bytes[4..];
         }
-        foreach (byte b in bytes) state = BitOperations.Crc32C(state, b);
+        foreach (byte b in bytes)
+            state = BitOperations.Crc32C(state, b);
         return state;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint ThreeLanes(uint state, ReadOnlySpan<byte> bytes, Vector128<ulong> overOne, Vector128<ulong> overTwo)
     {
-        ulong first = state, second = 0, third = 0;
+        ulong first = state,
+            second = 0,
+            third = 0;
         var words = MemoryMarshal.Cast<byte, ulong>(bytes[..(3 * Lane)]); // its length is constant, so the loop needs no bounds checks
         for (int i = 0; i < LaneWords; i++)
         {
@@ -62,7 +68,8 @@ internal static class Crc32C
 
     /// <summary>Advances a checksum over a fixed number of zeros. CRCs are linear, so the lanes can then be combined.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong Over(ulong sum, Vector128<ulong> ahead) => Sse42.X64.Crc32(0, Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(sum), ahead, 0).ToScalar());
+    private static ulong Over(ulong sum, Vector128<ulong> ahead) =>
+        Sse42.X64.Crc32(0, Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(sum), ahead, 0).ToScalar());
 
     /// <summary>
     /// Computes x^(8n - 33) modulo the polynomial, bit-reflected. The 33 compensates for the instruction's multiplication by x^32, and for
@@ -71,7 +78,8 @@ internal static class Crc32C
     private static uint Ahead(int bytes)
     {
         uint power = 1u << 31;
-        for (int i = 0; i < 8 * bytes - 33; i++) power = (power >> 1) ^ ((power & 1) * 0x82F63B78);
+        for (int i = 0; i < 8 * bytes - 33; i++)
+            power = (power >> 1) ^ ((power & 1) * 0x82F63B78);
         return power;
     }
 }

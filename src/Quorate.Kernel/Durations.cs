@@ -15,12 +15,15 @@ internal static partial class Durations
     public static TimeSpan? Parse(string text)
     {
         text = text.Trim();
-        if (Clock().IsMatch(text)) return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var span) ? span : null;
+        if (Clock().IsMatch(text))
+            return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var span) ? span : null;
         var match = WithUnit().Match(text);
-        if (!match.Success || MillisOf(match.Groups["unit"].Value) is not { } unit) return null;
+        if (!match.Success || MillisOf(match.Groups["unit"].Value) is not { } unit)
+            return null;
         decimal millis = unit * decimal.Parse(match.Groups["number"].Value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture);
         return millis <= TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond
-            ? TimeSpan.FromTicks((long)(millis * TimeSpan.TicksPerMillisecond)) : null;
+            ? TimeSpan.FromTicks((long)(millis * TimeSpan.TicksPerMillisecond))
+            : null;
     }
 
     /// <summary>Parses a duration, or a number of seconds.</summary>
@@ -28,15 +31,16 @@ internal static partial class Durations
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double seconds) ? seconds : Parse(text)?.TotalSeconds;
 
     /// <summary>Gets the milliseconds of a unit, or <see langword="null"/> if there is no such unit.</summary>
-    public static long? MillisOf(string unit) => unit.ToLowerInvariant() switch
-    {
-        "ms" or "msec" or "millis" or "milliseconds" => 1,
-        "s" or "sec" or "second" or "seconds" => 1_000,
-        "m" or "min" or "minute" or "minutes" => 60_000,
-        "h" or "hour" or "hours" => 3_600_000,
-        "d" or "day" or "days" => 86_400_000,
-        _ => null,
-    };
+    public static long? MillisOf(string unit) =>
+        unit.ToLowerInvariant() switch
+        {
+            "ms" or "msec" or "millis" or "milliseconds" => 1,
+            "s" or "sec" or "second" or "seconds" => 1_000,
+            "m" or "min" or "minute" or "minutes" => 60_000,
+            "h" or "hour" or "hours" => 3_600_000,
+            "d" or "day" or "days" => 86_400_000,
+            _ => null,
+        };
 
     [GeneratedRegex(@"^(?<number>[0-9]{1,15}(\.[0-9]{0,9})?|\.[0-9]{1,9})\s*(?<unit>[A-Za-z]+)$")]
     private static partial Regex WithUnit();

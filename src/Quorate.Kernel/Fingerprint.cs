@@ -19,12 +19,18 @@ internal struct Fingerprint
 
     /// <summary>Adds three related numbers with a single mixing step, for hot paths.</summary>
     public void Add(long a, long b, long c) =>
-        Add((ulong)a * 0x9E3779B97F4A7C15 ^ ulong.RotateLeft((ulong)b * 0xC2B2AE3D27D4EB4F, 29) ^ ulong.RotateLeft((ulong)c * 0x165667B19E3779F9, 47));
+        Add(
+            (ulong)a * 0x9E3779B97F4A7C15
+                ^ ulong.RotateLeft((ulong)b * 0xC2B2AE3D27D4EB4F, 29)
+                ^ ulong.RotateLeft((ulong)c * 0x165667B19E3779F9, 47)
+        );
+
     public void Add(bool value) => Add(value ? 1UL : 2UL);
 
     public void Add(ReadOnlySpan<byte> bytes)
     {
         Add((ulong)bytes.Length);
-        foreach (byte b in bytes) Add((ulong)b);
+        foreach (byte b in bytes)
+            Add((ulong)b);
     }
 }

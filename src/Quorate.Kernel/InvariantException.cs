@@ -17,14 +17,16 @@ internal static class Invariant
     /// <summary>Throws <see cref="InvariantException"/> unless <paramref name="holds"/>.</summary>
     public static void That(bool holds, string name, string detail = "")
     {
-        if (!holds) throw new InvariantException(name, detail);
+        if (!holds)
+            throw new InvariantException(name, detail);
     }
 
     /// <summary>Formats the message only on failure, so hot paths pay only for the condition.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void That(bool holds, string name, [InterpolatedStringHandlerArgument(nameof(holds))] InvariantMessageHandler detail)
     {
-        if (!holds) Break(name, detail);
+        if (!holds)
+            Break(name, detail);
     }
 
     private static void Break(string name, InvariantMessageHandler detail) => throw new InvariantException(name, detail.ToString());
@@ -44,7 +46,11 @@ internal readonly struct InvariantMessageHandler
     }
 
     public void AppendLiteral(string value) => _text!.Append(value);
+
     public void AppendFormatted<T>(T value) => _text!.Append(CultureInfo.InvariantCulture, $"{value}");
-    public void AppendFormatted<T>(T value, string? format) where T : IFormattable => _text!.Append(value.ToString(format, CultureInfo.InvariantCulture));
+
+    public void AppendFormatted<T>(T value, string? format)
+        where T : IFormattable => _text!.Append(value.ToString(format, CultureInfo.InvariantCulture));
+
     public override string ToString() => _text?.ToString() ?? "";
 }

@@ -20,9 +20,24 @@ internal sealed class LatencyHistogram
 
     /// <summary>Gets the inclusive upper bounds of the buckets. One more bucket holds all longer durations.</summary>
     public static ReadOnlySpan<int> BoundsMicros =>
-    [
-        100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000,
-    ];
+        [
+            100,
+            250,
+            500,
+            1_000,
+            2_500,
+            5_000,
+            10_000,
+            25_000,
+            50_000,
+            100_000,
+            250_000,
+            500_000,
+            1_000_000,
+            2_500_000,
+            5_000_000,
+            10_000_000,
+        ];
 
     public long SumMicros { get; private set; }
 
@@ -35,7 +50,8 @@ internal sealed class LatencyHistogram
     public void Add(long micros, int count = 1)
     {
         int bucket = 0;
-        while (bucket < BoundsMicros.Length && micros > BoundsMicros[bucket]) bucket++;
+        while (bucket < BoundsMicros.Length && micros > BoundsMicros[bucket])
+            bucket++;
         _counts[bucket] += count;
         SumMicros += Math.Max(0, micros) * count;
     }
@@ -44,14 +60,16 @@ internal sealed class LatencyHistogram
     public long CountUpTo(int boundMicros)
     {
         long count = 0;
-        for (int i = 0; i < BoundsMicros.Length && BoundsMicros[i] <= boundMicros; i++) count += _counts[i];
+        for (int i = 0; i < BoundsMicros.Length && BoundsMicros[i] <= boundMicros; i++)
+            count += _counts[i];
         return count;
     }
 
     public LatencyHistogram Copy()
     {
         var copy = new LatencyHistogram { SumMicros = SumMicros };
-        for (int i = 0; i < _counts.Length; i++) copy._counts[i] = _counts[i];
+        for (int i = 0; i < _counts.Length; i++)
+            copy._counts[i] = _counts[i];
         return copy;
     }
 }

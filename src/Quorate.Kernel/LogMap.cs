@@ -13,13 +13,15 @@ internal sealed class LogMap
     private TermRun[] _runs = new TermRun[4];
     private int _runCount;
     private LogBytes _upTo = new(); // payload bytes of the entries up to and including BeginIndex + 1 + i, from an arbitrary base
-    private long _base, _total;     // the same of BeginIndex and of Last
+    private long _base,
+        _total; // the same of BeginIndex and of Last
 
     public long BeginIndex { get; private set; }
     public ulong BeginTerm { get; private set; }
     public long First => BeginIndex + 1;
     public long Last { get; private set; }
     public ulong LastTerm => _runCount == 0 ? BeginTerm : _runs[_runCount - 1].Term;
+
     /// <summary>Gets a counter that increases with every change, so that callers can skip repeated checks.</summary>
     public long Changes { get; private set; }
 
@@ -41,7 +43,8 @@ internal sealed class LogMap
     public bool TryTermOf(long index, out ulong term)
     {
         term = 0;
-        if (index < BeginIndex || index > Last) return false;
+        if (index < BeginIndex || index > Last)
+            return false;
         term = index == BeginIndex ? BeginTerm : _runs[RunOf(index)].Term;
         return true;
     }
@@ -58,7 +61,8 @@ internal sealed class LogMap
         while (index > BeginIndex)
         {
             var run = _runs[RunOf(index)];
-            if (run.Term <= term) return index;
+            if (run.Term <= term)
+                return index;
             index = run.First - 1;
         }
         return BeginIndex;
@@ -74,8 +78,10 @@ internal sealed class LogMap
     /// <summary>Assigns a new term to existing entries: the same values under a new ballot (paxos.md §4.3.5).</summary>
     public void Stamp(long first, long last, ulong term)
     {
-        if (last < first) return;
-        if (first <= BeginIndex || last > Last) throw new ArgumentOutOfRangeException(nameof(first), first, "The index is not in the log.");
+        if (last < first)
+            return;
+        if (first <= BeginIndex || last > Last)
+            throw new ArgumentOutOfRangeException(nameof(first), first, "The index is not in the log.");
         Changes++;
         var old = _runs;
         int count = _runCount;
@@ -84,18 +90,23 @@ internal sealed class LogMap
         for (int i = 0; i < count; i++)
         {
             long end = i + 1 < count ? old[i + 1].First - 1 : Last;
-            if (old[i].First < first) AddRun(old[i].First, old[i].Term);
-            if (old[i].First <= first && end >= first) AddRun(first, term);
-            if (end > last) AddRun(Math.Max(old[i].First, last + 1), old[i].Term);
+            if (old[i].First < first)
+                AddRun(old[i].First, old[i].Term);
+            if (old[i].First <= first && end >= first)
+                AddRun(first, term);
+            if (end > last)
+                AddRun(Math.Max(old[i].First, last + 1), old[i].Term);
         }
     }
 
     /// <summary>Replaces one existing entry, and keeps later ones.</summary>
     public void Put(long index, ulong term, int payloadBytes)
     {
-        if (!Matches(index, term)) Stamp(index, index, term);
+        if (!Matches(index, term))
+            Stamp(index, index, term);
         long more = payloadBytes - BytesOf(index, index);
-        if (more == 0) return;
+        if (more == 0)
+            return;
         Changes++;
         _upTo.Change(index - First, more);
         _total += more;
@@ -113,24 +124,30 @@ internal sealed class LogMap
     /// <summary>Forgets every entry above <paramref name="last"/>.</summary>
     public void TruncateAfter(long last)
     {
-        if (last >= Last) return;
-        if (last < BeginIndex) throw new ArgumentOutOfRangeException(nameof(last), last, "The index is before the start of the log.");
+        if (last >= Last)
+            return;
+        if (last < BeginIndex)
+            throw new ArgumentOutOfRangeException(nameof(last), last, "The index is before the start of the log.");
         Changes++;
         Last = last;
         _total = BytesUpTo(last);
         _upTo.Truncate(last - BeginIndex);
-        while (_runCount > 0 && _runs[_runCount - 1].First > last) _runCount--;
+        while (_runCount > 0 && _runs[_runCount - 1].First > last)
+            _runCount--;
     }
 
     /// <summary>Returns the lowest start of the log that keeps at most the given payload bytes up to an index.</summary>
     public long TrailingBegin(long index, long bytes)
     {
-        long low = BeginIndex, high = index;
+        long low = BeginIndex,
+            high = index;
         while (low < high)
         {
             long middle = low + (high - low) / 2;
-            if (BytesOf(middle + 1, index) <= bytes) high = middle;
-            else low = middle + 1;
+            if (BytesOf(middle + 1, index) <= bytes)
+                high = middle;
+            else
+                low = middle + 1;
         }
         return low;
     }
@@ -139,7 +156,8 @@ internal sealed class LogMap
     public void BeginAt(long index, ulong term)
     {
         BeginAt(index);
-        if (index != BeginIndex || BeginTerm == term) return;
+        if (index != BeginIndex || BeginTerm == term)
+            return;
         Changes++;
         BeginTerm = term;
     }
@@ -147,16 +165,21 @@ internal sealed class LogMap
     /// <summary>Moves the start of the log up to <paramref name="index"/>, and keeps the term of that entry.</summary>
     public void BeginAt(long index)
     {
-        if (index <= BeginIndex) return;
-        if (!TryTermOf(index, out ulong term)) throw new ArgumentOutOfRangeException(nameof(index), index, "The index is not in the log.");
+        if (index <= BeginIndex)
+            return;
+        if (!TryTermOf(index, out ulong term))
+            throw new ArgumentOutOfRangeException(nameof(index), index, "The index is not in the log.");
         Changes++;
         _base = BytesUpTo(index);
         int run = RunOf(index);
-        if (run + 1 < _runCount && _runs[run + 1].First == index + 1) run++;
-        else if (index == Last) run = _runCount;
+        if (run + 1 < _runCount && _runs[run + 1].First == index + 1)
+            run++;
+        else if (index == Last)
+            run = _runCount;
         Array.Copy(_runs, run, _runs, 0, _runCount - run);
         _runCount -= run;
-        if (_runCount > 0 && _runs[0].First <= index) _runs[0] = _runs[0] with { First = index + 1 };
+        if (_runCount > 0 && _runs[0].First <= index)
+            _runs[0] = _runs[0] with { First = index + 1 };
         _upTo.DropFirst(index - BeginIndex);
         BeginIndex = index;
         BeginTerm = term;
@@ -168,19 +191,29 @@ internal sealed class LogMap
     /// <summary>Gets the last index of the longest range within a payload limit. The range has at least its first entry.</summary>
     public long LastWithin(long first, long maxBytes)
     {
-        long limit = BytesUpTo(first - 1) + maxBytes, low = first, high = Last;
+        long limit = BytesUpTo(first - 1) + maxBytes,
+            low = first,
+            high = Last;
         while (low < high)
         {
             long middle = low + (high - low + 1) / 2;
-            if (BytesUpTo(middle) <= limit) low = middle;
-            else high = middle - 1;
+            if (BytesUpTo(middle) <= limit)
+                low = middle;
+            else
+                high = middle - 1;
         }
         return low;
     }
 
     public LogMap Copy()
     {
-        var copy = new LogMap { BeginIndex = BeginIndex, BeginTerm = BeginTerm, Last = Last, Changes = Changes };
+        var copy = new LogMap
+        {
+            BeginIndex = BeginIndex,
+            BeginTerm = BeginTerm,
+            Last = Last,
+            Changes = Changes,
+        };
         copy._runs = (TermRun[])_runs.Clone();
         copy._runCount = _runCount;
         copy._upTo = _upTo.Copy();
@@ -199,13 +232,16 @@ internal sealed class LogMap
             print.Add(_runs[i].First);
             print.Add(_runs[i].Term);
         }
-        for (long i = First; i <= Last; i++) print.Add(BytesUpTo(i) - _base);
+        for (long i = First; i <= Last; i++)
+            print.Add(BytesUpTo(i) - _base);
     }
 
     private void AddRun(long first, ulong term)
     {
-        if (_runCount > 0 && _runs[_runCount - 1].Term == term) return;
-        if (_runCount == _runs.Length) Array.Resize(ref _runs, _runCount * 2);
+        if (_runCount > 0 && _runs[_runCount - 1].Term == term)
+            return;
+        if (_runCount == _runs.Length)
+            Array.Resize(ref _runs, _runCount * 2);
         _runs[_runCount++] = new TermRun(first, term);
     }
 
@@ -213,12 +249,15 @@ internal sealed class LogMap
 
     private int RunOf(long index)
     {
-        int low = 0, high = _runCount - 1;
+        int low = 0,
+            high = _runCount - 1;
         while (low < high)
         {
             int middle = (low + high + 1) / 2;
-            if (_runs[middle].First <= index) low = middle;
-            else high = middle - 1;
+            if (_runs[middle].First <= index)
+                low = middle;
+            else
+                high = middle - 1;
         }
         return low;
     }

@@ -11,7 +11,8 @@ internal sealed class PayloadChunks
 
     public Payload Copy(ReadOnlySpan<byte> bytes, uint checksum)
     {
-        if (bytes.Length > ChunkBytes / 4) return new Payload(bytes.ToArray(), 0, bytes.Length, checksum);
+        if (bytes.Length > ChunkBytes / 4)
+            return new Payload(bytes.ToArray(), 0, bytes.Length, checksum);
         if (_chunk.Length - _used < bytes.Length)
         {
             _chunk = new byte[ChunkBytes];

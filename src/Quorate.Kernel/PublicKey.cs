@@ -40,7 +40,13 @@ public readonly record struct PublicKey
     public static PublicKey? Parse(string text)
     {
         Span<byte> point = stackalloc byte[Bytes + 2];
-        return Convert.TryFromBase64String(text, point, out int length) && length == Bytes && Of(point[..Bytes]) is { IsNone: false } key && key._text == text ? key : null;
+        return
+            Convert.TryFromBase64String(text, point, out int length)
+            && length == Bytes
+            && Of(point[..Bytes]) is { IsNone: false } key
+            && key._text == text
+            ? key
+            : null;
     }
 
     /// <summary>Copies the coordinates of the key to a new array.</summary>

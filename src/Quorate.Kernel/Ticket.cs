@@ -14,7 +14,10 @@ internal readonly record struct Ticket(long Value) : IComparable<Ticket>
     public int CompareTo(Ticket other) => Value.CompareTo(other.Value);
 
     public static bool operator <(Ticket a, Ticket b) => a.Value < b.Value;
+
     public static bool operator >(Ticket a, Ticket b) => a.Value > b.Value;
+
     public static bool operator <=(Ticket a, Ticket b) => a.Value <= b.Value;
+
     public static bool operator >=(Ticket a, Ticket b) => a.Value >= b.Value;
 }

@@ -40,7 +40,8 @@ internal interface ITurnWatch
 /// </summary>
 internal static class TurnParts
 {
-    [ThreadStatic] private static ITurnWatch? t_watch;
+    [ThreadStatic]
+    private static ITurnWatch? t_watch;
 
     public static void WatchedBy(ITurnWatch? watch) => t_watch = watch;
 

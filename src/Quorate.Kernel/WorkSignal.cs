@@ -16,6 +16,7 @@ internal sealed class WorkSignal
 
     public void Raise()
     {
-        if (_visitAt is not null) _visitAt[_index] = Raised;
+        if (_visitAt is not null)
+            _visitAt[_index] = Raised;
     }
 }

@@ -30,9 +30,12 @@ internal sealed partial class PartitionStateMachine : IBucketedMachine, IDirectM
             trees = r.Position;
         var rest = new ByteReader(rows[trees..]);
         bool isSpaces = rest.Int32() == RowStore.SliceMark && rest.Ok;
-        if (isSpaces) Store.RestoreBucket(rest.Bytes(rest.Remaining));
-        else trees = rows.Length;
-        if (trees > 0) tree.RestoreBucket(rows[..trees]);
+        if (isSpaces)
+            Store.RestoreBucket(rest.Bytes(rest.Remaining));
+        else
+            trees = rows.Length;
+        if (trees > 0)
+            tree.RestoreBucket(rows[..trees]);
     }
 
     public void BeginAnonymousRequest(ByteWriter request) => tree.BeginAnonymousRequest(request);

@@ -31,8 +31,10 @@ internal sealed partial class PartitionStateMachine
         while (r.Int32() == RowStore.SliceMark && r.Ok)
         {
             var piece = r.Sized();
-            if (r.Failed || !Store.RestoreSlice(piece)) return false;
-            if (r.AtEnd) return true;
+            if (r.Failed || !Store.RestoreSlice(piece))
+                return false;
+            if (r.AtEnd)
+                return true;
             slice = r.Bytes(r.Remaining);
             r = new ByteReader(slice);
         }

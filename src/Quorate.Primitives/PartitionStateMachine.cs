@@ -9,18 +9,27 @@ namespace Quorate.Primitives;
 /// select one of them. While the row store is empty, digest, snapshots and transactions are byte for byte those of the tree.
 /// </summary>
 internal sealed partial class PartitionStateMachine(DataTree tree, RowStore space)
-    : IStateMachine, ISlicedMachine, ISweepingMachine, IConfigurableMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
-        IIdIssuingMachine, IRevokingMachine
+    : IStateMachine,
+        ISlicedMachine,
+        ISweepingMachine,
+        IConfigurableMachine,
+        INumberingMachine,
+        IPreparingMachine,
+        IFencingMachine,
+        IIdIssuingMachine,
+        IRevokingMachine
 {
     private bool _treeEnded;
 
     /// <param name="own">The functions of custom primitives, by kind.</param>
-    public PartitionStateMachine(TreeOptions? options = null, IEventLog? eventLog = null,
+    public PartitionStateMachine(
+        TreeOptions? options = null,
+        IEventLog? eventLog = null,
         IReadOnlyDictionary<string, CustomFunction>? own = null,
-        IViewRules? views = null, RowStoreLimits? limits = null)
-        : this(new DataTree(options, eventLog), new RowStore(PrimitiveKinds.All(own, views), limits))
-    {
-    }
+        IViewRules? views = null,
+        RowStoreLimits? limits = null
+    )
+        : this(new DataTree(options, eventLog), new RowStore(PrimitiveKinds.All(own, views), limits)) { }
 
     public DataTree Tree => tree;
 
@@ -28,8 +37,10 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
-        if (PrimitiveRequest.Is(request)) Store.Prepare(context, request, transaction);
-        else tree.Prepare(context, request, transaction);
+        if (PrimitiveRequest.Is(request))
+            Store.Prepare(context, request, transaction);
+        else
+            tree.Prepare(context, request, transaction);
     }
 
     public long RevokedBy(ReadOnlySpan<byte> transaction, long zxid) => Revocations.RevokedBy(transaction, zxid);
@@ -38,7 +49,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public bool PrepareSessionEnd(long sequence, long session, int max)
     {
-        if (!tree.PrepareSessionEnd(sequence, session, max)) return false;
+        if (!tree.PrepareSessionEnd(sequence, session, max))
+            return false;
         Store.PrepareSessionEnd(sequence, session);
         return true;
     }
@@ -57,8 +69,10 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
     {
-        if (transaction.Length > 0 && transaction[0] == RowStore.TransactionMark) Store.Apply(context, transaction, result);
-        else tree.Apply(context, transaction, sink, result);
+        if (transaction.Length > 0 && transaction[0] == RowStore.TransactionMark)
+            Store.Apply(context, transaction, result);
+        else
+            tree.Apply(context, transaction, sink, result);
     }
 
     public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) =>
@@ -69,7 +83,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
         if (!_treeEnded)
         {
             _treeEnded = tree.ApplySessionEnd(context, session, sink, max);
-            if (!_treeEnded) return false;
+            if (!_treeEnded)
+                return false;
         }
         _treeEnded = !Store.ApplySessionEnd(context, session, max);
         return !_treeEnded;

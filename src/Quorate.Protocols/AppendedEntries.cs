@@ -14,9 +14,12 @@ internal sealed class AppendedEntries
     public bool Add(long index, ulong term, ulong prevTerm, EntryKind kind, uint checksum)
     {
         var entry = new Written(term, prevTerm, kind, checksum);
-        while (_first.Count <= index) _first.Add(default);
-        if (_first[(int)index].Term == 0) _first[(int)index] = entry;
-        else if (_first[(int)index].Term != term) _others.TryAdd((index, term), entry);
+        while (_first.Count <= index)
+            _first.Add(default);
+        if (_first[(int)index].Term == 0)
+            _first[(int)index] = entry;
+        else if (_first[(int)index].Term != term)
+            _others.TryAdd((index, term), entry);
         return At(index, term) == entry;
     }
 

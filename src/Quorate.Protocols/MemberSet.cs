@@ -8,9 +8,16 @@ internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : 
 {
     public static MemberSet Of(ReplicaId id)
     {
-        if (id.IsNone) return default;
+        if (id.IsNone)
+            return default;
         ulong bit = 1UL << (id.Value & 63);
-        return (id.Value >> 6) switch { 0 => new(bit, 0, 0, 0), 1 => new(0, bit, 0, 0), 2 => new(0, 0, bit, 0), _ => new(0, 0, 0, bit) };
+        return (id.Value >> 6) switch
+        {
+            0 => new(bit, 0, 0, 0),
+            1 => new(0, bit, 0, 0),
+            2 => new(0, 0, bit, 0),
+            _ => new(0, 0, 0, bit),
+        };
     }
 
     public bool IsEmpty => (A | B | C | D) == 0;
@@ -22,7 +29,8 @@ internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : 
     {
         get
         {
-            foreach (var id in this) return id;
+            foreach (var id in this)
+                return id;
             return ReplicaId.None;
         }
     }
@@ -71,8 +79,14 @@ internal readonly record struct MemberSet(ulong A, ulong B, ulong C, ulong D) : 
         {
             while (_left == 0)
             {
-                if (++_word > 3) return false;
-                _left = _word switch { 1 => set.B, 2 => set.C, _ => set.D };
+                if (++_word > 3)
+                    return false;
+                _left = _word switch
+                {
+                    1 => set.B,
+                    2 => set.C,
+                    _ => set.D,
+                };
             }
             Current = new ReplicaId((byte)(_word * 64 + BitOperations.TrailingZeroCount(_left)));
             _left &= _left - 1;

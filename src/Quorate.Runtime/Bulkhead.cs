@@ -24,21 +24,25 @@ internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFro
     /// </summary>
     public bool TryContain(Exception broken)
     {
-        if (store.Journal.IsHalfGathered || broken is OutOfMemoryException) return false;
+        if (store.Journal.IsHalfGathered || broken is OutOfMemoryException)
+            return false;
         frontends.OnBroken(partition, broken);
         mesh.CancelUnended();
         Signal.Raise();
 #if MUTANTS
-        if (Mutants.On(Mutant.BrokenGoesOn)) return true;
+        if (Mutants.On(Mutant.BrokenGoesOn))
+            return true;
 #endif
-        if (Failure is null) (Failure, FailureDetails) = (Describe(broken), broken.ToString());
+        if (Failure is null)
+            (Failure, FailureDetails) = (Describe(broken), broken.ToString());
         return true;
     }
 
     /// <summary>Describes a violated invariant by its name, and any other exception by its type and origin.</summary>
     private static string Describe(Exception broken)
     {
-        if (broken is InvariantException rule) return $"the rule {rule.Name} is broken ({rule.Message[(rule.Name.Length + 2)..]})";
+        if (broken is InvariantException rule)
+            return $"the rule {rule.Name} is broken ({rule.Message[(rule.Name.Length + 2)..]})";
         string where = broken.StackTrace?.Split('\n')[0].Trim() ?? "";
         return $"{broken.GetType().Name} {where}: {broken.Message.ReplaceLineEndings(" ")}";
     }

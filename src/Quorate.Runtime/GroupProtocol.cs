@@ -79,45 +79,87 @@ internal sealed record AgreementOptions
 /// <param name="EntriesAreVotes">See <see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/>.</param>
 /// <param name="Keyed">Whether members sign their messages. Such a group is formed from a keys file (<see cref="Signatures.KeyedGroup"/>)
 /// and uses <see cref="QuorumKind.Byzantine"/> quorums.</param>
-internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, Func<IProtocolCodec> MakeCodec, bool CountsByRule = false,
-    bool EntriesAreVotes = false, bool Keyed = false)
+internal sealed record GroupProtocol(
+    string Name,
+    Func<IProtocolCore> MakeCore,
+    Func<IProtocolCodec> MakeCodec,
+    bool CountsByRule = false,
+    bool EntriesAreVotes = false,
+    bool Keyed = false
+)
 {
     private static readonly Func<AgreementOptions, GroupProtocol>[] s_all =
     [
-        o => Raft(new RaftOptions
-        {
-            MaxInflightBytes = o.InflightBytes, MaxAppendBytes = o.AppendBytes,
-            HeartbeatMicros = o.HeartbeatMicros, ElectionTimeoutMicros = o.ElectionTimeoutMicros,
-            ElectionSpreadMicros = o.ElectionSpreadMicros, Rotation = o.Rotation,
-            ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
-        }),
-        o => MultiPaxos(new MultiPaxosOptions
-        {
-            MaxInflightBytes = o.InflightBytes, MaxAppendBytes = o.AppendBytes,
-            HeartbeatMicros = o.HeartbeatMicros, ElectionTimeoutMicros = o.ElectionTimeoutMicros,
-            ElectionSpreadMicros = o.ElectionSpreadMicros, Rotation = o.Rotation,
-            FetchMicros = o.ElectionTimeoutMicros,
-            ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
-        }),
-        o => Zab(new ZabOptions
-        {
-            MaxInflightBytes = o.InflightBytes, MaxAppendBytes = o.AppendBytes,
-            HeartbeatMicros = o.HeartbeatMicros, SilenceMicros = o.ElectionTimeoutMicros,
-            ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
-            Election = o.Election, Elections = new ElectionOptions { WaitMicros = o.ElectionWaitMicros },
-        }),
-        o => Totem(new TotemOptions
-        {
-            ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, MaxEntryBytes = o.MaxEntryBytes, TrailingBytes = o.TrailingBytes,
-        }),
-        o => Pbft(new PbftOptions
-        {
-            ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros, TrailingBytes = o.TrailingBytes, CheckpointEvery = o.CheckpointEvery,
-            Window = 2 * o.CheckpointEvery, SnapshotBytes = o.SnapshotBytes,
-            RotateEvery = o.Rules.RotateEvery, FastReads = o.Rules.FastReads,
-            MaxEnvelopeBytes = o.MaxEntryBytes - Limits.PbftProofBytes,
-            MaxBatchBytes = Math.Min(Limits.PbftMaxBatchBytes, o.MaxEntryBytes - Limits.PbftProofBytes),
-        }),
+        o =>
+            Raft(
+                new RaftOptions
+                {
+                    MaxInflightBytes = o.InflightBytes,
+                    MaxAppendBytes = o.AppendBytes,
+                    HeartbeatMicros = o.HeartbeatMicros,
+                    ElectionTimeoutMicros = o.ElectionTimeoutMicros,
+                    ElectionSpreadMicros = o.ElectionSpreadMicros,
+                    Rotation = o.Rotation,
+                    ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros,
+                    MaxEntryBytes = o.MaxEntryBytes,
+                    TrailingBytes = o.TrailingBytes,
+                }
+            ),
+        o =>
+            MultiPaxos(
+                new MultiPaxosOptions
+                {
+                    MaxInflightBytes = o.InflightBytes,
+                    MaxAppendBytes = o.AppendBytes,
+                    HeartbeatMicros = o.HeartbeatMicros,
+                    ElectionTimeoutMicros = o.ElectionTimeoutMicros,
+                    ElectionSpreadMicros = o.ElectionSpreadMicros,
+                    Rotation = o.Rotation,
+                    FetchMicros = o.ElectionTimeoutMicros,
+                    ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros,
+                    MaxEntryBytes = o.MaxEntryBytes,
+                    TrailingBytes = o.TrailingBytes,
+                }
+            ),
+        o =>
+            Zab(
+                new ZabOptions
+                {
+                    MaxInflightBytes = o.InflightBytes,
+                    MaxAppendBytes = o.AppendBytes,
+                    HeartbeatMicros = o.HeartbeatMicros,
+                    SilenceMicros = o.ElectionTimeoutMicros,
+                    ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros,
+                    MaxEntryBytes = o.MaxEntryBytes,
+                    TrailingBytes = o.TrailingBytes,
+                    Election = o.Election,
+                    Elections = new ElectionOptions { WaitMicros = o.ElectionWaitMicros },
+                }
+            ),
+        o =>
+            Totem(
+                new TotemOptions
+                {
+                    ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros,
+                    MaxEntryBytes = o.MaxEntryBytes,
+                    TrailingBytes = o.TrailingBytes,
+                }
+            ),
+        o =>
+            Pbft(
+                new PbftOptions
+                {
+                    ServeWithoutLeaderMicros = o.ServeWithoutLeaderMicros,
+                    TrailingBytes = o.TrailingBytes,
+                    CheckpointEvery = o.CheckpointEvery,
+                    Window = 2 * o.CheckpointEvery,
+                    SnapshotBytes = o.SnapshotBytes,
+                    RotateEvery = o.Rules.RotateEvery,
+                    FastReads = o.Rules.FastReads,
+                    MaxEnvelopeBytes = o.MaxEntryBytes - Limits.PbftProofBytes,
+                    MaxBatchBytes = Math.Min(Limits.PbftMaxBatchBytes, o.MaxEntryBytes - Limits.PbftProofBytes),
+                }
+            ),
     ];
 
     /// <summary>Gets the names of the protocols that can replicate the ZooKeeper tree.</summary>
@@ -128,20 +170,37 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
         s_all.Select(p => p(options)).FirstOrDefault(p => p.Name == name);
 
     /// <summary>Finds a protocol for a group's partition. This includes primary-backup, which cannot elect the leader of a root.</summary>
-    public static GroupProtocol? FindForGroup(string name, AgreementOptions options) => name != GroupRow.PrimaryBackup ? Find(name, options)
-        : new GroupProtocol(name, () => new PrimaryBackupCore(new PrimaryBackupOptions
-        {
-            ServeWithoutLeaderMicros = options.ServeWithoutLeaderMicros, MaxEntryBytes = options.MaxEntryBytes,
-            TrailingBytes = options.TrailingBytes, IsDurable = options.IsDurable,
-            MaxInflightBytes = options.InflightBytes, MaxAppendBytes = options.AppendBytes,
-        }), () => new PrimaryBackupCodec(options.MaxEntryBytes));
+    public static GroupProtocol? FindForGroup(string name, AgreementOptions options) =>
+        name != GroupRow.PrimaryBackup
+            ? Find(name, options)
+            : new GroupProtocol(
+                name,
+                () =>
+                    new PrimaryBackupCore(
+                        new PrimaryBackupOptions
+                        {
+                            ServeWithoutLeaderMicros = options.ServeWithoutLeaderMicros,
+                            MaxEntryBytes = options.MaxEntryBytes,
+                            TrailingBytes = options.TrailingBytes,
+                            IsDurable = options.IsDurable,
+                            MaxInflightBytes = options.InflightBytes,
+                            MaxAppendBytes = options.AppendBytes,
+                        }
+                    ),
+                () => new PrimaryBackupCodec(options.MaxEntryBytes)
+            );
 
     public static GroupProtocol Raft(RaftOptions options) =>
         new(Bootstrap.BootstrapRecord.Raft, () => new RaftCore(options), () => new RaftCodec(options.MaxEntryBytes));
 
     public static GroupProtocol MultiPaxos(MultiPaxosOptions options) =>
-        new("multi-paxos", () => new MultiPaxosCore(options), () => new MultiPaxosCodec(options.MaxEntryBytes),
-            CountsByRule: true, EntriesAreVotes: true);
+        new(
+            "multi-paxos",
+            () => new MultiPaxosCore(options),
+            () => new MultiPaxosCodec(options.MaxEntryBytes),
+            CountsByRule: true,
+            EntriesAreVotes: true
+        );
 
     public static GroupProtocol Zab(ZabOptions options) =>
         new("zab", () => new ZabCore(options), () => new ZabCodec(options.MaxEntryBytes), CountsByRule: true);

@@ -15,8 +15,7 @@ internal interface IFrontendFactory
     /// <summary>Creates the host of gossip groups, or returns <see langword="null"/> if they are not supported.</summary>
     Groups.IGossipGroups? GossipOf(Member member, Groups.ICatalog catalog) => null;
 
-    IStateMachine CreatePartitionMachine() =>
-        throw new InvariantException("PartitionsNeedACatalogue", "this member has no group catalog");
+    IStateMachine CreatePartitionMachine() => throw new InvariantException("PartitionsNeedACatalogue", "this member has no group catalog");
 
     /// <summary>Creates the frontend of a group's partition. Its clients connect through <see cref="PartitionPort"/>.</summary>
     IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>

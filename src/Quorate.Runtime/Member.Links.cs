@@ -27,22 +27,27 @@ internal sealed partial class Member : IMeshHandler
 
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (_closing || _unsaved is not null) return true;
+        if (_closing || _unsaved is not null)
+            return true;
         switch (kind)
         {
             case FrameKind.Formation when _bootstrap is not null && !IsRemovalNotice(body):
-                if (Formed) Reconfigurer.OnAnnounced(from.Id);
+                if (Formed)
+                    Reconfigurer.OnAnnounced(from.Id);
                 return _bootstrap.OnFrame(from, body, _kind.Configuration);
             case FrameKind.Facts when _facts is not null:
-                if (!_facts.OnFrame(from, body)) return false;
+                if (!_facts.OnFrame(from, body))
+                    return false;
                 _staleDirectories!.OnFacts(from, _now);
-                if (_facts.Of(from.Id) is not { } fact) return true;
+                if (_facts.Of(from.Id) is not { } fact)
+                    return true;
                 _memory?.OnReport(from.Id, fact.Memory);
                 _kind.OnFacts(from.Id, fact);
                 return true;
             case FrameKind.Protocol or FrameKind.Session or FrameKind.Partition when _staleDirectories?.IsOlder(from.Id) == true:
                 return true;
-            default: return _kind.OnFrame(_now, from, kind, body);
+            default:
+                return _kind.OnFrame(_now, from, kind, body);
         }
     }
 
@@ -50,7 +55,8 @@ internal sealed partial class Member : IMeshHandler
 
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length)
     {
-        if (_staleDirectories?.IsOlder(from.Id) == true) return;
+        if (_staleDirectories?.IsOlder(from.Id) == true)
+            return;
         var partition = _receiving[from.Id.Value] = _kind.PartitionOf(PeerFrames.PartitionOf(ref header));
         partition?.Guarded(new BodyPart(from, header) { Now = _now, Length = length }, static (p, body) => p.OnBulkBegin(body), true);
     }

@@ -46,7 +46,8 @@ internal sealed partial class Member
 
     private void StartMemory()
     {
-        if (_kind is not SessionMember root) return;
+        if (_kind is not SessionMember root)
+            return;
         _memory = new MemoryMonitor(this);
         root.Messages?.QueueBudget = _options.Memory.Messages;
     }
@@ -79,9 +80,12 @@ internal sealed partial class Member
     /// </summary>
     public void Change(MembershipChange change, ReplicaId id, string address, Action<string?> answer)
     {
-        if (change == MembershipChange.Remove && Groups?.Drains.DrainForRemoval(id) is { } moving) answer(moving);
-        else if (change == MembershipChange.Keep && Groups is { } groups) groups.Drains.Keep(id, answer);
-        else Membership.Change(change, id, address, answer);
+        if (change == MembershipChange.Remove && Groups?.Drains.DrainForRemoval(id) is { } moving)
+            answer(moving);
+        else if (change == MembershipChange.Keep && Groups is { } groups)
+            groups.Drains.Keep(id, answer);
+        else
+            Membership.Change(change, id, address, answer);
     }
 
     /// <summary>
@@ -90,8 +94,10 @@ internal sealed partial class Member
     /// </summary>
     public void Approve(ConfiguredMember? with, ReplicaId without, Action<bool, string> answer)
     {
-        if (Host is CertifiedHost host) host.Approve(with, without, answer);
-        else answer(false, "the members of this group believe each other: add, promote and remove change it at once");
+        if (Host is CertifiedHost host)
+            host.Approve(with, without, answer);
+        else
+            answer(false, "the members of this group believe each other: add, promote and remove change it at once");
     }
 
     /// <summary>

@@ -33,16 +33,16 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     private Instant _now;
     private long _wakeAsked;
     private DiskException? _unsaved;
-    private bool _stopping, _closing, _wasFormed;
+    private bool _stopping,
+        _closing,
+        _wasFormed;
 
     public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IMemberKind kind) =>
         (_options, Disk, Network, Seed, Notes, _kind) = (options, disk, network, source, eventLog, kind);
 
     /// <summary>Creates a member that serves clients.</summary>
     public Member(MemberOptions options, IDisk disk, INetwork network, IRandomSource source, IEventLog eventLog, IFrontendFactory frontends)
-        : this(options, disk, network, source, eventLog, new SessionMember(frontends))
-    {
-    }
+        : this(options, disk, network, source, eventLog, new SessionMember(frontends)) { }
 
     public MemberOptions Options => _options;
     public IDisk Disk { get; }
@@ -85,32 +85,43 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public void Start(Instant now)
     {
         _now = now;
-        if (_kind.Validate(_options) is { } wrong) throw new StorageRefusal(wrong);
+        if (_kind.Validate(_options) is { } wrong)
+            throw new StorageRefusal(wrong);
         var storage = PartitionLimits.Fit(_options.Storage) with
         {
-            EntriesAreVotes = _options.Protocol.EntriesAreVotes, ProcessNonce = PeerFacts.NonceOf(now),
+            EntriesAreVotes = _options.Protocol.EntriesAreVotes,
+            ProcessNonce = PeerFacts.NonceOf(now),
         };
         _store = MemberStore.Open(Disk, storage, Seed, Notes);
         var identity = _store.Identity;
         var stored = BootstrapRecord.Decode(identity.BootstrapState.Span);
         _wasFormed = identity.Formed;
-        if (_wasFormed && stored?.ValidateProtocol(_options.Protocol.Name) is { } other) throw new StorageRefusal(other);
-        if (_wasFormed && stored is not null && RequestLimit.Validate(stored, _options) is { } limit) throw new StorageRefusal(limit);
-        if (_options.LargeRequests) _store.UseRules(RulesLevel.V8); // older releases cannot read its bootstrap record
+        if (_wasFormed && stored?.ValidateProtocol(_options.Protocol.Name) is { } other)
+            throw new StorageRefusal(other);
+        if (_wasFormed && stored is not null && RequestLimit.Validate(stored, _options) is { } limit)
+            throw new StorageRefusal(limit);
+        if (_options.LargeRequests)
+            _store.UseRules(RulesLevel.V8); // older releases cannot read its bootstrap record
         var recorded = _wasFormed ? _kind.Recorded(_store, stored) : null;
         var place = LocalEndpoint.Of(_options.Storage, _options.ListedAddress, _options.PeerAddress, recorded);
         ulong cluster = _wasFormed ? identity.ClusterId : _kind.UnformedCluster;
-        _mesh = new Mesh(_options.Peers ?? Network, Notes,
-            new MeshIdentity(_options.Self, identity.Directory, identity.Run, cluster, 1, place.Address, _options.HttpAddress), this,
-            _options.Links);
+        _mesh = new Mesh(
+            _options.Peers ?? Network,
+            Notes,
+            new MeshIdentity(_options.Self, identity.Directory, identity.Run, cluster, 1, place.Address, _options.HttpAddress),
+            this,
+            _options.Links
+        );
         _linked = new PeerRuns(_mesh);
         _kind.Open(now, this, _wasFormed ? stored : null, place.Address);
         PeerAddress = place.Open(_mesh, alone: recorded is { Members.Length: 1 }, Notes);
         _mesh.SetPeers([.. _options.Members.Where(m => m.Id != _options.Self)]);
-        if (_kind.UnformedCluster == 0) StartBootstrap(stored);
+        if (_kind.UnformedCluster == 0)
+            StartBootstrap(stored);
         BeginWhenFormed();
         var fact = _kind.Listen(storage.ProcessNonce);
-        if (_bootstrap is not null) StartFacts(fact);
+        if (_bootstrap is not null)
+            StartFacts(fact);
         _kind.Start(now);
         StartMemory();
     }
@@ -120,19 +131,28 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
         _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
-        if (_unsaved is { } unsaved) throw unsaved;
+        if (_unsaved is { } unsaved)
+            throw unsaved;
     }
 
     private void StartFacts(PeerFact own)
     {
         _facts = new PeerFacts(_mesh!, own with { Labels = _options.Labels, HttpLogin = _options.HttpLogin });
-        _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(_kind.State as SessionHost, _store!, Seed, _facts, Notes,
-            own.ProcessNonce)
+        _facts.StaleDirectories = _staleDirectories = new StaleDirectoryDetector(
+            _kind.State as SessionHost,
+            _store!,
+            Seed,
+            _facts,
+            Notes,
+            own.ProcessNonce
+        )
         {
             KnownByDirectory = _options.Storage.Prepared,
         };
-        if (!_wasFormed) _staleDirectories.BeginAtOnce();
-        if (Host?.Recorded is { } present) _staleDirectories.Know(present.Configuration);
+        if (!_wasFormed)
+            _staleDirectories.BeginAtOnce();
+        if (Host?.Recorded is { } present)
+            _staleDirectories.Know(present.Configuration);
     }
 
     /// <summary>Gets the time of the current turn.</summary>
@@ -144,11 +164,16 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// </summary>
     public void BeginTurn(Instant now)
     {
-        if (Host is not null && now.Micros - _now.Micros > Limits.MaxCountedGapMicros
-            && now.Micros - _wakeAsked > Limits.MaxCountedGapMicros) _mesh!.AfterGap();
+        if (
+            Host is not null
+            && now.Micros - _now.Micros > Limits.MaxCountedGapMicros
+            && now.Micros - _wakeAsked > Limits.MaxCountedGapMicros
+        )
+            _mesh!.AfterGap();
         _now = now;
         _mesh!.BeginTurn(now);
-        if (!_closing) _kind.BeginReading(now);
+        if (!_closing)
+            _kind.BeginReading(now);
     }
 
     /// <summary>Runs one turn after the input has been read. Returns the next deadline in monotonic microseconds.</summary>
@@ -160,15 +185,19 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _store!.Poll(now);
             return _store.NextWake;
         }
-        if (_unsaved is null) _bootstrap?.Poll(now);
-        if (_unsaved is not null) return Instant.Never; // the caller checks Failed
+        if (_unsaved is null)
+            _bootstrap?.Poll(now);
+        if (_unsaved is not null)
+            return Instant.Never; // the caller checks Failed
         BeginWhenFormed();
-        if (Host is not { } host) _store!.Poll(now);
+        if (Host is not { } host)
+            _store!.Poll(now);
         else
         {
             _kind.BeginTurn(now);
             _unsaved = _staleDirectories?.Poll(now, host, _kind.Newest);
-            if (_unsaved is not null) return Instant.Never; // an older copy
+            if (_unsaved is not null)
+                return Instant.Never; // an older copy
             _kind.Poll(now);
             _memory?.Poll(now);
         }
@@ -182,9 +211,12 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         get
         {
             long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
-            if (_bootstrap is not null) wake = Math.Min(wake, Math.Min(_bootstrap.NextWake, _import!.NextWake(_now)));
-            if (Host is not null && _staleDirectories is not null) wake = Math.Min(wake, _staleDirectories.NextWake);
-            if (_memory is not null) wake = Math.Min(wake, _memory.NextWake);
+            if (_bootstrap is not null)
+                wake = Math.Min(wake, Math.Min(_bootstrap.NextWake, _import!.NextWake(_now)));
+            if (Host is not null && _staleDirectories is not null)
+                wake = Math.Min(wake, _staleDirectories.NextWake);
+            if (_memory is not null)
+                wake = Math.Min(wake, _memory.NextWake);
             return Math.Min(wake, _store!.NextWake);
         }
     }
@@ -192,7 +224,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// <summary>Starts a graceful stop by transferring leadership. Keep polling until <see cref="Retired"/> is true.</summary>
     public void Retire()
     {
-        if (_stopping) return;
+        if (_stopping)
+            return;
         _stopping = true;
         _kind.Retire(_now);
     }
@@ -206,7 +239,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     /// </summary>
     public void BeginClose()
     {
-        if (_closing) return;
+        if (_closing)
+            return;
         _closing = true;
         _kind.Stop();
         _store!.BeginClose();
@@ -245,8 +279,10 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void BeginWhenFormed()
     {
-        if (Host is null && _bootstrap?.Formed is { } formed) _import!.Install(formed);
-        if (Host is not null || !Formed) return;
+        if (Host is null && _bootstrap?.Formed is { } formed)
+            _import!.Install(formed);
+        if (Host is not null || !Formed)
+            return;
         var seed = new byte[8];
         Seed.Fill(seed);
         var host = MakeHost();
@@ -258,8 +294,11 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     {
         var (core, codec, frames) = (_options.Protocol.MakeCore(), _options.Protocol.MakeCodec(), new PeerFrames(_mesh!));
         return core is PbftCore signing
-            ? new CertifiedHost(signing, codec, Network, frames, _store!, Sessions, Notes, _options.Signatures!,
-                _options.Group!) { CheckInvariants = _options.CheckInvariants, Links = _options.Links }
+            ? new CertifiedHost(signing, codec, Network, frames, _store!, Sessions, Notes, _options.Signatures!, _options.Group!)
+            {
+                CheckInvariants = _options.CheckInvariants,
+                Links = _options.Links,
+            }
             : new ReplicaHost(core, codec, Network, frames, _store!, _kind.State, Notes) { CheckInvariants = _options.CheckInvariants };
     }
 }

@@ -105,6 +105,6 @@ internal sealed class MemberOptions
     public bool LargeRequests => Sessions.MaxEntryBytes > Limits.MaxEntryBytes;
 
     /// <summary>Gets the rule that fits the members' write windows into the journal.</summary>
-    public Membership.WindowCapacity Windows => new(
-        Sessions.StreamWindowBytes, Sessions.MaxEntryBytes, Storage.SegmentBytes, Membership.WindowCapacity.ShrinksWith(Protocol.Name));
+    public Membership.WindowCapacity Windows =>
+        new(Sessions.StreamWindowBytes, Sessions.MaxEntryBytes, Storage.SegmentBytes, Membership.WindowCapacity.ShrinksWith(Protocol.Name));
 }

@@ -34,9 +34,11 @@ internal sealed partial class Partition
     public string? Failure => Bulkhead?.Failure;
 
     /// <summary>Runs a function inside the bulkhead. Returns <paramref name="otherwise"/> if the partition has failed.</summary>
-    public TResult Guarded<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise) where T : allows ref struct
+    public TResult Guarded<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise)
+        where T : allows ref struct
     {
-        if (Failure is not null) return otherwise;
+        if (Failure is not null)
+            return otherwise;
         Bulkhead?.Signal.Raise();
         try
         {
@@ -49,11 +51,16 @@ internal sealed partial class Partition
     }
 
     /// <summary>Runs an action inside the bulkhead, unless the partition has failed.</summary>
-    public void Guarded<T>(T with, Action<Partition, T> act) => Guarded((With: with, Act: act), static (partition, call) =>
-    {
-        call.Act(partition, call.With);
-        return true;
-    }, false);
+    public void Guarded<T>(T with, Action<Partition, T> act) =>
+        Guarded(
+            (With: with, Act: act),
+            static (partition, call) =>
+            {
+                call.Act(partition, call.With);
+                return true;
+            },
+            false
+        );
 
     public bool OnBulkBegin(BodyPart header)
     {

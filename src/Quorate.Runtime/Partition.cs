@@ -10,8 +10,13 @@ namespace Quorate.Runtime;
 /// One replicated log at one member, with its replica, its client sessions and their frontend. A member holds the root, which is partition
 /// 0, and partitions of groups. The owner polls each partition and does the work that they share.
 /// </summary>
-internal sealed partial class Partition(int number, SessionHost sessions, IFrontend frontend, Membership.Membership membership,
-    PeerRuns linked)
+internal sealed partial class Partition(
+    int number,
+    SessionHost sessions,
+    IFrontend frontend,
+    Membership.Membership membership,
+    PeerRuns linked
+)
 {
     /// <summary>
     /// Gets the interval to which the timers of all led partitions are aligned, so that their heartbeats share one packet (partitions.md
@@ -25,8 +30,11 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>How long a new leader keeps the full heartbeat rate.</summary>
     private const long SettleMicros = 1_000_000;
 
-    private long _due, _wake, _polledAt;
-    private bool _linksNotified, _needsPoll;
+    private long _due,
+        _wake,
+        _polledAt;
+    private bool _linksNotified,
+        _needsPoll;
     private CommitTimer? _commits;
 
     public int Number => number;
@@ -59,7 +67,8 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// </summary>
     public bool BeginReading(Instant now)
     {
-        if (Host is null) return false;
+        if (Host is null)
+            return false;
         bool mustFlush = sessions.BeginReading(now, Host.Status);
         return Host.BeginTurn(now) || mustFlush;
     }
@@ -67,13 +76,15 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>Runs after all input of the turn has been read.</summary>
     public void BeginTurn(Instant now)
     {
-        if (Host is not null) sessions.BeginTurn(now, Host.Status);
+        if (Host is not null)
+            sessions.BeginTurn(now, Host.Status);
     }
 
     /// <summary>Starts the core, because the data directory is known not to be stale.</summary>
     public void Release(Instant now)
     {
-        if (Host is not { Held: true }) return;
+        if (Host is not { Held: true })
+            return;
         Host.Release(now);
         _needsPoll = true;
     }
@@ -88,8 +99,13 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// Gets a value indicating whether turns may skip the partition until its <see cref="Deadlines"/>. Whatever makes this false outside
     /// the partition's own turn must raise its signal.
     /// </summary>
-    public bool OnlyWaits => !NeedsPoll && Failure is null && Host is { IsWriting: false, Held: false } && sessions.WindowBytes == 0
-        && frontend.NextWake == Instant.Never && sessions.Machine is not IPreparingMachine { HasPrepared: true };
+    public bool OnlyWaits =>
+        !NeedsPoll
+        && Failure is null
+        && Host is { IsWriting: false, Held: false }
+        && sessions.WindowBytes == 0
+        && frontend.NextWake == Instant.Never
+        && sessions.Machine is not IPreparingMachine { HasPrepared: true };
 
     /// <summary>Gets the time from which a turn polls the partition, and the time at which the member must wake for it.</summary>
     public (long Due, long Wake) Deadlines => (_due, _wake);
@@ -100,8 +116,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>Determines whether the partition has work or a deadline.</summary>
     /// <param name="pauseMicros">The minimum time between two turns. With many busy partitions, it makes batches larger and so cheaper per
     /// entry.</param>
-    public bool IsDue(Instant now, long pauseMicros) =>
-        now.Micros - _polledAt >= pauseMicros && (NeedsPoll || now.Micros >= _due);
+    public bool IsDue(Instant now, long pauseMicros) => now.Micros - _polledAt >= pauseMicros && (NeedsPoll || now.Micros >= _due);
 
     public long NextWake(long pauseMicros) => NeedsPoll ? _polledAt + pauseMicros : Math.Min(_wake, frontend.NextWake);
 
@@ -116,15 +131,20 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         var (applied, hadWork) = (sessions.AppliedIndex, Host!.IsReshaping);
         Host.Poll(now);
         Host.NeedsPoll = false;
-        if (hadWork || Host.IsReshaping || applied != sessions.AppliedIndex) Measured = null;
+        if (hadWork || Host.IsReshaping || applied != sessions.AppliedIndex)
+            Measured = null;
         _commits!.Observe(now, Status.Leader == sessions.Self, Status.Commit);
-        if (number != 0) FollowIncarnations(now);
+        if (number != 0)
+            FollowIncarnations(now);
         membership.Poll(now);
         long wanted = Math.Min(Host.NextWake, membership.NextWake);
         bool leads = Status.Role == Role.Leader;
-        if (number == 0) _due = _wake = leads ? AlignRootToGrid(wanted, GridMicros) : wanted;
-        else (_due, _wake) = AlignToGrid(now.Micros, wanted, GridMicros, leads, IsIdle(now));
-        if (Host.HasPendingWork) _due = 0;
+        if (number == 0)
+            _due = _wake = leads ? AlignRootToGrid(wanted, GridMicros) : wanted;
+        else
+            (_due, _wake) = AlignToGrid(now.Micros, wanted, GridMicros, leads, IsIdle(now));
+        if (Host.HasPendingWork)
+            _due = 0;
     }
 
     /// <summary>
@@ -140,7 +160,8 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>Rounds a deadline of the root up to the next grid line, if that is at most half an interval away.</summary>
     internal static long AlignRootToGrid(long wanted, long grid)
     {
-        if (grid == 0 || wanted == Instant.Never) return wanted;
+        if (grid == 0 || wanted == Instant.Never)
+            return wanted;
         long line = (wanted + grid - 1) / grid * grid;
         return line - wanted <= grid / 2 ? line : wanted;
     }
@@ -152,8 +173,10 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     internal static (long Due, long Wake) AlignToGrid(long now, long wanted, long grid, bool leads, bool rests = false)
     {
         // A follower's near deadline is its election timeout. Aligning it would make all followers campaign at once and split the vote.
-        if (wanted <= now || wanted == Instant.Never || (!leads && wanted - now < grid / 2)) return (wanted, wanted);
-        long step = rests ? 2 * grid : grid, line = (wanted + step - 1) / step * step;
+        if (wanted <= now || wanted == Instant.Never || (!leads && wanted - now < grid / 2))
+            return (wanted, wanted);
+        long step = rests ? 2 * grid : grid,
+            line = (wanted + step - 1) / step * step;
         return (line, line + grid / 2);
     }
 
@@ -161,7 +184,8 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     public void OnIncarnation(Instant now, ReplicaId peer, uint incarnation)
     {
         linked.SetIncarnation(peer, incarnation);
-        if (linked.RunOf(peer) is not { } run) return;
+        if (linked.RunOf(peer) is not { } run)
+            return;
         OnLinkDown(now, peer);
         Link(now, peer, linked.DirectoryOf(peer), run);
     }
@@ -170,7 +194,8 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     private void FollowIncarnations(Instant now)
     {
         foreach (var m in sessions.Configuration.Members)
-            if (linked.IncarnationIn(m) is var named && named > linked.IncarnationOf(m.Id)) OnIncarnation(now, m.Id, named);
+            if (linked.IncarnationIn(m) is var named && named > linked.IncarnationOf(m.Id))
+                OnIncarnation(now, m.Id, named);
     }
 
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run) =>
@@ -195,10 +220,12 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender sender, FrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (Host is null) return true;
+        if (Host is null)
+            return true;
         bool isRead = true;
         var from = linked.Named(sender);
-        if (kind == FrameKind.Protocol) isRead = Host.OnFrame(now, from, body);
+        if (kind == FrameKind.Protocol)
+            isRead = Host.OnFrame(now, from, body);
         else if (kind == FrameKind.Session)
         {
             sessions.OnStatus(Host.Status);
@@ -218,8 +245,10 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// </summary>
     private void LinkChanged(Instant now, ReplicaId peer)
     {
-        if (Host is null) return;
+        if (Host is null)
+            return;
         sessions.OnLink(peer);
-        if (peer == Host.Status.Leader) Host.Notify(now, new Answered(0));
+        if (peer == Host.Status.Leader)
+            Host.Notify(now, new Answered(0));
     }
 }

@@ -1,7 +1,7 @@
-using Quorate.Wire;
 using Quorate.Runtime.Replica;
 using Quorate.Storage;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime;
 
@@ -30,7 +30,12 @@ internal sealed class PeerRuns
     public PeerRuns? InMemory { get; }
 
     public PeerRuns AtLevelOf(GroupRow group) =>
-        group.Storage switch { GroupRow.Memory => InMemory!, GroupRow.Mapped => Mapped!, _ => this };
+        group.Storage switch
+        {
+            GroupRow.Memory => InMemory!,
+            GroupRow.Mapped => Mapped!,
+            _ => this,
+        };
 
     public void Set(ReplicaId peer, ulong directory, ulong run) => _runs[peer.Value] = (directory, run);
 
@@ -54,19 +59,24 @@ internal sealed class PeerRuns
     /// <summary>Gets the run of a peer, or <see langword="null"/> if its link is down.</summary>
     public ulong? RunOf(ReplicaId peer) => _mesh.IsUp(peer) ? _runs[peer.Value].Run : null;
 
-    private ulong StoreOf(ReplicaId peer) =>
-        _runs[peer.Value] is { Directory: not 0 } known ? NameOf(known.Directory, known.Run) : 0;
+    private ulong StoreOf(ReplicaId peer) => _runs[peer.Value] is { Directory: not 0 } known ? NameOf(known.Directory, known.Run) : 0;
 
     /// <summary>Derives the directory id at this storage level from a member's own directory id and run.</summary>
-    public ulong NameOf(ulong directory, ulong run) => _level switch
-    {
-        StorageLevel.Memory => DirectoryIds.InMemory(directory, run),
-        StorageLevel.Mapped => DirectoryIds.Mapped(directory, run),
-        _ => directory,
-    };
+    public ulong NameOf(ulong directory, ulong run) =>
+        _level switch
+        {
+            StorageLevel.Memory => DirectoryIds.InMemory(directory, run),
+            StorageLevel.Mapped => DirectoryIds.Mapped(directory, run),
+            _ => directory,
+        };
 
-    public Sender Named(in Sender peer) => _level == StorageLevel.Disk && _incarnations is null ? peer
-        : peer with { Directory = NameOf(peer.Directory, _runs[peer.Id.Value].Run) + IncarnationOf(peer.Id) };
+    public Sender Named(in Sender peer) =>
+        _level == StorageLevel.Disk && _incarnations is null
+            ? peer
+            : peer with
+            {
+                Directory = NameOf(peer.Directory, _runs[peer.Id.Value].Run) + IncarnationOf(peer.Id),
+            };
 
     public IEnumerable<(ReplicaId Peer, ulong Directory, ulong Run)> ActiveLinks
     {
@@ -81,8 +91,10 @@ internal sealed class PeerRuns
     /// <summary>Notifies a core of the links that came up before it started. Returns false if it has not started yet.</summary>
     public bool TryNotifyLinks(Instant now, ReplicaHost host)
     {
-        if (!host.Begun) return false;
-        foreach (var (peer, directory, run) in ActiveLinks) host.Notify(now, new LinkUp(peer, directory, run));
+        if (!host.Begun)
+            return false;
+        foreach (var (peer, directory, run) in ActiveLinks)
+            host.Notify(now, new LinkUp(peer, directory, run));
         return true;
     }
 }

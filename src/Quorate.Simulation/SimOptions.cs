@@ -98,7 +98,8 @@ internal sealed record SimOptions
     /// <summary>Records a client's turn to send a request. Returns false if the script skips the turn.</summary>
     public bool TakeTurn(int client, int turn)
     {
-        if (Script?.Asks(client, turn) == false) return false;
+        if (Script?.Asks(client, turn) == false)
+            return false;
         Record?.Turn(client, turn);
         return true;
     }
@@ -110,7 +111,18 @@ internal sealed record SimOptions
 /// <param name="Operations">The number of client operations that were checked.</param>
 /// <param name="Undecided">The number of histories for which the linearizability search exceeded its budget.</param>
 /// <param name="Faults">The number of faults, of the kinds that <see cref="FaultTally.IsInTotal"/> counts.</param>
-internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string Detail, long SimulatedMicros, long Steps, long Operations, int Undecided, long Faults, FaultTally FaultsByKind)
+internal sealed record SimOutcome(
+    ulong Seed,
+    ulong Hash,
+    string? Broken,
+    string Detail,
+    long SimulatedMicros,
+    long Steps,
+    long Operations,
+    int Undecided,
+    long Faults,
+    FaultTally FaultsByKind
+)
 {
     /// <summary>Lock statistics, or null if the run had no typed clients.</summary>
     public Typed.LockStats? Locks { get; init; }

@@ -44,22 +44,30 @@ internal static class SimRun
     private static SimOutcome RunCore(ulong seed, SimOptions options)
     {
         var world = new CoreWorld(seed, options);
-        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
-            with { Operations = world.Operations, Seen = world.Seen };
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with
+        {
+            Operations = world.Operations,
+            Seen = world.Seen,
+        };
     }
 
     private static SimOutcome RunCas(ulong seed, SimOptions options)
     {
         var world = new CasWorld(seed, options);
-        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
-            with { Operations = world.Operations, Undecided = world.Undecided };
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with
+        {
+            Operations = world.Operations,
+            Undecided = world.Undecided,
+        };
     }
 
     private static SimOutcome RunPbft(ulong seed, SimOptions options)
     {
         var world = new PbftWorld(seed, options);
-        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
-            with { Operations = world.Answers + world.FastReads };
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with
+        {
+            Operations = world.Answers + world.FastReads,
+        };
     }
 
     private static SimOutcome RunSwim(ulong seed, SimOptions options)
@@ -83,15 +91,19 @@ internal static class SimRun
     private static SimOutcome RunTree(ulong seed, SimOptions options)
     {
         var world = new TreeWorld(seed, options);
-        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
-            with { Operations = world.Oracle.Deliveries };
+        return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with
+        {
+            Operations = world.Oracle.Deliveries,
+        };
     }
 
     private static SimOutcome RunScale(ulong seed, SimOptions options)
     {
         var world = new Scale.ScaleWorld(seed, options);
-        return Watch(seed, world.Run, world.Cluster.Schedule, world.Cluster.Fabric.Trace, world.Faults.Tally, options.Timeline)
-            with { Operations = world.Operations };
+        return Watch(seed, world.Run, world.Cluster.Schedule, world.Cluster.Fabric.Trace, world.Faults.Tally, options.Timeline) with
+        {
+            Operations = world.Operations,
+        };
     }
 
     private static SimOutcome RunServed(ulong seed, SimOptions options)
@@ -113,7 +125,8 @@ internal static class SimRun
     private static SimOutcome Watch(ulong seed, Action run, Schedule schedule, Trace trace, FaultTally faults, RunTimeline? timeline)
     {
         var (broken, detail) = CatchViolation(run);
-        if (broken is not null) timeline?.Happens("faults", TimelineMarkKind.Breach, schedule.NowMicros, detail);
+        if (broken is not null)
+            timeline?.Happens("faults", TimelineMarkKind.Breach, schedule.NowMicros, detail);
         return new SimOutcome(seed, trace.Hash, broken, detail, schedule.NowMicros, schedule.Steps, 0, 0, faults.Total, faults);
     }
 

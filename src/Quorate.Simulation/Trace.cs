@@ -21,5 +21,5 @@ internal sealed class Trace(Action<string>? line)
     public void Add(long micros, byte kind, long a, long b) => _fingerprint.Add(micros * 256 + kind, a, b);
 
     public void Line(long micros, string who, string what) =>
-        line?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{micros / 1_000_000}.{micros % 1_000_000:D6}  {who,-4} {what}"));
+        line?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{micros / 1_000_000}.{micros % 1_000_000:D6}  {who, -4} {what}"));
 }

@@ -25,40 +25,49 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     /// <summary>Reads the file with blocking calls, so it is for start-up only.</summary>
     public void Load()
     {
-        if (!disk.Exists(FilePath)) return;
+        if (!disk.Exists(FilePath))
+            return;
         string problem = "it is damaged";
         try
         {
             using var file = disk.Open(FilePath, create: false);
             byte[] bytes = new byte[file.Length];
-            if (Decode(bytes.AsSpan(0, file.Read(0, bytes)))) return;
+            if (Decode(bytes.AsSpan(0, file.Read(0, bytes))))
+                return;
         }
         catch (DiskException failure)
         {
             problem = failure.Message;
         }
-        eventLog.Log(LogEvent.Damage, 2,
-            $"{FilePath} cannot be read: {problem}. Gossip groups are unavailable until this member can reach a quorum");
+        eventLog.Log(
+            LogEvent.Damage,
+            2,
+            $"{FilePath} cannot be read: {problem}. Gossip groups are unavailable until this member can reach a quorum"
+        );
     }
 
     /// <summary>Replaces the list. It is written in the background.</summary>
     public void Save(long catalogVersion, IReadOnlyList<(string Name, uint Epoch)> groups)
     {
         (CatalogVersion, Groups, _isUnsaved) = (catalogVersion, groups, true);
-        if (_saving is null) Submit();
+        if (_saving is null)
+            Submit();
     }
 
     internal void Poll(Instant now)
     {
-        if (_isUnsaved && _saving is null && now.Micros >= _retryAt) Submit();
+        if (_isUnsaved && _saving is null && now.Micros >= _retryAt)
+            Submit();
     }
 
     /// <summary>Returns false if the finished work is not this file's.</summary>
     internal bool Complete(DiskWork work, Instant now)
     {
-        if (work != _saving) return false;
+        if (work != _saving)
+            return false;
         _saving = null;
-        if (work.Failure is not { } failure) return true;
+        if (work.Failure is not { } failure)
+            return true;
         (_isUnsaved, _retryAt) = (true, now.Micros + RetryMicros);
         eventLog.Log(LogEvent.DiskFailed, 2, $"{FilePath} could not be written: {failure.Message}; retrying");
         return true;
@@ -85,11 +94,14 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     {
         var r = new ByteReader(bytes);
         uint checksum = r.UInt32();
-        if (r.UInt64() != Magic || checksum != Crc32C.Of(bytes[sizeof(uint)..])) return false;
+        if (r.UInt64() != Magic || checksum != Crc32C.Of(bytes[sizeof(uint)..]))
+            return false;
         long version = r.Int64();
         var groups = new List<(string, uint)>();
-        for (int left = r.Count(2 * sizeof(int)); left > 0; left--) groups.Add((r.Text(), r.UInt32()));
-        if (r.Ok) (CatalogVersion, Groups) = (version, groups);
+        for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
+            groups.Add((r.Text(), r.UInt32()));
+        if (r.Ok)
+            (CatalogVersion, Groups) = (version, groups);
         return r.Ok;
     }
 }

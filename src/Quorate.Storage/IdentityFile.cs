@@ -18,7 +18,9 @@ internal sealed class IdentityFile : IDisposable
     /// All formats have the same layout. Format 2 says that there may be <see cref="ReplicaAssignments"/>; each later format also says that logs and
     /// snapshots may follow one more <see cref="RulesLevel"/>.
     /// </summary>
-    private const ushort FirstFormat = 1, GroupsFormat = 2, FormatNumber = GroupsFormat + (int)RulesLevel.Latest;
+    private const ushort FirstFormat = 1,
+        GroupsFormat = 2,
+        FormatNumber = GroupsFormat + (int)RulesLevel.Latest;
 
     private const ulong Magic = 0x3154_4E44_4952_5551; // "QURIDNT1"
     private readonly IDiskFile _file;
@@ -90,9 +92,18 @@ internal sealed class IdentityFile : IDisposable
     /// <exception cref="StorageRefusal">The identity cannot be read.</exception>
     public static IdentityFile? Inspect(IDisk disk, string dataDirectory, StorageLevel level)
     {
-        string path = StorePaths.Identity(StorePaths.Root(new StorageOptions { DataDirectory = dataDirectory, Self = ReplicaId.None,
-            Level = level }));
-        if (!disk.Exists(path)) return null;
+        string path = StorePaths.Identity(
+            StorePaths.Root(
+                new StorageOptions
+                {
+                    DataDirectory = dataDirectory,
+                    Self = ReplicaId.None,
+                    Level = level,
+                }
+            )
+        );
+        if (!disk.Exists(path))
+            return null;
         using var identity = Open(disk, path);
         return identity ?? throw new StorageRefusal($"{path}: the identity file is damaged or from a newer version; restore the file");
     }
@@ -101,7 +112,8 @@ internal sealed class IdentityFile : IDisposable
     internal static IdentityFile? Open(IDisk disk, string path)
     {
         var identity = new IdentityFile(disk.Open(path, create: false));
-        if (identity.Newer() is { } newer && identity.Parse(newer) is null) return identity;
+        if (identity.Newer() is { } newer && identity.Parse(newer) is null)
+            return identity;
         identity.Dispose();
         return null;
     }
@@ -110,9 +122,15 @@ internal sealed class IdentityFile : IDisposable
     internal static IdentityFile Create(IDisk disk, string root, string path, StorageOptions options, IRandomSource source)
     {
         string part = path + StorePaths.Part;
-        if (disk.Exists(part)) disk.Delete(part);
+        if (disk.Exists(part))
+            disk.Delete(part);
         var file = disk.Open(part, create: true);
-        var identity = new IdentityFile(file) { Self = options.Self, Level = options.Level, BootId = disk.BootId };
+        var identity = new IdentityFile(file)
+        {
+            Self = options.Self,
+            Level = options.Level,
+            BootId = disk.BootId,
+        };
         try
         {
             identity.GenerateIds(source);
@@ -135,13 +153,18 @@ internal sealed class IdentityFile : IDisposable
         var identity = new IdentityFile(disk.Open(path, create: false));
         try
         {
-            if (identity.Newer() is not { } newer) throw new StorageRefusal($"{path}: both copies of the identity are damaged; restore " +
-                $"the file, or empty {options.DataDirectory} and let this member rejoin");
-            if ((identity.Parse(newer) ?? identity.RefusalOf(options)) is { } bad) throw new StorageRefusal($"{path}: {bad}");
+            if (identity.Newer() is not { } newer)
+                throw new StorageRefusal(
+                    $"{path}: both copies of the identity are damaged; restore "
+                        + $"the file, or empty {options.DataDirectory} and let this member rejoin"
+                );
+            if ((identity.Parse(newer) ?? identity.RefusalOf(options)) is { } bad)
+                throw new StorageRefusal($"{path}: {bad}");
             // The newer slot may exist only in the page cache, after a kill before its sync. Make it durable before overwriting the other.
             identity.WriteSlot(newer);
 #if MUTANTS
-            if (Mutants.On(Mutant.IdentityOneSlot)) return identity;
+            if (Mutants.On(Mutant.IdentityOneSlot))
+                return identity;
 #endif
             identity.WriteSlot(1 - newer);
             return identity;
@@ -155,10 +178,12 @@ internal sealed class IdentityFile : IDisposable
 
     internal void IncrementRun(string bootId, ulong processNonce)
     {
-        if (Run > 0 && BootId != bootId) Run += DirectoryIds.OneLoss;
+        if (Run > 0 && BootId != bootId)
+            Run += DirectoryIds.OneLoss;
         Run++;
         BootId = bootId;
-        if (processNonce != 0) LatestStarts = RecentStarts.Append(LatestStarts, new DirectoryStart(Starts, processNonce));
+        if (processNonce != 0)
+            LatestStarts = RecentStarts.Append(LatestStarts, new DirectoryStart(Starts, processNonce));
         SaveBoth();
     }
 
@@ -204,7 +229,8 @@ internal sealed class IdentityFile : IDisposable
 
     internal void MarkBegun()
     {
-        if (Begun) return;
+        if (Begun)
+            return;
         Begun = true;
         SaveBoth();
     }
@@ -215,7 +241,8 @@ internal sealed class IdentityFile : IDisposable
 
     private void RaiseFormat(ushort format)
     {
-        if (_format >= format) return;
+        if (_format >= format)
+            return;
         _format = format;
         SaveBoth();
     }
@@ -227,8 +254,7 @@ internal sealed class IdentityFile : IDisposable
         {
             source.Fill(bytes);
             Directory = BitConverter.ToUInt64(bytes);
-        }
-        while (Directory == 0);
+        } while (Directory == 0);
         source.Fill(_key);
         Begun = false;
     }
@@ -238,7 +264,8 @@ internal sealed class IdentityFile : IDisposable
         _sequence++;
         WriteSlot(0);
 #if MUTANTS
-        if (Mutants.On(Mutant.IdentityOneSlot)) return;
+        if (Mutants.On(Mutant.IdentityOneSlot))
+            return;
 #endif
         WriteSlot(1);
     }
@@ -278,22 +305,30 @@ internal sealed class IdentityFile : IDisposable
         RecentStarts.Write(w, LatestStarts);
         _slot.AsSpan().Clear();
         w.Written.CopyTo(_slot);
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(_slot.AsSpan(SlotBytes - 4), Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4)));
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(
+            _slot.AsSpan(SlotBytes - 4),
+            Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4))
+        );
     }
 
     /// <summary>Returns the newer valid slot, or null if both are damaged.</summary>
     private int? Newer()
     {
-        ulong first = SequenceOf(0), second = SequenceOf(1);
-        return first == 0 && second == 0 ? null : second > first ? 1 : 0;
+        ulong first = SequenceOf(0),
+            second = SequenceOf(1);
+        return first == 0 && second == 0 ? null
+            : second > first ? 1
+            : 0;
     }
 
     /// <summary>Returns the sequence number of a slot, or 0 if it is damaged.</summary>
     private ulong SequenceOf(int slot)
     {
-        if (!ReadSlot(slot)) return 0;
+        if (!ReadSlot(slot))
+            return 0;
         var r = new ByteReader(_slot);
-        if (r.UInt64() != Magic) return 0;
+        if (r.UInt64() != Magic)
+            return 0;
         r.UInt16();
         return r.UInt64();
     }
@@ -303,13 +338,15 @@ internal sealed class IdentityFile : IDisposable
         _slot.AsSpan().Clear();
         try
         {
-            if (_file.Read((long)slot * SlotBytes, _slot) != SlotBytes) return false;
+            if (_file.Read((long)slot * SlotBytes, _slot) != SlotBytes)
+                return false;
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Broken)
         {
             return false; // an unreadable slot counts as damaged
         }
-        return System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(_slot.AsSpan(SlotBytes - 4)) == Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4));
+        return System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(_slot.AsSpan(SlotBytes - 4))
+            == Crc32C.Of(_slot.AsSpan(0, SlotBytes - 4));
     }
 
     private string? Parse(int slot)
@@ -318,7 +355,11 @@ internal sealed class IdentityFile : IDisposable
         var r = new ByteReader(_slot.AsSpan(0, SlotBytes - 4));
         r.UInt64();
         ushort format = r.UInt16();
-        if (format > FormatNumber) return string.Create(CultureInfo.InvariantCulture, $"written by a newer version (format {format}, this version reads up to {FormatNumber})");
+        if (format > FormatNumber)
+            return string.Create(
+                CultureInfo.InvariantCulture,
+                $"written by a newer version (format {format}, this version reads up to {FormatNumber})"
+            );
         _format = format;
         _sequence = r.UInt64();
         Directory = r.UInt64();

@@ -15,7 +15,8 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
     /// </summary>
     public bool TryAbandonDirectory(IRandomSource source)
     {
-        if (IsSaving) return false;
+        if (IsSaving)
+            return false;
         try
         {
             identity.Regenerate(source);
@@ -33,8 +34,10 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
     {
         try
         {
-            if (rules > identity.Rules) identity.MarkRules(rules);
-            if (usesGroups) identity.MarkGroups();
+            if (rules > identity.Rules)
+                identity.MarkRules(rules);
+            if (usesGroups)
+                identity.MarkGroups();
         }
         catch (DiskException failure)
         {
@@ -45,7 +48,8 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
     /// <summary>Saves the progress of the other members' directories in the background.</summary>
     public void SaveSeen()
     {
-        if (IsSaving || !identity.Formed || identity.Seen.Saved == identity.Seen.Version) return; // bootstrap saves it
+        if (IsSaving || !identity.Formed || identity.Seen.Saved == identity.Seen.Version)
+            return; // bootstrap saves it
         _saving = identity.BeginSave(path);
         disk.Submit(DiskQueue.Reads, _saving); // snapshot writes do not delay this queue
     }
@@ -53,10 +57,13 @@ internal sealed class IdentityWriter(IDisk disk, string path, IdentityFile ident
     /// <summary>Handles finished disk work. Returns false if the work belongs to another writer.</summary>
     public bool Complete(DiskWork work)
     {
-        if (work != _saving) return false;
+        if (work != _saving)
+            return false;
         _saving = null;
-        if (work.Failure is { } failure) Fail(failure);
-        else identity.Seen.Saved = ((SaveIdentityWork)work).Version;
+        if (work.Failure is { } failure)
+            Fail(failure);
+        else
+            identity.Seen.Saved = ((SaveIdentityWork)work).Version;
         return true;
     }
 

@@ -65,21 +65,25 @@ internal sealed partial class MemberStore
     /// <summary>Raises <see cref="RulesInUse"/> to a level that a partition has applied.</summary>
     public void UseRules(RulesLevel level)
     {
-        if (level > _rules) _rules = level;
+        if (level > _rules)
+            _rules = level;
     }
 
     private void SaveAssignments()
     {
-        if (IdentityWriter.IsSaving) return;
+        if (IdentityWriter.IsSaving)
+            return;
         IdentityWriter.RaiseFormat(_rules, UsesGroups);
-        if (_savingAssignments is not null || Assignments.Saved == Assignments.Version || _now.Micros < _assignmentsAt) return;
+        if (_savingAssignments is not null || Assignments.Saved == Assignments.Version || _now.Micros < _assignmentsAt)
+            return;
         _savingAssignments = new SaveAssignmentsWork(Folder, Assignments.Encode(), Assignments.Version);
         _disk.Submit(DiskQueue.Reads, _savingAssignments);
     }
 
     private bool CompleteAssignments(DiskWork work)
     {
-        if (work != _savingAssignments) return false;
+        if (work != _savingAssignments)
+            return false;
         _savingAssignments = null;
         if (work.Failure is not { } failure)
         {

@@ -27,7 +27,8 @@ internal sealed partial class MemberStore
     /// <summary>Opens the companion store on first use. It throws like <see cref="Open"/>, and can then be retried.</summary>
     public MemberStore OpenMapped()
     {
-        if (Mapped is not null) return Mapped;
+        if (Mapped is not null)
+            return Mapped;
         RemoveMapped();
         _disk.CreateDirectory(MappedRoot);
         var disk = new UnsyncedDisk(_disk) { IsShared = true };
@@ -42,13 +43,18 @@ internal sealed partial class MemberStore
     {
         if (_disk.Exists(StorePaths.FormerMappedMark(_root)))
         {
-            _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level 'mapped' was written by an earlier build, and will be "
-                + "restored from other members");
-            foreach (string file in MappedFiles(_disk, _root, "")) _disk.Delete(file);
+            _eventLog.Log(
+                LogEvent.Damage,
+                3,
+                "this member's data at storage level 'mapped' was written by an earlier build, and will be " + "restored from other members"
+            );
+            foreach (string file in MappedFiles(_disk, _root, ""))
+                _disk.Delete(file);
             _disk.Delete(StorePaths.FormerMappedMark(_root));
             return false;
         }
-        if (!_disk.Exists(MappedMark)) return true;
+        if (!_disk.Exists(MappedMark))
+            return true;
         if (ReadMark() != Identity.Mapped)
         {
             RemoveMapped();
@@ -57,14 +63,19 @@ internal sealed partial class MemberStore
         var disk = new UnsyncedDisk(_disk) { IsShared = true };
         try
         {
-            if (ReadMappedIdentity(disk) is { } identity) Mapped = Recover(disk, identity, isNew: false);
-            else RemoveMapped(); // its creation was interrupted before it promised anything, and the disk may be full now
+            if (ReadMappedIdentity(disk) is { } identity)
+                Mapped = Recover(disk, identity, isNew: false);
+            else
+                RemoveMapped(); // its creation was interrupted before it promised anything, and the disk may be full now
             return true;
         }
         catch (StorageRefusal refusal)
         {
-            _eventLog.Log(LogEvent.Damage, 3, "this member's data at storage level 'mapped' is lost, and will be restored from "
-                + $"other members: {refusal.Message}");
+            _eventLog.Log(
+                LogEvent.Damage,
+                3,
+                "this member's data at storage level 'mapped' is lost, and will be restored from " + $"other members: {refusal.Message}"
+            );
             return false;
         }
     }
@@ -75,28 +86,39 @@ internal sealed partial class MemberStore
     /// </summary>
     private IdentityFile? ReadMappedIdentity(UnsyncedDisk disk)
     {
-        string path = StorePaths.Identity(MappedRoot), assignments = StorePaths.Assignments(MappedFolder);
+        string path = StorePaths.Identity(MappedRoot),
+            assignments = StorePaths.Assignments(MappedFolder);
         var identity = (_disk.Exists(path) ? IdentityFile.Open(disk, path) : null)
             ?? throw new StorageRefusal($"{path} is missing or damaged");
-        string? missing = identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id"
-            : _disk.Exists(assignments) ? null : $"{assignments} is missing";
-        if (identity.Begun && missing is null) return identity;
+        string? missing =
+            identity.Directory != Identity.Mapped ? $"{path} belongs to another directory id"
+            : _disk.Exists(assignments) ? null
+            : $"{assignments} is missing";
+        if (identity.Begun && missing is null)
+            return identity;
         bool isBegun = identity.Begun;
         identity.Dispose();
         return isBegun ? throw new StorageRefusal(missing!) : null;
     }
 
-    private StorageOptions MappedOptions => Opening.Options with
-    {
-        Level = StorageLevel.Mapped, DerivedIdentity = (Identity.Mapped, Identity.Run), Prepared = false, HasUnreplicatedRecords = false,
-        EntriesAreVotes = false, IsSoleVoter = null, MayResetDirectory = null,
-    };
+    private StorageOptions MappedOptions =>
+        Opening.Options with
+        {
+            Level = StorageLevel.Mapped,
+            DerivedIdentity = (Identity.Mapped, Identity.Run),
+            Prepared = false,
+            HasUnreplicatedRecords = false,
+            EntriesAreVotes = false,
+            IsSoleVoter = null,
+            MayResetDirectory = null,
+        };
 
     private MemberStore Recover(UnsyncedDisk disk, IdentityFile identity, bool isNew)
     {
         try
         {
-            if (isNew) WriteMark();
+            if (isNew)
+                WriteMark();
             identity.TakeFrom((Identity.Mapped, Identity.Run));
             var store = Recover(disk, MappedRoot, null, MappedOptions, identity, Opening.Seed, _eventLog, fresh: isNew);
             _mappedDisk = disk;
@@ -112,7 +134,8 @@ internal sealed partial class MemberStore
     /// <summary>Forwards finished work that belongs to the companion store.</summary>
     private bool ForwardToMapped(DiskWork work)
     {
-        if (_mappedDisk is null || !UnsyncedDisk.Owns(work)) return false;
+        if (_mappedDisk is null || !UnsyncedDisk.Owns(work))
+            return false;
         _mappedDisk.PostCompletion(work);
         return true;
     }
@@ -135,15 +158,22 @@ internal sealed partial class MemberStore
     /// <summary>Deletes an obsolete companion store. The marker is deleted last, so an interrupted start repeats this.</summary>
     private void RemoveMapped()
     {
-        foreach (string file in MappedFiles(_disk, _root, Path.GetFileName(Folder))) _disk.Delete(file);
-        if (_disk.Exists(MappedMark)) _disk.Delete(MappedMark);
+        foreach (string file in MappedFiles(_disk, _root, Path.GetFileName(Folder)))
+            _disk.Delete(file);
+        if (_disk.Exists(MappedMark))
+            _disk.Delete(MappedMark);
     }
 
     /// <summary>Lists the files of the companion store of a directory id.</summary>
     private static string[] MappedFiles(IDisk disk, string root, string folderName)
     {
         string beside = StorePaths.MappedRoot(root, folderName);
-        return [.. disk.ListDirectories(beside).Select(name => Path.Join(beside, name)).Append(beside)
-            .SelectMany(folder => disk.List(folder).Select(file => Path.Join(folder, file)))];
+        return
+        [
+            .. disk.ListDirectories(beside)
+                .Select(name => Path.Join(beside, name))
+                .Append(beside)
+                .SelectMany(folder => disk.List(folder).Select(file => Path.Join(folder, file))),
+        ];
     }
 }

@@ -39,7 +39,8 @@ internal sealed partial class MemberStore
     /// </summary>
     public static MemberStore BeginSuccessor(IDisk disk, StorageOptions options, IRandomSource source, IEventLog eventLog)
     {
-        string root = StorePaths.Root(options), path = StorePaths.NextIdentity(root);
+        string root = StorePaths.Root(options),
+            path = StorePaths.NextIdentity(root);
         disk = AtLevel(disk, options.Level);
         RemoveAttempt(disk, root, path);
         var identity = IdentityFile.Create(disk, root, path, options, source);
@@ -59,7 +60,8 @@ internal sealed partial class MemberStore
     /// <returns>The path of the former identity. Renaming it back restores the former store.</returns>
     public static string ActivateSuccessor(IDisk disk, StorageOptions options)
     {
-        string root = StorePaths.Root(options), present = StorePaths.Identity(root);
+        string root = StorePaths.Root(options),
+            present = StorePaths.Identity(root);
         disk = AtLevel(disk, options.Level);
         var former = IdentityFile.Inspect(disk, options.DataDirectory, options.Level)!;
         string kept = StorePaths.FormerIdentity(root, Path.GetFileName(StorePaths.Folder(root, former.Directory)));
@@ -73,13 +75,17 @@ internal sealed partial class MemberStore
 
     private static void RemoveAttempt(IDisk disk, string root, string path)
     {
-        if (!disk.Exists(path)) return;
+        if (!disk.Exists(path))
+            return;
         ulong directory;
-        using (var attempt = IdentityFile.Open(disk, path)) directory = attempt?.Directory ?? 0;
+        using (var attempt = IdentityFile.Open(disk, path))
+            directory = attempt?.Directory ?? 0;
         string folder = StorePaths.Folder(root, directory);
         if (directory != 0)
-            foreach (string file in MappedFiles(disk, root, Path.GetFileName(folder))) disk.Delete(file);
-        foreach (string name in directory == 0 ? [] : disk.List(folder)) disk.Delete(Path.Join(folder, name));
+            foreach (string file in MappedFiles(disk, root, Path.GetFileName(folder)))
+                disk.Delete(file);
+        foreach (string name in directory == 0 ? [] : disk.List(folder))
+            disk.Delete(Path.Join(folder, name));
         disk.Delete(path);
     }
 

@@ -13,7 +13,16 @@ internal sealed partial class MemberStore : IDisposable
     private DiskException? _preallocationFailure;
     private Instant _now;
 
-    private MemberStore(IDisk disk, string root, IDisposable? held, IdentityFile identity, Journal journal, SnapshotStore snapshots, bool fresh, IEventLog eventLog)
+    private MemberStore(
+        IDisk disk,
+        string root,
+        IDisposable? held,
+        IdentityFile identity,
+        Journal journal,
+        SnapshotStore snapshots,
+        bool fresh,
+        IEventLog eventLog
+    )
     {
         _disk = disk;
         _root = root;
@@ -42,8 +51,9 @@ internal sealed partial class MemberStore : IDisposable
 
     /// <summary>Gets a partition's newest configuration, applied or not, or null if it still has the initial one.</summary>
     public ClusterConfiguration? LatestConfiguration(int partition) =>
-        Journal.Partition(partition).Configurations is { Count: > 0 } known ? known[^1].Configuration
-        : Snapshots.ConfigurationOf(partition, Snapshots.Newest(partition))?.Configuration;
+        Journal.Partition(partition).Configurations is { Count: > 0 } known
+            ? known[^1].Configuration
+            : Snapshots.ConfigurationOf(partition, Snapshots.Newest(partition))?.Configuration;
 
     /// <summary>Gets the failure of a journal or identity write, after which the member must stop (storage.md §2.5, §6.1).</summary>
     public DiskException? Failed => Journal.Failed ?? IdentityWriter.Failed ?? Mapped?.Failed ?? _preallocationFailure;
@@ -52,8 +62,10 @@ internal sealed partial class MemberStore : IDisposable
     public ulong Written => Journal.DurableNumber;
 
     /// <summary>Gets the time at which the store must be polled even without a wakeup.</summary>
-    public long NextWake => _disk is MemoryDisk { HasDone: true } ? _now.Micros
-        : Math.Min(Math.Min(Journal.NextWake, Snapshots.NextWake(_now)), Mapped?.NextWake ?? Instant.Never);
+    public long NextWake =>
+        _disk is MemoryDisk { HasDone: true }
+            ? _now.Micros
+            : Math.Min(Math.Min(Journal.NextWake, Snapshots.NextWake(_now)), Mapped?.NextWake ?? Instant.Never);
 
     /// <summary>
     /// Opens or creates the store: takes the lock, increments the run, recovers the journal, chooses snapshots and writes the opening.
@@ -66,7 +78,8 @@ internal sealed partial class MemberStore : IDisposable
         var store = OpenAlone(disk, options, source, eventLog);
         try
         {
-            if (options.DerivedIdentity is not null || store.TryReopenMapped()) return store;
+            if (options.DerivedIdentity is not null || store.TryReopenMapped())
+                return store;
             store.Identity.CountLoss();
             store.RemoveMapped();
         }
@@ -83,7 +96,9 @@ internal sealed partial class MemberStore : IDisposable
     {
         long min = Journal.MinSegmentBytes(options.MaxEntryBytes, 1);
         if (options.SegmentBytes < min || options.SegmentBytes % Limits.BlockBytes != 0)
-            throw new StorageRefusal($"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes it must be at least {min}, and a multiple of {Limits.BlockBytes}");
+            throw new StorageRefusal(
+                $"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes it must be at least {min}, and a multiple of {Limits.BlockBytes}"
+            );
         var given = disk;
         disk = AtLevel(disk, options.Level);
         string root = StorePaths.Root(options);
@@ -94,7 +109,8 @@ internal sealed partial class MemberStore : IDisposable
             var identity = OpenIdentity(disk, root, options, source, out bool fresh);
             try
             {
-                if (fresh && options.DerivedIdentity is null) LogOtherLevel(given, options, eventLog);
+                if (fresh && options.DerivedIdentity is null)
+                    LogOtherLevel(given, options, eventLog);
                 return Recover(disk, root, held, options, identity, source, eventLog, fresh);
             }
             catch
@@ -110,12 +126,13 @@ internal sealed partial class MemberStore : IDisposable
         }
     }
 
-    private static IDisk AtLevel(IDisk disk, StorageLevel level) => level switch
-    {
-        StorageLevel.Memory => new MemoryDisk(),
-        StorageLevel.Mapped => new UnsyncedDisk(disk),
-        _ => disk,
-    };
+    private static IDisk AtLevel(IDisk disk, StorageLevel level) =>
+        level switch
+        {
+            StorageLevel.Memory => new MemoryDisk(),
+            StorageLevel.Mapped => new UnsyncedDisk(disk),
+            _ => disk,
+        };
 
     /// <summary>
     /// Warns if the directory holds data of another storage level. Otherwise a single member would start empty without explanation.
@@ -124,10 +141,15 @@ internal sealed partial class MemberStore : IDisposable
     {
         foreach (var level in new[] { StorageLevel.Disk, StorageLevel.Mapped })
         {
-            if (level == options.Level || !disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level })))) continue;
-            eventLog.Log(LogEvent.DataDirectory, 2, $"{options.DataDirectory} holds data of storage level {Name(level)}; "
-                + $"this member uses level {Name(options.Level)}, so it starts without that data. "
-                + $"The data is left unchanged; to use it again, set storage={Name(level)}");
+            if (level == options.Level || !disk.Exists(StorePaths.Identity(StorePaths.Root(options with { Level = level }))))
+                continue;
+            eventLog.Log(
+                LogEvent.DataDirectory,
+                2,
+                $"{options.DataDirectory} holds data of storage level {Name(level)}; "
+                    + $"this member uses level {Name(options.Level)}, so it starts without that data. "
+                    + $"The data is left unchanged; to use it again, set storage={Name(level)}"
+            );
         }
     }
 
@@ -144,7 +166,8 @@ internal sealed partial class MemberStore : IDisposable
         string root = StorePaths.Root(options);
         StoreRoot.Create(disk, options, root);
         using var held = TakeLock(disk, root);
-        if (disk.Exists(StorePaths.Identity(root))) throw new StorageRefusal($"{options.DataDirectory} already belongs to a member");
+        if (disk.Exists(StorePaths.Identity(root)))
+            throw new StorageRefusal($"{options.DataDirectory} already belongs to a member");
         using var identity = OpenIdentity(disk, root, options with { Prepared = false }, source, out _);
         return identity.Directory;
     }
@@ -171,8 +194,13 @@ internal sealed partial class MemberStore : IDisposable
     }
 
     /// <summary>Gets whether all writes have completed or failed.</summary>
-    public bool IsClosed => Journal.IsClosed && Snapshots.ReadsUnderWay == 0 && !IdentityWriter.IsSaving && _savingAssignments is null
-        && _gossipGroups is not { IsSaving: true } && Mapped is not { IsClosed: false };
+    public bool IsClosed =>
+        Journal.IsClosed
+        && Snapshots.ReadsUnderWay == 0
+        && !IdentityWriter.IsSaving
+        && _savingAssignments is null
+        && _gossipGroups is not { IsSaving: true }
+        && Mapped is not { IsClosed: false };
 
     /// <summary>
     /// Gets the error with which a sole voter stops, because no peer can repair its damage (§2.4). Returns null if the partition is
@@ -181,17 +209,22 @@ internal sealed partial class MemberStore : IDisposable
     public StorageRefusal? SoleVoterRefusal(int partition)
     {
         foreach (var d in Damage)
-            if (d.Partition == partition || d.Partition < 0) return partition == 0 ? SoleVoterError(d) : SoleReplicaError(d);
+            if (d.Partition == partition || d.Partition < 0)
+                return partition == 0 ? SoleVoterError(d) : SoleReplicaError(d);
         return null;
     }
 
     private static StorageRefusal SoleReplicaError(StorageDamage d) =>
-        new($"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete the partition's group "
-            + "and create it again, or restore this member's entire data directory from a backup");
+        new(
+            $"{d.Description}: file {d.File}, offset {d.Offset}. No other member has this partition. Delete the partition's group "
+                + "and create it again, or restore this member's entire data directory from a backup"
+        );
 
     private static StorageRefusal SoleVoterError(StorageDamage d) =>
-        new($"{d.Description}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
-            + $"Restore {d.File} from a backup and start again, or start with an empty data directory and lose all data");
+        new(
+            $"{d.Description}: file {d.File}, offset {d.Offset}. This member is the only voter, so there is no other copy. "
+                + $"Restore {d.File} from a backup and start again, or start with an empty data directory and lose all data"
+        );
 
     /// <summary>Deletes the journals of abandoned directory ids, once the member has caught up and votes again (§2.1).</summary>
     public void RemoveOldDirectories()
@@ -199,10 +232,12 @@ internal sealed partial class MemberStore : IDisposable
         string own = Path.GetFileName(StorePaths.Folder(_root, Identity.Directory));
         foreach (string name in _disk.ListDirectories(_root))
         {
-            if (name == own || _disk.Exists(StorePaths.FormerIdentity(_root, name))) continue;
+            if (name == own || _disk.Exists(StorePaths.FormerIdentity(_root, name)))
+                continue;
             string folder = Path.Join(_root, name);
             string[] files = [.. _disk.List(folder).Select(file => Path.Join(folder, file))];
-            if (files.Length == 0) continue;
+            if (files.Length == 0)
+                continue;
             foreach (string file in MappedFiles(_disk, _root, name).Concat(files))
                 _disk.Submit(DiskQueue.Background, new RemoveFileWork(file, null)); // deleting large files must not delay clients
             _eventLog.Log(LogEvent.DataDirectory, 1, $"the old journal in {folder} is no longer needed: removing its {files.Length} files");
@@ -227,8 +262,14 @@ internal sealed partial class MemberStore : IDisposable
                 _preallocationFailure = failure;
                 _eventLog.Log(LogEvent.DiskFailed, 3, $"a preallocated file could not be written: {failure.Message}; this member stops");
             }
-            if (!ForwardToMapped(work) && !Journal.Complete(work) && !IdentityWriter.Complete(work) && !CompleteAssignments(work)
-                && _gossipGroups?.Complete(work, _now) != true) Snapshots.Complete(work);
+            if (
+                !ForwardToMapped(work)
+                && !Journal.Complete(work)
+                && !IdentityWriter.Complete(work)
+                && !CompleteAssignments(work)
+                && _gossipGroups?.Complete(work, _now) != true
+            )
+                Snapshots.Complete(work);
         }
         Mapped?.TakeCompletions();
     }
@@ -237,8 +278,10 @@ internal sealed partial class MemberStore : IDisposable
     /// Creates the error for a member with a <see cref="StorageOptions.Prepared"/> identity, which cannot rejoin under a new directory id.
     /// </summary>
     private static StorageRefusal LostPromisesError(string reason) =>
-        new($"{reason}: this member has lost its votes and promises, so it cannot rejoin under the same identity. "
-            + "Create a new key in an empty directory, and replace this member with the new one");
+        new(
+            $"{reason}: this member has lost its votes and promises, so it cannot rejoin under the same identity. "
+                + "Create a new key in an empty directory, and replace this member with the new one"
+        );
 
     private static IDisposable TakeLock(IDisk disk, string root)
     {
@@ -255,16 +298,23 @@ internal sealed partial class MemberStore : IDisposable
     private static IdentityFile OpenIdentity(IDisk disk, string root, StorageOptions options, IRandomSource source, out bool fresh)
     {
         fresh = !disk.Exists(StorePaths.Identity(root));
-        if (fresh && options.Prepared) throw LostPromisesError($"{options.DataDirectory} holds no identity file");
+        if (fresh && options.Prepared)
+            throw LostPromisesError($"{options.DataDirectory} holds no identity file");
         if (fresh)
         {
             // Without an identity, the owner and the promises of existing segments and snapshots are unknown (§6.1).
             foreach (string name in disk.ListDirectories(root))
-                if (disk.List(Path.Join(root, name)).Length > 0) throw new StorageRefusal($"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}");
+                if (disk.List(Path.Join(root, name)).Length > 0)
+                    throw new StorageRefusal(
+                        $"{root} holds a journal but no identity; restore {StorePaths.Identity(root)}, or empty {options.DataDirectory}"
+                    );
             var made = IdentityFile.Create(disk, root, StorePaths.Identity(root), options, source);
-            if (options.DerivedIdentity is { } own) made.TakeFrom(own);
-            else if (options.Level == StorageLevel.Memory) made.RandomizeRun(source);
-            else made.IncrementRun(disk.BootId, options.ProcessNonce);
+            if (options.DerivedIdentity is { } own)
+                made.TakeFrom(own);
+            else if (options.Level == StorageLevel.Memory)
+                made.RandomizeRun(source);
+            else
+                made.IncrementRun(disk.BootId, options.ProcessNonce);
             return made;
         }
         var identity = IdentityFile.Load(disk, root, options);
@@ -283,27 +333,44 @@ internal sealed partial class MemberStore : IDisposable
         return identity;
     }
 
-    private static MemberStore Recover(IDisk disk, string root, IDisposable? held, StorageOptions options, IdentityFile identity,
-        IRandomSource source, IEventLog eventLog, bool fresh, ReplicaAssignments? former = null)
+    private static MemberStore Recover(
+        IDisk disk,
+        string root,
+        IDisposable? held,
+        StorageOptions options,
+        IdentityFile identity,
+        IRandomSource source,
+        IEventLog eventLog,
+        bool fresh,
+        ReplicaAssignments? former = null
+    )
     {
         string folder = StorePaths.Folder(root, identity.Directory);
         disk.CreateDirectory(folder);
         disk.SyncDirectory(root);
         var assignments = ReplicaAssignments.Load(disk, StorePaths.Assignments(folder));
-        if (former is not null) assignments.TakeFrom(former);
+        if (former is not null)
+            assignments.TakeFrom(former);
         var recovery = new JournalRecovery(disk, options, folder, identity.Key.ToArray()) { Assignments = assignments };
         recovery.Read(identity.Begun);
         if (recovery.Unknown.Count > 0)
         {
-            if (options.DerivedIdentity is null) CheckLoss(recovery, recovery.Unknown, options, identity, eventLog);
+            if (options.DerivedIdentity is null)
+                CheckLoss(recovery, recovery.Unknown, options, identity, eventLog);
             recovery.CloseFiles();
-            if (options.DerivedIdentity is not null) throw new StorageRefusal(recovery.Unknown[0].ToString());
+            if (options.DerivedIdentity is not null)
+                throw new StorageRefusal(recovery.Unknown[0].ToString());
             identity.Regenerate(source);
             return Recover(disk, root, held, options, identity, source, eventLog, fresh: true, assignments);
         }
-        foreach (string warning in recovery.Warnings) eventLog.Log(LogEvent.Damage, 2, warning);
-        var journal = new Journal(disk, options, eventLog, folder, identity.Key) { Directory = identity.Directory, Run = identity.Run,
-            Assignments = assignments };
+        foreach (string warning in recovery.Warnings)
+            eventLog.Log(LogEvent.Damage, 2, warning);
+        var journal = new Journal(disk, options, eventLog, folder, identity.Key)
+        {
+            Directory = identity.Directory,
+            Run = identity.Run,
+            Assignments = assignments,
+        };
         var snapshots = new SnapshotStore(disk, options, eventLog, folder, journal);
         snapshots.OpenAndSync();
         recovery.MakeDurable();
@@ -324,13 +391,15 @@ internal sealed partial class MemberStore : IDisposable
             snapshots.Dispose();
             throw SoleVoterError(recovery.Damage[0]);
         }
-        foreach (var d in recovery.Damage) eventLog.Log(LogEvent.Damage, 3, d.ToString());
+        foreach (var d in recovery.Damage)
+            eventLog.Log(LogEvent.Damage, 3, d.ToString());
         journal.WriteOpening(recovery);
         identity.MarkBegun();
         journal.Partition(0);
         return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, eventLog)
         {
-            Assignments = assignments, Opening = (options, source),
+            Assignments = assignments,
+            Opening = (options, source),
         };
     }
 
@@ -338,7 +407,13 @@ internal sealed partial class MemberStore : IDisposable
     /// Handles a loss of unknown content (§2.1). The member may rejoin under a new directory id only if the other voters form a quorum in
     /// every partition. Otherwise this throws, naming the file and offset.
     /// </summary>
-    private static void CheckLoss(JournalRecovery recovery, IReadOnlyList<StorageDamage> lost, StorageOptions options, IdentityFile identity, IEventLog eventLog)
+    private static void CheckLoss(
+        JournalRecovery recovery,
+        IReadOnlyList<StorageDamage> lost,
+        StorageOptions options,
+        IdentityFile identity,
+        IEventLog eventLog
+    )
     {
         if (options.Prepared)
         {
@@ -349,10 +424,12 @@ internal sealed partial class MemberStore : IDisposable
         bool othersSuffice = recovery.Partitions.Count > 0;
         foreach (var p in recovery.Partitions.Values)
         {
-            if ((p.Facts.Partition & PartitionLog.RecordsBit) != 0) continue; // the main log has the configuration
+            if ((p.Facts.Partition & PartitionLog.RecordsBit) != 0)
+                continue; // the main log has the configuration
             int voters = p.Facts.Latest?.VoterCount ?? 0;
             bool self = p.Facts.Latest?.Find(options.Self) is { Voter: true };
-            if (voters - (self ? 1 : 0) < voters / 2 + 1) othersSuffice = false;
+            if (voters - (self ? 1 : 0) < voters / 2 + 1)
+                othersSuffice = false;
         }
         bool may = options.MayResetDirectory?.Invoke(new LostJournal(lost, known, identity)) ?? othersSuffice;
         var first = lost[0];
@@ -361,14 +438,20 @@ internal sealed partial class MemberStore : IDisposable
         if (!may)
         {
             recovery.CloseFiles();
-            throw new StorageRefusal($"{first.Description}: file {first.File}, offset {first.Offset}. "
-                + "The data cannot be recovered: there is no way to tell what was lost, and the other voters are not a quorum. "
-                + $"Restore {first.File} from a backup and start again, or start with an empty data directory");
+            throw new StorageRefusal(
+                $"{first.Description}: file {first.File}, offset {first.Offset}. "
+                    + "The data cannot be recovered: there is no way to tell what was lost, and the other voters are not a quorum. "
+                    + $"Restore {first.File} from a backup and start again, or start with an empty data directory"
+            );
         }
-        foreach (var d in lost) eventLog.Log(LogEvent.Damage, 3, d.ToString());
-        eventLog.Log(LogEvent.Damage, 3,
+        foreach (var d in lost)
+            eventLog.Log(LogEvent.Damage, 3, d.ToString());
+        eventLog.Log(
+            LogEvent.Damage,
+            3,
             $"the journal lost data {(options.HasUnreplicatedRecords ? "that no other member has" : "of unknown content")}: "
-            + "this member generates a new directory id and rejoins as a learner; its old files are kept until it has caught up");
+                + "this member generates a new directory id and rejoins as a learner; its old files are kept until it has caught up"
+        );
     }
 
     /// <summary>
@@ -378,7 +461,8 @@ internal sealed partial class MemberStore : IDisposable
     {
         var known = new List<(int, ClusterConfiguration)>();
         foreach (var p in recovery.Partitions.Values)
-            if (p.Facts.Latest is { } latest) known.Add((p.Facts.Partition, latest));
+            if (p.Facts.Latest is { } latest)
+                known.Add((p.Facts.Partition, latest));
         var assignments = recovery.Assignments.All;
         Mutants.Swap(Mutant.FirstListForgotten, ref assignments, []);
         foreach (var assignment in assignments)

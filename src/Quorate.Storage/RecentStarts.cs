@@ -9,7 +9,8 @@ internal readonly record struct DirectoryStart(ulong Count, ulong ProcessNonce);
 /// </summary>
 internal static class RecentStarts
 {
-    public const int MaxCount = 24, BytesEach = 16;
+    public const int MaxCount = 24,
+        BytesEach = 16;
 
     public static DirectoryStart[] Append(DirectoryStart[] starts, DirectoryStart start) => [.. starts.TakeLast(MaxCount - 1), start];
 
@@ -26,7 +27,8 @@ internal static class RecentStarts
     public static DirectoryStart[] Read(ref ByteReader r)
     {
         var starts = new DirectoryStart[r.Count(BytesEach)];
-        for (int i = 0; i < starts.Length; i++) starts[i] = new DirectoryStart(r.UInt64(), r.UInt64());
+        for (int i = 0; i < starts.Length; i++)
+            starts[i] = new DirectoryStart(r.UInt64(), r.UInt64());
         return starts;
     }
 }

@@ -20,8 +20,14 @@ internal enum AssignmentState : byte
 /// <param name="Protocol">The protocol's name, as in the settings.</param>
 /// <param name="Epoch">The epoch in which its versions start.</param>
 /// <param name="Formed">The initial configuration, at index 0 of its log. A replica that has lost it must not vote.</param>
-internal sealed record ReplicaAssignment(int Partition, AssignmentState State, string Group, string Protocol, uint Epoch,
-    ClusterConfiguration Formed)
+internal sealed record ReplicaAssignment(
+    int Partition,
+    AssignmentState State,
+    string Group,
+    string Protocol,
+    uint Epoch,
+    ClusterConfiguration Formed
+)
 {
     /// <summary>Gets the value of <see cref="StorageOptions.EntriesAreVotes"/> for its log.</summary>
     public bool EntriesAreVotes { get; init; }
@@ -66,7 +72,8 @@ internal sealed class ReplicaAssignments
     internal void TakeFrom(ReplicaAssignments former)
     {
         foreach (var assignment in former.All)
-            if (assignment.State != AssignmentState.Over) Set(assignment with { Incarnation = 0, FirstBatch = 0 });
+            if (assignment.State != AssignmentState.Over)
+                Set(assignment with { Incarnation = 0, FirstBatch = 0 });
     }
 
     internal bool IsOver(int partition) => Find(partition & ~PartitionLog.RecordsBit) is { State: AssignmentState.Over };
@@ -116,37 +123,54 @@ internal sealed class ReplicaAssignments
     internal static ReplicaAssignments Load(IDisk disk, string path)
     {
         var assignments = new ReplicaAssignments();
-        if (!disk.Exists(path)) return assignments;
+        if (!disk.Exists(path))
+            return assignments;
         using var file = disk.Open(path, create: false);
         var bytes = new byte[file.Length];
         int length = file.Read(0, bytes);
         if (length < 16 || !assignments.Decode(bytes.AsSpan(0, length)))
-            throw new StorageRefusal($"{path}, the list of this member's partitions, is damaged. Restore the file, or start with " +
-                "an empty data directory; the data is then restored from the other members");
+            throw new StorageRefusal(
+                $"{path}, the list of this member's partitions, is damaged. Restore the file, or start with "
+                    + "an empty data directory; the data is then restored from the other members"
+            );
         return assignments;
     }
 
     private bool Decode(ReadOnlySpan<byte> bytes)
     {
-        if (Crc32C.Of(bytes[..^4]) != System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..])) return false;
+        if (Crc32C.Of(bytes[..^4]) != System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]))
+            return false;
         var r = new ByteReader(bytes[..^4]);
-        if (r.UInt64() != Magic) return false;
+        if (r.UInt64() != Magic)
+            return false;
         for (int left = r.Count(19); left > 0; left--)
         {
             int partition = r.Int32();
             var state = (AssignmentState)r.Byte();
-            string group = r.Text(), protocol = r.Text();
+            string group = r.Text(),
+                protocol = r.Text();
             uint epoch = r.UInt32();
             bool votes = r.Bool();
-            if (ClusterConfiguration.Decode(r.Sized()) is not { } formed) return false;
+            if (ClusterConfiguration.Decode(r.Sized()) is not { } formed)
+                return false;
             _assignments[partition] = new ReplicaAssignment(partition, state, group, protocol, epoch, formed) { EntriesAreVotes = votes };
         }
         while (r.Ok && !r.AtEnd)
         {
             int number = r.Int32();
-            if (Find(number < 0 ? -number : number) is not { } assignment) return false;
-            _assignments[assignment.Partition] = number < 0 ? assignment with { Keys = new(r.Int32(), r.Int32()) }
-                : assignment with { Incarnation = r.UInt32(), FirstBatch = r.UInt64() };
+            if (Find(number < 0 ? -number : number) is not { } assignment)
+                return false;
+            _assignments[assignment.Partition] =
+                number < 0
+                    ? assignment with
+                    {
+                        Keys = new(r.Int32(), r.Int32()),
+                    }
+                    : assignment with
+                    {
+                        Incarnation = r.UInt32(),
+                        FirstBatch = r.UInt64(),
+                    };
         }
         return r.Ok;
     }

@@ -11,7 +11,8 @@ internal sealed class SeedFile(IDisk disk, string path, bool create) : IDisposab
     private const int HeadBytes = 8;
 
     private readonly IDiskFile _file = disk.Open(path, create);
-    private readonly ByteWriter _head = new(HeadBytes), _content = new();
+    private readonly ByteWriter _head = new(HeadBytes),
+        _content = new();
     private long _offset;
 
     public void Append(ReadOnlySpan<byte> content)
@@ -20,7 +21,8 @@ internal sealed class SeedFile(IDisk disk, string path, bool create) : IDisposab
         _head.Int32(content.Length);
         _head.UInt32(ChecksumOf(content));
         _file.Write(_offset, _head.Written);
-        if (!content.IsEmpty) _file.Write(_offset + HeadBytes, content);
+        if (!content.IsEmpty)
+            _file.Write(_offset + HeadBytes, content);
         _offset += HeadBytes + content.Length;
     }
 
@@ -32,12 +34,16 @@ internal sealed class SeedFile(IDisk disk, string path, bool create) : IDisposab
     {
         _head.Clear();
         _content.Clear();
-        if (_file.Read(_offset, _head.Take(HeadBytes)) < HeadBytes) throw Damaged();
+        if (_file.Read(_offset, _head.Take(HeadBytes)) < HeadBytes)
+            throw Damaged();
         var head = new ByteReader(_head.Written);
         int length = head.Int32();
-        if (length < 0 || length > _file.Length - _offset - HeadBytes) throw Damaged();
-        if (length > 0) _file.Read(_offset + HeadBytes, _content.Take(length));
-        if (head.UInt32() != ChecksumOf(_content.Written)) throw Damaged();
+        if (length < 0 || length > _file.Length - _offset - HeadBytes)
+            throw Damaged();
+        if (length > 0)
+            _file.Read(_offset + HeadBytes, _content.Take(length));
+        if (head.UInt32() != ChecksumOf(_content.Written))
+            throw Damaged();
         _offset += HeadBytes + length;
         return _content.Written;
     }

@@ -23,7 +23,8 @@ internal sealed class SeenDirectories
     public SeenDirectory? Of(ReplicaId member)
     {
         foreach (var s in _seen)
-            if (s.Member == member) return s;
+            if (s.Member == member)
+                return s;
         return null;
     }
 
@@ -35,9 +36,11 @@ internal sealed class SeenDirectories
     {
         var member = seen.Member;
         _seen.RemoveAll(s => s.Member == member);
-        if (_seen.Count == MaxEntries) _seen.RemoveAt(0);
+        if (_seen.Count == MaxEntries)
+            _seen.RemoveAt(0);
         _seen.Add(seen);
-        if (save) Version++;
+        if (save)
+            Version++;
     }
 
     /// <summary>Writes the most recently updated entries, up to <paramref name="max"/>.</summary>

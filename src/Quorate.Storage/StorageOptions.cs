@@ -113,4 +113,8 @@ internal sealed record StorageDamage(string File, long Offset, int Partition, lo
 /// <param name="Damage">The damage, by file and offset.</param>
 /// <param name="Configurations">The last readable configuration of each partition.</param>
 /// <param name="Identity">The identity, which holds the bootstrap state.</param>
-internal sealed record LostJournal(IReadOnlyList<StorageDamage> Damage, IReadOnlyList<(int Partition, ClusterConfiguration Configuration)> Configurations, IdentityFile Identity);
+internal sealed record LostJournal(
+    IReadOnlyList<StorageDamage> Damage,
+    IReadOnlyList<(int Partition, ClusterConfiguration Configuration)> Configurations,
+    IdentityFile Identity
+);

@@ -28,7 +28,8 @@ internal static class StorePaths
     public const string InstalledSuffix = ".installed.snapshot";
     public const string ReserveName = "reserve";
 
-    public static string Root(StorageOptions options) => Path.Join(options.DataDirectory, options.Level == StorageLevel.Mapped ? "mapped" : "disk");
+    public static string Root(StorageOptions options) =>
+        Path.Join(options.DataDirectory, options.Level == StorageLevel.Mapped ? "mapped" : "disk");
 
     public static string Identity(string root) => Path.Join(root, "identity");
 
@@ -52,17 +53,25 @@ internal static class StorePaths
 
     public static string Folder(string root, ulong directory) => Path.Join(root, directory.ToString("x16", CultureInfo.InvariantCulture));
 
-    public static string Segment(string folder, ulong number) => Path.Join(folder, number.ToString("x16", CultureInfo.InvariantCulture) + SegmentSuffix);
+    public static string Segment(string folder, ulong number) =>
+        Path.Join(folder, number.ToString("x16", CultureInfo.InvariantCulture) + SegmentSuffix);
 
     public static bool TrySegmentNumber(string name, out ulong number)
     {
         number = 0;
-        return name.Length == 16 + SegmentSuffix.Length && name.EndsWith(SegmentSuffix, StringComparison.Ordinal)
+        return name.Length == 16 + SegmentSuffix.Length
+            && name.EndsWith(SegmentSuffix, StringComparison.Ordinal)
             && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
     }
 
     public static string Snapshot(string folder, int partition, in SnapshotIdentity identity, bool installed) =>
-        Path.Join(folder, string.Create(CultureInfo.InvariantCulture, $"p{partition}-{identity.Index:x16}-{identity.Term:x16}{(installed ? InstalledSuffix : SnapshotSuffix)}"));
+        Path.Join(
+            folder,
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"p{partition}-{identity.Index:x16}-{identity.Term:x16}{(installed ? InstalledSuffix : SnapshotSuffix)}"
+            )
+        );
 
     /// <summary>Parses the file name of a snapshot.</summary>
     public static bool TrySnapshot(string name, out int partition, out long index, out ulong term, out bool installed)
@@ -71,9 +80,11 @@ internal static class StorePaths
         index = 0;
         term = 0;
         installed = name.EndsWith(InstalledSuffix, StringComparison.Ordinal);
-        if (!name.EndsWith(SnapshotSuffix, StringComparison.Ordinal) || name[0] != 'p') return false;
+        if (!name.EndsWith(SnapshotSuffix, StringComparison.Ordinal) || name[0] != 'p')
+            return false;
         var parts = name[1..^(installed ? InstalledSuffix.Length : SnapshotSuffix.Length)].Split('-');
-        return parts.Length == 3 && int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out partition)
+        return parts.Length == 3
+            && int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out partition)
             && long.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out index)
             && ulong.TryParse(parts[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out term);
     }

@@ -4,8 +4,11 @@ namespace Quorate.Transport;
 internal sealed class BulkReceiver
 {
     private uint _number;
-    private long _length, _received, _confirmed;
-    private bool _active, _wholeDue;
+    private long _length,
+        _received,
+        _confirmed;
+    private bool _active,
+        _wholeDue;
 
     /// <summary>Gets whether a confirmation should be sent as soon as the handler's backlog allows.</summary>
     public bool ConfirmDue => _wholeDue || (_active && _received - _confirmed >= LinkLimits.BulkConfirmBytes);
@@ -19,20 +22,25 @@ internal sealed class BulkReceiver
         var reader = new ByteReader(body);
         var step = (BulkStep)reader.Byte();
         uint number = reader.UInt32();
-        if (reader.Failed) return false;
-        if (step == BulkStep.Begin) return Begin(from, number, ref reader, handler);
-        if (!_active || number != _number) return step == BulkStep.Abort;   // the transfer ended before the sender aborted it
+        if (reader.Failed)
+            return false;
+        if (step == BulkStep.Begin)
+            return Begin(from, number, ref reader, handler);
+        if (!_active || number != _number)
+            return step == BulkStep.Abort; // the transfer ended before the sender aborted it
         switch (step)
         {
             case BulkStep.Bytes:
                 long offset = reader.Int64();
                 var bytes = reader.Bytes(reader.Remaining);
-                if (reader.Failed || offset != _received || bytes.Length > _length - _received || bytes.Length == 0) return false;
+                if (reader.Failed || offset != _received || bytes.Length > _length - _received || bytes.Length == 0)
+                    return false;
                 _received += bytes.Length;
                 handler.OnBulkBytes(from, bytes);
                 return true;
             case BulkStep.End:
-                if (_received != _length || !reader.AtEnd) return false;
+                if (_received != _length || !reader.AtEnd)
+                    return false;
                 _active = false;
                 _wholeDue = true;
                 handler.OnBulkEnd(from, true);
@@ -63,7 +71,8 @@ internal sealed class BulkReceiver
     public void BreakOff(Sender from, IMeshHandler handler)
     {
         _wholeDue = false;
-        if (!_active) return;
+        if (!_active)
+            return;
         _active = false;
         handler.OnBulkEnd(from, false);
     }
@@ -72,7 +81,8 @@ internal sealed class BulkReceiver
     {
         long length = reader.Int64();
         var header = reader.Sized();
-        if (reader.Failed || length < 0 || _active) return false;
+        if (reader.Failed || length < 0 || _active)
+            return false;
         _active = true;
         _wholeDue = false;
         _number = number;

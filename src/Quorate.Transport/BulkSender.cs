@@ -20,7 +20,8 @@ internal sealed class BulkSender
     private IBulkSource? _current;
     private uint _number;
     private int _passed; // how many times in a row the oldest transfer was overtaken
-    private long _offset, _confirmed;
+    private long _offset,
+        _confirmed;
     private bool _ended;
 
     public bool Idle => _current == null && _waiting.Count == 0;
@@ -33,18 +34,25 @@ internal sealed class BulkSender
         var connection = link.Connection!;
         while (_current == null)
         {
-            if (_waiting.Count == 0) return Instant.Never;
+            if (_waiting.Count == 0)
+                return Instant.Never;
             _current = TakeNext();
-            if (_current.TryBegin()) Begin(link);
-            else Finish(false);
+            if (_current.TryBegin())
+                Begin(link);
+            else
+                Finish(false);
         }
-        if (_ended) return Instant.Never;
-        if (connection.Unsent >= LinkLimits.BulkBelowBytes || link.Pace.IsFull) return LinkLimits.BulkRetryMicros;
+        if (_ended)
+            return Instant.Never;
+        if (connection.Unsent >= LinkLimits.BulkBelowBytes || link.Pace.IsFull)
+            return LinkLimits.BulkRetryMicros;
         var source = _current!;
         if (_offset < source.Length)
         {
-            if (_offset - _confirmed >= LinkLimits.BulkWindowBytes) return LinkLimits.BulkRetryMicros;
-            if (!Chunk(link, source, out bool later)) return later ? LinkLimits.BulkRetryMicros : LinkLimits.BulkPaceMicros;
+            if (_offset - _confirmed >= LinkLimits.BulkWindowBytes)
+                return LinkLimits.BulkRetryMicros;
+            if (!Chunk(link, source, out bool later))
+                return later ? LinkLimits.BulkRetryMicros : LinkLimits.BulkPaceMicros;
         }
         if (_offset == source.Length)
         {
@@ -58,10 +66,13 @@ internal sealed class BulkSender
     /// <summary>Handles the receiver's confirmation, or returns false if it is impossible.</summary>
     public bool Confirmed(uint number, long received, bool whole)
     {
-        if (_current == null || number != _number) return true;     // the transfer has since been aborted
-        if (received < _confirmed || received > _offset || (whole && !_ended)) return false;
+        if (_current == null || number != _number)
+            return true; // the transfer has since been aborted
+        if (received < _confirmed || received > _offset || (whole && !_ended))
+            return false;
         _confirmed = received;
-        if (whole) Finish(true);
+        if (whole)
+            Finish(true);
         return true;
     }
 
@@ -72,8 +83,10 @@ internal sealed class BulkSender
     public void Fail(OutgoingLink? link)
     {
         int waiting = _waiting.Count;
-        if (_current != null && link != null) SendEmpty(link, BulkStep.Abort);
-        if (_current != null) Finish(false);
+        if (_current != null && link != null)
+            SendEmpty(link, BulkStep.Abort);
+        if (_current != null)
+            Finish(false);
         for (int i = 0; i < waiting; i++)
         {
             var source = _waiting[0];
@@ -113,7 +126,8 @@ internal sealed class BulkSender
         var output = link.Connection!.Output;
         int start = Start(output, BulkStep.Bytes);
         output.Int64(_offset);
-        int wanted = (int)Math.Min(Limits.BulkChunkBytes, source.Length - _offset), head = output.Length;
+        int wanted = (int)Math.Min(Limits.BulkChunkBytes, source.Length - _offset),
+            head = output.Length;
         int read = source.Read(_offset, output.Take(wanted));
         later = read == 0;
         if (later)

@@ -10,7 +10,8 @@ internal sealed class ClientLink : IDisposable
     /// <summary>Gets the first four bytes that a direct client sends to the client port.</summary>
     public static ReadOnlySpan<byte> Magic => "pbft"u8;
 
-    private const int ProofBytes = 32, MaxHandshakeBytes = 1024;
+    private const int ProofBytes = 32,
+        MaxHandshakeBytes = 1024;
     private readonly ByteWriter _opened = new();
     private byte[] _hello = [];
     private LinkSeal? _seal;
@@ -23,11 +24,15 @@ internal sealed class ClientLink : IDisposable
     public int Read(ReadOnlySpan<byte> bytes, out ReadOnlySpan<byte> body)
     {
         var result = Frame.Read(bytes, IsEstablished ? Limits.UsualFrameBytes : MaxHandshakeBytes, out var kind, out body, out int size);
-        if (result != FrameReadResult.Complete) return result == FrameReadResult.Incomplete ? 0 : -1;
-        if (kind != (IsEstablished ? FrameKind.Protocol : FrameKind.SealedHello)) return -1;
-        if (!_opens) return size;
+        if (result != FrameReadResult.Complete)
+            return result == FrameReadResult.Incomplete ? 0 : -1;
+        if (kind != (IsEstablished ? FrameKind.Protocol : FrameKind.SealedHello))
+            return -1;
+        if (!_opens)
+            return size;
         _opened.Clear();
-        if (!_seal!.TryOpen(kind, body, _opened)) return -1;
+        if (!_seal!.TryOpen(kind, body, _opened))
+            return -1;
         body = _opened.Written;
         return size;
     }
@@ -37,7 +42,8 @@ internal sealed class ClientLink : IDisposable
 
     public void End(ByteWriter output, int start)
     {
-        if (!_opens) _seal?.Seal(output, start);
+        if (!_opens)
+            _seal?.Seal(output, start);
         Frame.End(output, start);
     }
 
@@ -78,7 +84,8 @@ internal sealed class ClientLink : IDisposable
     /// <summary>Parses the client's hello into a card to verify, or returns null if it is malformed.</summary>
     public CardQuery? OnHello(ReadOnlySpan<byte> handshake, Action<CardQuery> answered)
     {
-        if (handshake.Length < PublicKey.Bytes) return null;
+        if (handshake.Length < PublicKey.Bytes)
+            return null;
         var key = PublicKey.Of(handshake[..PublicKey.Bytes]);
         var r = new ByteReader(handshake[PublicKey.Bytes..]);
         r.Int64();

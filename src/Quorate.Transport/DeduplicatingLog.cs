@@ -12,8 +12,10 @@ internal sealed class DeduplicatingLog(IEventLog eventLog)
     /// <summary>Logs <paramref name="line"/> unless the same problem was logged before.</summary>
     public bool Log(LogEvent kind, int level, string about, string what, string line)
     {
-        if (_logged.Contains((about, what))) return false;
-        if (_logged.Count == MaxEntries) _logged.RemoveAt(0);
+        if (_logged.Contains((about, what)))
+            return false;
+        if (_logged.Count == MaxEntries)
+            _logged.RemoveAt(0);
         _logged.Add((about, what));
         eventLog.Log(kind, level, line);
         return true;
@@ -22,6 +24,7 @@ internal sealed class DeduplicatingLog(IEventLog eventLog)
     public void Forget(string about)
     {
         for (int i = _logged.Count - 1; i >= 0; i--)
-            if (_logged[i].About == about) _logged.RemoveAt(i);
+            if (_logged[i].About == about)
+                _logged.RemoveAt(i);
     }
 }

@@ -85,13 +85,17 @@ internal static class Frame
         kind = default;
         body = default;
         size = 0;
-        if (bytes.Length < 4) return FrameReadResult.Incomplete;
+        if (bytes.Length < 4)
+            return FrameReadResult.Incomplete;
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(bytes);
-        if (length == 0 || length > (uint)(limit - HeaderBytes)) return FrameReadResult.BadLength;
+        if (length == 0 || length > (uint)(limit - HeaderBytes))
+            return FrameReadResult.BadLength;
         size = HeaderBytes + (int)length;
-        if (bytes.Length < size) return FrameReadResult.Incomplete;
+        if (bytes.Length < size)
+            return FrameReadResult.Incomplete;
         var content = bytes[HeaderBytes..size];
-        if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..])) return FrameReadResult.BadChecksum;
+        if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]))
+            return FrameReadResult.BadChecksum;
         kind = (FrameKind)content[0];
         body = content[1..];
         return FrameReadResult.Complete;

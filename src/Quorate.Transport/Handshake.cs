@@ -22,7 +22,17 @@ internal enum RefusalReason : byte
 }
 
 /// <summary>The first message in each direction of a link. The fields before Cluster keep their position in all formats.</summary>
-internal readonly record struct HandshakeMessage(ushort Format, ulong Cluster, ReplicaId Id, ReplicaId Target, ulong Directory, ulong Run, long Link, string Address, string Http)
+internal readonly record struct HandshakeMessage(
+    ushort Format,
+    ulong Cluster,
+    ReplicaId Id,
+    ReplicaId Target,
+    ulong Directory,
+    ulong Run,
+    long Link,
+    string Address,
+    string Http
+)
 {
     /// <summary>"QRM1", which distinguishes members from other clients of the port.</summary>
     private const uint Magic = 0x314D5251;
@@ -55,7 +65,8 @@ internal readonly record struct HandshakeMessage(ushort Format, ulong Cluster, R
         var reader = new ByteReader(body);
         uint magic = reader.UInt32();
         ushort format = reader.UInt16();
-        if (reader.Failed || magic != Magic || format == 0) return false;
+        if (reader.Failed || magic != Magic || format == 0)
+            return false;
         if (format > newest)
         {
             message = new HandshakeMessage(format, 0, default, default, 0, 0, 0, "", "");
@@ -64,9 +75,11 @@ internal readonly record struct HandshakeMessage(ushort Format, ulong Cluster, R
         ulong cluster = reader.UInt64();
         var id = new ReplicaId(reader.Byte());
         var target = new ReplicaId(reader.Byte());
-        ulong directory = reader.UInt64(), run = reader.UInt64();
+        ulong directory = reader.UInt64(),
+            run = reader.UInt64();
         long link = reader.Int64();
-        string address = ReadText(ref reader), http = ReadText(ref reader);
+        string address = ReadText(ref reader),
+            http = ReadText(ref reader);
         message = new HandshakeMessage(format, cluster, id, target, directory, run, link, address, http);
         return reader.Ok && reader.AtEnd && id.Value is > 0 and < 255;
     }
@@ -109,7 +122,8 @@ internal readonly record struct HandshakeMessage(ushort Format, ulong Cluster, R
         }
         string text = Encoding.UTF8.GetString(bytes);
         foreach (char c in text)
-            if (char.IsControl(c)) return "";
+            if (char.IsControl(c))
+                return "";
         return text;
     }
 }

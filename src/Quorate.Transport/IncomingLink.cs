@@ -35,29 +35,35 @@ internal sealed class IncomingLink(Mesh mesh, Connection connection) : IConnecti
             bool established = Stage == LinkStage.Established;
             int limit = established ? Limits.MaxFrameBytes : LinkLimits.MaxHandshakeBytes;
             var result = Frame.Read(bytes[consumed..], limit, out var kind, out var body, out int size);
-            if (result == FrameReadResult.Incomplete) return consumed;
+            if (result == FrameReadResult.Incomplete)
+                return consumed;
             if (result != FrameReadResult.Complete)
             {
                 mesh.Reject(this, DescribeError(result, established));
                 break;
             }
             consumed += size;
-            if (Seal is not null && !mesh.TryOpen(this, kind, ref body)) break;
-            if (Stage == LinkStage.Established) mesh.Deliver(this, kind, body);
-            else mesh.OnHello(this, kind, body);
+            if (Seal is not null && !mesh.TryOpen(this, kind, ref body))
+                break;
+            if (Stage == LinkStage.Established)
+                mesh.Deliver(this, kind, body);
+            else
+                mesh.OnHello(this, kind, body);
         }
         return bytes.Length;
     }
 
     public void OnClosed(Connection connection, string reason)
     {
-        if (Stage != LinkStage.Closed) mesh.IncomingClosed(this);
+        if (Stage != LinkStage.Closed)
+            mesh.IncomingClosed(this);
     }
 
-    private static string DescribeError(FrameReadResult result, bool established) => (result, established) switch
-    {
-        (FrameReadResult.BadLength, true) => "sent a frame with an invalid length; the link is closed",
-        (_, true) => "sent a frame with a bad checksum; the link is closed",
-        _ => "sent unrecognized data to the member port; connection closed",
-    };
+    private static string DescribeError(FrameReadResult result, bool established) =>
+        (result, established) switch
+        {
+            (FrameReadResult.BadLength, true) => "sent a frame with an invalid length; the link is closed",
+            (_, true) => "sent a frame with a bad checksum; the link is closed",
+            _ => "sent unrecognized data to the member port; connection closed",
+        };
 }

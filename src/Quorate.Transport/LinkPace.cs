@@ -8,7 +8,10 @@ namespace Quorate.Transport;
 internal sealed class LinkPace
 {
     private readonly Queue<(ulong Ping, long Upto, long At)> _marks = new();
-    private long _written, _read, _marked, _window = LinkLimits.FirstWindowBytes;
+    private long _written,
+        _read,
+        _marked,
+        _window = LinkLimits.FirstWindowBytes;
     private bool _wasFull;
 
     /// <summary>Gets the bytes that the peer has not confirmed reading.</summary>
@@ -21,7 +24,8 @@ internal sealed class LinkPace
     {
         get
         {
-            if (Unread < _window) return false;
+            if (Unread < _window)
+                return false;
             _wasFull = true;
             return true;
         }
@@ -46,9 +50,12 @@ internal sealed class LinkPace
             took = now - mark.At;
             _read = mark.Upto;
         }
-        if (took >= LinkLimits.SlowReadMicros) _window = Math.Max(LinkLimits.MinWindowBytes, _window / 2);
-        else if (took >= 0 && took < LinkLimits.SoonReadMicros && _wasFull) _window = Math.Min(LinkLimits.MaxWindowBytes, _window * 2);
-        else return;
+        if (took >= LinkLimits.SlowReadMicros)
+            _window = Math.Max(LinkLimits.MinWindowBytes, _window / 2);
+        else if (took >= 0 && took < LinkLimits.SoonReadMicros && _wasFull)
+            _window = Math.Min(LinkLimits.MaxWindowBytes, _window * 2);
+        else
+            return;
         _wasFull = false;
     }
 }

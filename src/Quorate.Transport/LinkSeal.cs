@@ -10,7 +10,8 @@ namespace Quorate.Transport;
 internal sealed class LinkSeal : IDisposable
 {
     public const int TagBytes = 16;
-    private const int KeyBytes = 32, NonceBytes = 12;
+    private const int KeyBytes = 32,
+        NonceBytes = 12;
 
     private readonly AesGcm _cipher;
     private readonly byte[] _proofKey;
@@ -46,7 +47,8 @@ internal sealed class LinkSeal : IDisposable
     /// <summary>Appends the decrypted body to <paramref name="into"/>, or returns false if authentication fails.</summary>
     public bool TryOpen(FrameKind kind, ReadOnlySpan<byte> body, ByteWriter into)
     {
-        if (body.Length < TagBytes) return false;
+        if (body.Length < TagBytes)
+            return false;
         try
         {
             _cipher.Decrypt(NextNonce(), body[..^TagBytes], body[^TagBytes..], into.Take(body.Length - TagBytes), [(byte)kind]);

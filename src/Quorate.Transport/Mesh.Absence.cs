@@ -11,8 +11,10 @@ internal sealed partial class Mesh
     {
         var peer = _byId[id.Value];
         string name = NameOf(id);
-        if (peer?.Address is not { } address) return peer is { Listed.Length: > 0 } ? $"{name} ({peer.Listed[0]})" : name;
-        if (peer.IsEstablished || peer.DownReason.Length == 0) return $"{name} ({address})";
+        if (peer?.Address is not { } address)
+            return peer is { Listed.Length: > 0 } ? $"{name} ({peer.Listed[0]})" : name;
+        if (peer.IsEstablished || peer.DownReason.Length == 0)
+            return $"{name} ({address})";
         // The port is irrelevant if the host does not exist.
         return $"{name} ({(peer.DownReason == LinkReasons.NoHost ? address[..address.LastIndexOf(':')] : peer.DownAddress)}: {peer.DownReason})";
     }
@@ -35,15 +37,22 @@ internal sealed partial class Mesh
     /// </summary>
     private void PollAbsence(Peer peer)
     {
-        if (peer.IsEstablished || peer.Listed.Length == 0 || _identity.ClusterId == 0) return;
-        if (peer.DownAt == Instant.Never) peer.DownAt = _now;
+        if (peer.IsEstablished || peer.Listed.Length == 0 || _identity.ClusterId == 0)
+            return;
+        if (peer.DownAt == Instant.Never)
+            peer.DownAt = _now;
         long due = peer.DownAt + (peer.WasUp ? LinkLimits.GoneMicros : LinkLimits.AbsentMicros);
-        if (_now < due) WakeAt(due);
+        if (_now < due)
+            WakeAt(due);
         else if (peer.DownReason.Length > 0 && _handler.DescribeQuorum(peer.Id) is { } attendance)
         {
-            string what = !peer.WasUp ? "cannot be reached" : peer.LoggedGone ? "is still gone" : "is gone";
+            string what =
+                !peer.WasUp ? "cannot be reached"
+                : peer.LoggedGone ? "is still gone"
+                : "is gone";
             string line = $"{peer.Name} ({peer.DownAddress}) {what}: {peer.DownReason}{Suffix(attendance)}";
-            if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line)) peer.LoggedGone = true;
+            if (_eventLog.Log(LogEvent.MemberGone, 2, peer.Name, $"{peer.DownAddress}: {peer.DownReason}", line))
+                peer.LoggedGone = true;
         }
     }
 
@@ -54,8 +63,13 @@ internal sealed partial class Mesh
         if (peer.LoggedGone)
         {
             string what = peer.WasUp ? $"is back after {(_now - peer.DownAt + 500_000) / 1_000_000} s" : "is now reachable";
-            _eventLog.Log(LogEvent.MemberLinked, 1, peer.Name, what,
-                $"{peer.Name} ({peer.Address}) {what}{Suffix(_handler.DescribeQuorum(peer.Id))}");
+            _eventLog.Log(
+                LogEvent.MemberLinked,
+                1,
+                peer.Name,
+                what,
+                $"{peer.Name} ({peer.Address}) {what}{Suffix(_handler.DescribeQuorum(peer.Id))}"
+            );
         }
         _eventLog.Forget(peer.Name);
         peer.WasUp = true;

@@ -11,34 +11,43 @@ internal sealed partial class Mesh
         switch (kind)
         {
             case FrameKind.Ping:
-                if (!TryReadNumber(body, out ulong asked)) break;
-                if (peer.IsEstablished) SendNumber(peer, FrameKind.Pong, asked);
-                else peer.PongOwed = asked;
+                if (!TryReadNumber(body, out ulong asked))
+                    break;
+                if (peer.IsEstablished)
+                    SendNumber(peer, FrameKind.Pong, asked);
+                else
+                    peer.PongOwed = asked;
                 return;
             case FrameKind.Pong:
-                if (!TryReadNumber(body, out ulong answered) || answered > peer.Pings) break;
+                if (!TryReadNumber(body, out ulong answered) || answered > peer.Pings)
+                    break;
                 peer.UnansweredSince = answered == peer.Pings || !peer.IsEstablished ? Instant.Never : _now;
-                if (answered >= peer.OldUntil) peer.OldUntil = 0;
+                if (answered >= peer.OldUntil)
+                    peer.OldUntil = 0;
                 peer.Out?.Pace.Answered(answered, Math.Max(_turn, _now));
                 return;
             case FrameKind.Bulk:
-                if (!peer.Receiving.Take(From(link, peer), body, _handler)) break;
+                if (!peer.Receiving.Take(From(link, peer), body, _handler))
+                    break;
                 return;
             case FrameKind.BulkConfirm:
                 var reader = new ByteReader(body);
                 uint number = reader.UInt32();
                 long received = reader.Int64();
                 bool whole = reader.Bool();
-                if (reader.Failed || !peer.Sending.Confirmed(number, received, whole)) break;
+                if (reader.Failed || !peer.Sending.Confirmed(number, received, whole))
+                    break;
                 _nextWake = Peer.Soon;
                 return;
             case FrameKind.Hello or FrameKind.Welcome or FrameKind.Refusal or FrameKind.SealedHello or FrameKind.SealedWelcome:
                 break;
             default:
-                if (!_handler.OnFrame(From(link, peer), kind, body)) break;
+                if (!_handler.OnFrame(From(link, peer), kind, body))
+                    break;
                 return;
         }
-        if (link.Stage == LinkStage.Established) Reject(link, $"sent an invalid frame of kind {(byte)kind}; the link is closed");
+        if (link.Stage == LinkStage.Established)
+            Reject(link, $"sent an invalid frame of kind {(byte)kind}; the link is closed");
     }
 
     /// <summary>Returns a frame's sender, marked as old until the ping sent after a pause has been answered.</summary>
@@ -49,16 +58,21 @@ internal sealed partial class Mesh
         for (int i = _pendingHandshakes.Count - 1; i >= 0; i--)
         {
             var link = _pendingHandshakes[i];
-            if (link.Deadline == Instant.Never) link.Deadline = _now + LinkLimits.HandshakeTimeoutMicros;
-            else link.Deadline += late;
-            if (_now >= link.Deadline) Reject(link, "connected to the member port but sent no handshake; connection closed");
-            else WakeAt(link.Deadline);
+            if (link.Deadline == Instant.Never)
+                link.Deadline = _now + LinkLimits.HandshakeTimeoutMicros;
+            else
+                link.Deadline += late;
+            if (_now >= link.Deadline)
+                Reject(link, "connected to the member port but sent no handshake; connection closed");
+            else
+                WakeAt(link.Deadline);
         }
     }
 
     private void PollIncoming(Peer peer, long late)
     {
-        if (peer.In is not { } link) return;
+        if (peer.In is not { } link)
+            return;
         link.LastReceivedAt = link.HasReceived ? _now : link.LastReceivedAt + late;
         link.HasReceived = false;
         if (_now - link.LastReceivedAt >= LinkLimits.SilentMicros)
@@ -66,40 +80,52 @@ internal sealed partial class Mesh
             SetDownReason(peer, LinkReasons.NoAnswer);
             BreakIncoming(link, null);
         }
-        else WakeAt(link.LastReceivedAt + LinkLimits.SilentMicros);
+        else
+            WakeAt(link.LastReceivedAt + LinkLimits.SilentMicros);
     }
 
     private void PollOutgoing(Peer peer, long late)
     {
         if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial && _now >= dial.Deadline)
         {
-            SetDownReason(peer,
-                dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer");
+            SetDownReason(
+                peer,
+                dial.Stage == LinkStage.Connecting ? LinkReasons.NoAnswer : "it accepts the connection but does not answer"
+            );
             DropOutgoing(peer);
             ScheduleRedial(peer);
         }
-        if (peer.Out == null && _now >= peer.RedialAt) Dial(peer);
-        if (peer.Out is { Stage: not LinkStage.Established } pending) WakeAt(pending.Deadline);
-        if (peer.Out == null) WakeAt(peer.RedialAt);
+        if (peer.Out == null && _now >= peer.RedialAt)
+            Dial(peer);
+        if (peer.Out is { Stage: not LinkStage.Established } pending)
+            WakeAt(pending.Deadline);
+        if (peer.Out == null)
+            WakeAt(peer.RedialAt);
         PollAbsence(peer);
-        if (!peer.IsEstablished) return;
+        if (!peer.IsEstablished)
+            return;
         if (peer.PongOwed != 0)
         {
             SendNumber(peer, FrameKind.Pong, peer.PongOwed);
             peer.PongOwed = 0;
         }
-        if (peer.UnansweredSince != Instant.Never) peer.UnansweredSince += late;
+        if (peer.UnansweredSince != Instant.Never)
+            peer.UnansweredSince += late;
         if (peer.UnansweredSince != Instant.Never && _now - peer.UnansweredSince >= LinkLimits.PongMicros && peer.In != null)
         {
             SetDownReason(peer, LinkReasons.NoAnswer);
             BreakOutgoing(peer.Out!, null);
             return;
         }
-        if (peer.PingDue || _now >= peer.PingAt) Ping(peer);
+        if (peer.PingDue || _now >= peer.PingAt)
+            Ping(peer);
         WakeAt(peer.PingAt);
-        if (peer.NotifiedUp) return;
-        if (peer.In != null || _now >= peer.NotifyAgainAt) NotifyUp(peer);
-        else WakeAt(peer.NotifyAgainAt);
+        if (peer.NotifiedUp)
+            return;
+        if (peer.In != null || _now >= peer.NotifyAgainAt)
+            NotifyUp(peer);
+        else
+            WakeAt(peer.NotifyAgainAt);
     }
 
     private void PollBodies(Peer peer)
@@ -108,16 +134,20 @@ internal sealed partial class Mesh
         {
             if (peer.IsEstablished && (peer.Receiving.WholeDue || _handler.BulkBacklog(peer.Id) < LinkLimits.BulkBacklogBytes))
                 peer.Receiving.Confirm(peer.Out!);
-            else WakeAt(_now + LinkLimits.BulkRetryMicros);
+            else
+                WakeAt(_now + LinkLimits.BulkRetryMicros);
         }
-        if (peer.Sending.Idle) return;
+        if (peer.Sending.Idle)
+            return;
         if (!peer.IsEstablished)
         {
             peer.Sending.Fail(null);
             return;
         }
         long again = peer.Sending.Poll(peer.Out!);
-        if (again != Instant.Never) WakeAt(_now + again);
-        if (peer.Out is { Stage: LinkStage.Established, Pace.WantsMark: true }) Ping(peer);
+        if (again != Instant.Never)
+            WakeAt(_now + again);
+        if (peer.Out is { Stage: LinkStage.Established, Pace.WantsMark: true })
+            Ping(peer);
     }
 }

@@ -25,8 +25,10 @@ internal sealed partial class Mesh
 
     private void ScheduleRedial(Peer peer)
     {
-        if (peer.Failures > 0) peer.Address = NextAddress(peer);
-        if (peer.Address == null) return;
+        if (peer.Failures > 0)
+            peer.Address = NextAddress(peer);
+        if (peer.Address == null)
+            return;
         long wait = Math.Min(LinkLimits.MaxRedialMicros, LinkLimits.MinRedialMicros << Math.Min(peer.Failures++, 10));
         peer.RedialAt = _now + Math.Min(LinkLimits.MaxRedialMicros, _jitter.Between(wait * 3 / 4, wait * 5 / 4));
         WakeAt(peer.RedialAt);
@@ -39,34 +41,50 @@ internal sealed partial class Mesh
     private string? NextAddress(Peer peer)
     {
         int at = Array.IndexOf(peer.Listed, peer.Address);
-        if (at + 1 < peer.Listed.Length) return peer.Listed[at + 1];
+        if (at + 1 < peer.Listed.Length)
+            return peer.Listed[at + 1];
         return AdvertisedAddress(peer) is { } advertised && Array.IndexOf(peer.Listed, advertised) < 0 ? advertised
-            : peer.Listed.Length == 0 ? null : peer.Listed[0];
+            : peer.Listed.Length == 0 ? null
+            : peer.Listed[0];
     }
 
     /// <summary>Gets the address that a connected peer of this cluster advertises, or null.</summary>
     private string? AdvertisedAddress(Peer peer) =>
-        peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId ? theirs.Address
+        peer.In?.RemoteHandshake is { Cluster: not 0, Address.Length: > 0 } theirs && theirs.Cluster == _identity.ClusterId
+            ? theirs.Address
             : null;
 
     internal void SendHello(OutgoingLink link, Connection connection)
     {
         link.Connection = connection;
         connection.Urgent = true;
-        if (_keys is null) LocalHandshake(link.Peer.Id, link.Number).Write(connection.Output, FrameKind.Hello);
-        else SendSealedHello(_keys, link, connection.Output);
+        if (_keys is null)
+            LocalHandshake(link.Peer.Id, link.Number).Write(connection.Output, FrameKind.Hello);
+        else
+            SendSealedHello(_keys, link, connection.Output);
         connection.Flush();
     }
 
     private HandshakeMessage LocalHandshake(ReplicaId target, long link) =>
-        new(_identity.FormatNumber, _identity.ClusterId, _identity.Self, target, _identity.Directory, _identity.Run, link, _identity.Address, _identity.Http);
+        new(
+            _identity.FormatNumber,
+            _identity.ClusterId,
+            _identity.Self,
+            target,
+            _identity.Directory,
+            _identity.Run,
+            link,
+            _identity.Address,
+            _identity.Http
+        );
 
     /// <summary>Handles the peer's response to the handshake.</summary>
     internal void OnWelcome(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         if (_keys is not null || !HandshakeMessage.TryRead(body, _identity.FormatNumber, out var theirs))
             Reject(link, "sent an invalid handshake response");
-        else if (IsExpected(link.Peer, theirs)) Establish(link, theirs);
+        else if (IsExpected(link.Peer, theirs))
+            Establish(link, theirs);
     }
 
     /// <summary>Checks that the expected member responded. Otherwise logs the mismatch and schedules a redial.</summary>
@@ -74,10 +92,12 @@ internal sealed partial class Mesh
     {
         string? wrong =
             theirs.Format > _identity.FormatNumber
-                ? $"uses format {theirs.Format}, but this member supports at most {_identity.FormatNumber}" :
-            theirs.Id != peer.Id ? $"was expected at {peer.Address}, but {NameOf(theirs.Id)} answered: the member lists differ" :
-            OtherCluster(theirs) ? OtherClusterText(theirs) : null;
-        if (wrong != null) RefuseAnswer(peer, wrong);
+                ? $"uses format {theirs.Format}, but this member supports at most {_identity.FormatNumber}"
+            : theirs.Id != peer.Id ? $"was expected at {peer.Address}, but {NameOf(theirs.Id)} answered: the member lists differ"
+            : OtherCluster(theirs) ? OtherClusterText(theirs)
+            : null;
+        if (wrong != null)
+            RefuseAnswer(peer, wrong);
         return wrong == null;
     }
 
@@ -128,14 +148,16 @@ internal sealed partial class Mesh
         _eventLog.Log(2, about, reason);
     }
 
-    private bool OtherCluster(in HandshakeMessage theirs) => theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
+    private bool OtherCluster(in HandshakeMessage theirs) =>
+        theirs.Cluster != 0 && _identity.ClusterId != 0 && theirs.Cluster != _identity.ClusterId;
 
     private string OtherClusterText(in HandshakeMessage theirs) =>
         $"belongs to cluster {theirs.Cluster:x16}, but {NameOf(_identity.Self)} belongs to cluster {_identity.ClusterId:x16}";
 
     private IncomingLink? Accept(Connection connection)
     {
-        if (_pendingHandshakes.Count >= LinkLimits.MaxPendingHandshakes) return null;
+        if (_pendingHandshakes.Count >= LinkLimits.MaxPendingHandshakes)
+            return null;
         var link = new IncomingLink(this, connection);
         _pendingHandshakes.Add(link);
         return link;
@@ -149,15 +171,24 @@ internal sealed partial class Mesh
             Reject(link, "did not begin with a handshake");
             return;
         }
-        ReadOnlySpan<byte> handshake = body, card = default;
-        if (kind == FrameKind.SealedHello) ReadSealed(body, out handshake, out card);
+        ReadOnlySpan<byte> handshake = body,
+            card = default;
+        if (kind == FrameKind.SealedHello)
+            ReadSealed(body, out handshake, out card);
         if (!HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out link.RemoteHandshake))
             Reject(link, "sent unrecognized data to the member port; connection closed");
-        else if (ValidateHandshake(link.RemoteHandshake) is var (reason, text) && reason != 0) Refuse(link, reason, text);
-        else if (kind == FrameKind.SealedHello != _keys is not null) Refuse(link, RefusalReason.WrongKey, _keys is null
-            ? $"it was started with keys, but {NameOf(_identity.Self)} was not"
-            : $"it was started without keys, but {NameOf(_identity.Self)} requires them");
-        else if (_keys is null) Admit(link);
+        else if (ValidateHandshake(link.RemoteHandshake) is var (reason, text) && reason != 0)
+            Refuse(link, reason, text);
+        else if (kind == FrameKind.SealedHello != _keys is not null)
+            Refuse(
+                link,
+                RefusalReason.WrongKey,
+                _keys is null
+                    ? $"it was started with keys, but {NameOf(_identity.Self)} was not"
+                    : $"it was started without keys, but {NameOf(_identity.Self)} requires them"
+            );
+        else if (_keys is null)
+            Admit(link);
         else
         {
             link.Hello = body.ToArray();
@@ -180,12 +211,18 @@ internal sealed partial class Mesh
     {
         var theirs = link.RemoteHandshake;
         var peer = GetOrAddPeer(theirs.Id);
-        if (peer.In is { } before && before.Sender.Directory == theirs.Directory && before.Run == theirs.Run && before.Sender.Link >= theirs.Link)
+        if (
+            peer.In is { } before
+            && before.Sender.Directory == theirs.Directory
+            && before.Run == theirs.Run
+            && before.Sender.Link >= theirs.Link
+        )
         {
-            BreakIncoming(link, null);                      // an older dial of the same run that was accepted late
+            BreakIncoming(link, null); // an older dial of the same run that was accepted late
             return;
         }
-        if (peer.In != null) BreakOffIncoming(peer.In);
+        if (peer.In != null)
+            BreakOffIncoming(peer.In);
         _pendingHandshakes.Remove(link);
         link.Connection.Urgent = true;
         link.Stage = LinkStage.Established;
@@ -206,19 +243,35 @@ internal sealed partial class Mesh
     private (RefusalReason Reason, string Text) ValidateHandshake(in HandshakeMessage theirs)
     {
         if (theirs.Format > _identity.FormatNumber)
-            return (RefusalReason.NewerFormat,
-                $"it uses format {theirs.Format}, but {NameOf(_identity.Self)} supports at most {_identity.FormatNumber}");
+            return (
+                RefusalReason.NewerFormat,
+                $"it uses format {theirs.Format}, but {NameOf(_identity.Self)} supports at most {_identity.FormatNumber}"
+            );
         if (theirs.Id == _identity.Self)
-            return (RefusalReason.DuplicateId, theirs.Directory == _identity.Directory ? "it dialed its own address"
-                : $"it has the same id as {NameOf(_identity.Self)} but a different data directory");
+            return (
+                RefusalReason.DuplicateId,
+                theirs.Directory == _identity.Directory
+                    ? "it dialed its own address"
+                    : $"it has the same id as {NameOf(_identity.Self)} but a different data directory"
+            );
         if (theirs.Target != _identity.Self)
-            return (RefusalReason.WrongTarget,
-                $"it dialed {NameOf(theirs.Target)}, but reached {NameOf(_identity.Self)}: the member lists differ");
-        if (OtherCluster(theirs)) return (RefusalReason.OtherCluster, "it " + OtherClusterText(theirs));
+            return (
+                RefusalReason.WrongTarget,
+                $"it dialed {NameOf(theirs.Target)}, but reached {NameOf(_identity.Self)}: the member lists differ"
+            );
+        if (OtherCluster(theirs))
+            return (RefusalReason.OtherCluster, "it " + OtherClusterText(theirs));
         // A wiped member returns with a new directory id. If the former directory is still sending, the id is a duplicate.
-        if (_byId[theirs.Id.Value]?.In is { } other && other.Sender.Directory != theirs.Directory && _now - other.LastReceivedAt < LinkLimits.DuplicateMicros && _handler.Admits(theirs.Id, other.Sender.Directory))
-            return (RefusalReason.DuplicateId,
-                $"a second {NameOf(theirs.Id)}, with a different data directory, is already connected to {NameOf(_identity.Self)}");
+        if (
+            _byId[theirs.Id.Value]?.In is { } other
+            && other.Sender.Directory != theirs.Directory
+            && _now - other.LastReceivedAt < LinkLimits.DuplicateMicros
+            && _handler.Admits(theirs.Id, other.Sender.Directory)
+        )
+            return (
+                RefusalReason.DuplicateId,
+                $"a second {NameOf(theirs.Id)}, with a different data directory, is already connected to {NameOf(_identity.Self)}"
+            );
         return default;
     }
 
@@ -228,18 +281,22 @@ internal sealed partial class Mesh
     /// </summary>
     private void DialBack(Peer peer, in HandshakeMessage theirs)
     {
-        if (Array.IndexOf(peer.Listed, theirs.Address) >= 0) peer.Address = theirs.Address;
+        if (Array.IndexOf(peer.Listed, theirs.Address) >= 0)
+            peer.Address = theirs.Address;
         peer.Address ??= AdvertisedAddress(peer);
-        if (peer.Address == null) return;
+        if (peer.Address == null)
+            return;
         _nextWake = Peer.Soon;
         if (peer.Out is { Stage: LinkStage.Established } link)
         {
-            if (link.Directory == theirs.Directory && link.Run == theirs.Run) return;
+            if (link.Directory == theirs.Directory && link.Run == theirs.Run)
+                return;
             DropOutgoing(peer);
         }
         else if (peer.Out is { Stage: LinkStage.Connecting or LinkStage.Handshaking } dial)
         {
-            if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.MinRedialMicros) return;
+            if (_now - (dial.Deadline - LinkLimits.DialMicros) < LinkLimits.MinRedialMicros)
+                return;
             DropOutgoing(peer);
         }
         peer.Failures = 0;
@@ -293,9 +350,11 @@ internal sealed partial class Mesh
         link.FrameStart = -1;
         var peer = link.Peer;
         peer.Out = null;
-        if (peer.OldUntil != 0) peer.PingDue = true;
+        if (peer.OldUntil != 0)
+            peer.PingDue = true;
         peer.UnansweredSince = Instant.Never;
-        if (!wasEstablished) return;
+        if (!wasEstablished)
+            return;
         NotifyDown(peer);
         peer.Sending.Fail(null);
     }
@@ -303,19 +362,23 @@ internal sealed partial class Mesh
     /// <summary>Closes an incoming connection, and logs the reason if there is one.</summary>
     private void BreakIncoming(IncomingLink link, string? complaint)
     {
-        if (complaint != null) _eventLog.Log(2, link.Peer?.Name ?? Host(link.Connection), complaint);
+        if (complaint != null)
+            _eventLog.Log(2, link.Peer?.Name ?? Host(link.Connection), complaint);
         if (link.Peer == null)
         {
             Forget(link);
             link.Connection.Abort();
         }
-        else BreakOffIncoming(link);
+        else
+            BreakOffIncoming(link);
     }
 
     internal void IncomingClosed(IncomingLink link)
     {
-        if (link.Peer == null) Forget(link);
-        else Lost(link);
+        if (link.Peer == null)
+            Forget(link);
+        else
+            Lost(link);
     }
 
     private void BreakOffIncoming(IncomingLink link)
@@ -338,7 +401,8 @@ internal sealed partial class Mesh
         var peer = link.Peer!;
         peer.In = null;
         peer.PongOwed = 0;
-        if (peer.OldUntil != 0) peer.PingDue = true;        // the pong may be lost with it
+        if (peer.OldUntil != 0)
+            peer.PingDue = true; // the pong may be lost with it
         peer.Receiving.BreakOff(link.Sender, _handler);
         NotifyDown(peer);
         peer.Sending.Fail(peer.IsEstablished ? peer.Out : null);
@@ -348,7 +412,8 @@ internal sealed partial class Mesh
 
     private void NotifyUp(Peer peer)
     {
-        if (peer.NotifiedUp) return;
+        if (peer.NotifiedUp)
+            return;
         peer.NotifiedUp = true;
         peer.NotifyAgainAt = Instant.Never;
         var link = peer.Out!;
@@ -357,7 +422,8 @@ internal sealed partial class Mesh
 
     private void NotifyDown(Peer peer)
     {
-        if (!peer.NotifiedUp) return;
+        if (!peer.NotifiedUp)
+            return;
         peer.NotifiedUp = false;
         _handler.OnLinkDown(peer.Id);
     }

@@ -9,7 +9,8 @@ internal sealed partial class Mesh
 
     private void SendSealedHello(ILinkKeys keys, OutgoingLink link, ByteWriter output)
     {
-        int start = Frame.Begin(output, FrameKind.SealedHello), from = output.Length;
+        int start = Frame.Begin(output, FrameKind.SealedHello),
+            from = output.Length;
         WriteSealed(output, LocalHandshake(link.Peer.Id, link.Number), keys);
         link.Hello = output.Written[from..].ToArray();
         Frame.End(output, start);
@@ -30,7 +31,8 @@ internal sealed partial class Mesh
         var r = new ByteReader(body);
         handshake = r.Sized();
         card = r.Sized();
-        if (r.Ok && card.Length <= LinkLimits.MaxCardBytes) return r.Position;
+        if (r.Ok && card.Length <= LinkLimits.MaxCardBytes)
+            return r.Position;
         handshake = card = default;
         return 0;
     }
@@ -38,27 +40,41 @@ internal sealed partial class Mesh
     /// <summary>Verifies a card. A known card is accepted at once, so a broken link recovers within a round trip.</summary>
     private void VerifyCard(ILinkKeys keys, in HandshakeMessage theirs, ReadOnlySpan<byte> card, object link)
     {
-        if (_byId[theirs.Id.Value]?.Card is { } known && known.Directory == theirs.Directory && known.Card.Span.SequenceEqual(card)) OnCardVerified(keys, known, link);
-        else keys.BeginVerify(new CardQuery(theirs.Id, theirs.Directory, card.ToArray()) { Link = link });
+        if (_byId[theirs.Id.Value]?.Card is { } known && known.Directory == theirs.Directory && known.Card.Span.SequenceEqual(card))
+            OnCardVerified(keys, known, link);
+        else
+            keys.BeginVerify(new CardQuery(theirs.Id, theirs.Directory, card.ToArray()) { Link = link });
     }
 
     private void TakeCards(ILinkKeys keys)
     {
         while (keys.TryComplete(out var answered))
-            if (answered.Answered is { } told) told(answered);
-            else OnCardVerified(keys, answered, answered.Link!);
+            if (answered.Answered is { } told)
+                told(answered);
+            else
+                OnCardVerified(keys, answered, answered.Link!);
     }
 
     private void OnCardVerified(ILinkKeys keys, CardQuery card, object link)
     {
-        string? wrong = card.Secret is null ? $"its key does not match the key that this cluster lists for {NameOf(card.Id)}"
-            : _handler.Admits(card.Id, card.Directory) ? null : $"this cluster lists a different data directory for {NameOf(card.Id)}";
+        string? wrong =
+            card.Secret is null ? $"its key does not match the key that this cluster lists for {NameOf(card.Id)}"
+            : _handler.Admits(card.Id, card.Directory) ? null
+            : $"this cluster lists a different data directory for {NameOf(card.Id)}";
         switch (link)
         {
-            case IncomingLink { Stage: LinkStage.Handshaking } incoming when wrong is null: SendSealedWelcome(keys, incoming, card); break;
-            case IncomingLink { Stage: LinkStage.Handshaking } incoming: Refuse(incoming, RefusalReason.WrongKey, wrong); break;
-            case OutgoingLink { Stage: LinkStage.Handshaking } outgoing when wrong is null: EstablishSealed(outgoing, card); break;
-            case OutgoingLink { Stage: LinkStage.Handshaking } outgoing: RefuseAnswer(outgoing.Peer, "was refused: " + wrong); break;
+            case IncomingLink { Stage: LinkStage.Handshaking } incoming when wrong is null:
+                SendSealedWelcome(keys, incoming, card);
+                break;
+            case IncomingLink { Stage: LinkStage.Handshaking } incoming:
+                Refuse(incoming, RefusalReason.WrongKey, wrong);
+                break;
+            case OutgoingLink { Stage: LinkStage.Handshaking } outgoing when wrong is null:
+                EstablishSealed(outgoing, card);
+                break;
+            case OutgoingLink { Stage: LinkStage.Handshaking } outgoing:
+                RefuseAnswer(outgoing.Peer, "was refused: " + wrong);
+                break;
         }
     }
 
@@ -67,7 +83,8 @@ internal sealed partial class Mesh
     {
         GetOrAddPeer(card.Id).Card = card;
         var output = link.Connection.Output;
-        int start = Frame.Begin(output, FrameKind.SealedWelcome), from = output.Length;
+        int start = Frame.Begin(output, FrameKind.SealedWelcome),
+            from = output.Length;
         WriteSealed(output, LocalHandshake(card.Id, ++_answers), keys);
         link.Seal = new LinkSeal(card.Secret!, link.Hello, output.Written[from..]);
         output.Bytes(link.Seal.Proof);
@@ -78,8 +95,11 @@ internal sealed partial class Mesh
     internal void OnSealedWelcome(OutgoingLink link, ReadOnlySpan<byte> body)
     {
         int read = ReadSealed(body, out var handshake, out var card);
-        if (_keys is null || read != body.Length - ProofBytes
-            || !HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out var theirs))
+        if (
+            _keys is null
+            || read != body.Length - ProofBytes
+            || !HandshakeMessage.TryRead(handshake, _identity.FormatNumber, out var theirs)
+        )
             Reject(link, "sent an invalid handshake response");
         else if (IsExpected(link.Peer, theirs))
         {
@@ -114,7 +134,8 @@ internal sealed partial class Mesh
             return false;
         }
         body = _opened.Written;
-        if (link.Stage != LinkStage.Established) Admit(link);
+        if (link.Stage != LinkStage.Established)
+            Admit(link);
         return link.Stage == LinkStage.Established;
     }
 }

@@ -14,11 +14,14 @@ internal sealed partial class Mesh
     private readonly DeduplicatingLog _eventLog;
     private readonly ILinkKeys? _keys;
     private readonly Peer?[] _byId = new Peer?[256];
-    private readonly List<Peer> _peers = [];                    // sorted by id
+    private readonly List<Peer> _peers = []; // sorted by id
     private readonly List<IncomingLink> _pendingHandshakes = [];
     private MeshIdentity _identity;
     private Prng _jitter;
-    private long _links, _now, _turn, _nextWake;
+    private long _links,
+        _now,
+        _turn,
+        _nextWake;
 
     /// <summary>Creates a mesh without peers. Without keys, links are not encrypted and all peers are trusted.</summary>
     public Mesh(INetwork network, IEventLog eventLog, MeshIdentity identity, IMeshHandler handler, ILinkKeys? keys = null)
@@ -32,7 +35,11 @@ internal sealed partial class Mesh
         _jitter = new Prng(identity.Directory ^ ((uint)identity.Run * 0x9E3779B97F4A7C15) ^ identity.Self.Value);
     }
 
-    public MeshIdentity Identity { get => _identity; set => _identity = value; }
+    public MeshIdentity Identity
+    {
+        get => _identity;
+        set => _identity = value;
+    }
 
     /// <summary>Gets the latest time for the next <see cref="Poll"/>. Read it after all other calls of the turn.</summary>
     public long NextWake => _nextWake;
@@ -57,23 +64,30 @@ internal sealed partial class Mesh
         for (int i = _peers.Count - 1; i >= 0; i--)
         {
             var peer = _peers[i];
-            if (peer.In is { } link && !_handler.Admits(peer.Id, link.Sender.Directory)) BreakOffIncoming(link);
+            if (peer.In is { } link && !_handler.Admits(peer.Id, link.Sender.Directory))
+                BreakOffIncoming(link);
             bool replaced = peer.Out is { Stage: LinkStage.Established } to && !_handler.Admits(peer.Id, to.Directory);
             string[] listed = AddressesOf(peer.Id, peers);
-            if (listed.AsSpan().SequenceEqual(peer.Listed) && !replaced) continue;
+            if (listed.AsSpan().SequenceEqual(peer.Listed) && !replaced)
+                continue;
             peer.Listed = listed;
             string? address = listed.Length == 0 ? null : listed[0];
-            if (address == peer.Address && !replaced) continue;
+            if (address == peer.Address && !replaced)
+                continue;
             peer.Address = address;
-            if (peer.Out != null) DropOutgoing(peer);
-            if (address == null && peer.In != null) BreakOffIncoming(peer.In);
+            if (peer.Out != null)
+                DropOutgoing(peer);
+            if (address == null && peer.In != null)
+                BreakOffIncoming(peer.In);
             peer.RedialAt = address == null ? Instant.Never : Peer.Soon;
         }
         foreach (var (id, address) in peers)
         {
-            if (id == _identity.Self) continue;
+            if (id == _identity.Self)
+                continue;
             Invariant.That(id.Value is > 0 and < 255, "PeerId", "member ids must be 1 to 254");
-            if (_byId[id.Value] != null) continue;
+            if (_byId[id.Value] != null)
+                continue;
             var peer = GetOrAddPeer(id);
             peer.Listed = AddressesOf(id, peers);
             peer.Address = address;
@@ -82,7 +96,8 @@ internal sealed partial class Mesh
         _nextWake = Peer.Soon;
     }
 
-    private string[] AddressesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) => id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
+    private string[] AddressesOf(ReplicaId id, IReadOnlyList<(ReplicaId Id, string Address)> peers) =>
+        id == _identity.Self ? [] : [.. peers.Where(p => p.Id == id).Select(p => p.Address)];
 
     /// <summary>Sets the cluster id after bootstrap. Existing links stay, because their peers had no cluster or this one.</summary>
     public void Formed(ulong clusterId) => _identity = _identity with { ClusterId = clusterId };
@@ -110,7 +125,8 @@ internal sealed partial class Mesh
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
         var link = _byId[to.Value]?.Out;
-        if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent > Limits.MaxPeerQueueBytes) return null;
+        if (link is not { Stage: LinkStage.Established } || link.Connection!.Unsent > Limits.MaxPeerQueueBytes)
+            return null;
         Invariant.That(link.FrameStart < 0, "OneFrameAtATime", "the previous frame was not ended");
         Invariant.That(kind is < FrameKind.Ping or > FrameKind.SealedWelcome, "FrameKindOfOthers", "the kind is reserved for the mesh");
         link.FrameStart = Frame.Begin(link.Connection.Output, kind);
@@ -125,7 +141,8 @@ internal sealed partial class Mesh
         link.FrameStart = -1;
         link.Connection!.Flush();
         FramesSent++;
-        if (link.Pace.WantsMark) Ping(link.Peer);
+        if (link.Pace.WantsMark)
+            Ping(link.Peer);
     }
 
     /// <summary>Discards the unfinished frame.</summary>
@@ -140,7 +157,8 @@ internal sealed partial class Mesh
     public void CancelUnended()
     {
         foreach (var peer in _peers)
-            if (peer.Out is { FrameStart: >= 0 }) Cancel(peer.Id);
+            if (peer.Out is { FrameStart: >= 0 })
+                Cancel(peer.Id);
     }
 
     /// <summary>
@@ -161,8 +179,10 @@ internal sealed partial class Mesh
     {
         foreach (var peer in _peers)
         {
-            if (peer.Address == null) continue;
-            if (peer.IsEstablished) peer.OldUntil = Ping(peer);
+            if (peer.Address == null)
+                continue;
+            if (peer.IsEstablished)
+                peer.OldUntil = Ping(peer);
             else
             {
                 peer.OldUntil = peer.Pings + 1;
@@ -176,10 +196,12 @@ internal sealed partial class Mesh
     {
         // At most 200 ms of a local pause counts toward the peers' deadlines (DESIGN §3, Time). A pause is the time beyond the requested
         // wake.
-        long late = _now == 0 ? 0 : now.Micros - Math.Max(_now + Limits.MaxCountedGapMicros, _nextWake == Instant.Never ? now.Micros : _nextWake);
+        long late =
+            _now == 0 ? 0 : now.Micros - Math.Max(_now + Limits.MaxCountedGapMicros, _nextWake == Instant.Never ? now.Micros : _nextWake);
         _now = now.Micros;
         _nextWake = Instant.Never;
-        if (_keys is not null) TakeCards(_keys);
+        if (_keys is not null)
+            TakeCards(_keys);
         PollPendingHandshakes(Math.Max(0, late));
         for (int i = 0; i < _peers.Count; i++)
         {
@@ -195,10 +217,12 @@ internal sealed partial class Mesh
     private Peer GetOrAddPeer(ReplicaId id)
     {
         var peer = _byId[id.Value];
-        if (peer != null) return peer;
+        if (peer != null)
+            return peer;
         _byId[id.Value] = peer = new Peer(id);
         int at = 0;
-        while (at < _peers.Count && _peers[at].Id < id) at++;
+        while (at < _peers.Count && _peers[at].Id < id)
+            at++;
         _peers.Insert(at, peer);
         return peer;
     }
@@ -207,7 +231,8 @@ internal sealed partial class Mesh
     {
         peer.PingDue = false;
         peer.PingAt = _now + LinkLimits.PingMicros;
-        if (peer.UnansweredSince == Instant.Never) peer.UnansweredSince = _now;
+        if (peer.UnansweredSince == Instant.Never)
+            peer.UnansweredSince = _now;
         SendNumber(peer, FrameKind.Ping, ++peer.Pings);
         peer.Out!.Pace.Marked(peer.Pings, Math.Max(_turn, _now));
         return peer.Pings;
@@ -222,5 +247,6 @@ internal sealed partial class Mesh
         connection.Flush();
     }
 
-    private static bool TryReadNumber(ReadOnlySpan<byte> body, out ulong number) => BinaryPrimitives.TryReadUInt64LittleEndian(body, out number) && body.Length == 8;
+    private static bool TryReadNumber(ReadOnlySpan<byte> body, out ulong number) =>
+        BinaryPrimitives.TryReadUInt64LittleEndian(body, out number) && body.Length == 8;
 }

@@ -8,7 +8,15 @@ namespace Quorate.Transport;
 /// <param name="FormatNumber">The newest format that it supports (storage.md §7).</param>
 /// <param name="Address">Its advertised address, for peers whose configuration does not list it yet.</param>
 /// <param name="Http">Its HTTP address, or an empty string if it has none.</param>
-internal sealed record MeshIdentity(ReplicaId Self, ulong Directory, ulong Run, ulong ClusterId, ushort FormatNumber = 1, string Address = "", string Http = "");
+internal sealed record MeshIdentity(
+    ReplicaId Self,
+    ulong Directory,
+    ulong Run,
+    ulong ClusterId,
+    ushort FormatNumber = 1,
+    string Address = "",
+    string Http = ""
+);
 
 /// <summary>Receives frames and link events from the mesh, on the event loop. Spans are valid only during the call.</summary>
 internal interface IMeshHandler

@@ -15,7 +15,8 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     public LinkStage Stage = LinkStage.Connecting;
 
     /// <summary>The peer's directory id and run, from its response.</summary>
-    public ulong Directory, Run;
+    public ulong Directory,
+        Run;
 
     /// <summary>Encrypts the frames of an established link in a group with keys. Otherwise it is null.</summary>
     public LinkSeal? Seal;
@@ -41,7 +42,8 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
 
     public void OnConnected(Connection connection)
     {
-        if (Stage != LinkStage.Connecting) return;
+        if (Stage != LinkStage.Connecting)
+            return;
         Stage = LinkStage.Handshaking;
         mesh.SendHello(this, connection);
     }
@@ -50,7 +52,8 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
     {
         if (Stage != LinkStage.Handshaking)
         {
-            if (Stage == LinkStage.Established) mesh.Reject(this, "sent unexpected data on an outgoing link");
+            if (Stage == LinkStage.Established)
+                mesh.Reject(this, "sent unexpected data on an outgoing link");
             return bytes.Length;
         }
         switch (Frame.Read(bytes, LinkLimits.MaxHandshakeBytes, out var kind, out var body, out int size))
@@ -74,6 +77,7 @@ internal sealed class OutgoingLink(Mesh mesh, Peer peer, long number, long deadl
 
     public void OnClosed(Connection connection, string reason)
     {
-        if (Stage != LinkStage.Closed) mesh.OutgoingClosed(this, reason);
+        if (Stage != LinkStage.Closed)
+            mesh.OutgoingClosed(this, reason);
     }
 }

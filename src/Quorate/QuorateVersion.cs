@@ -6,5 +6,8 @@ namespace Quorate;
 public static class QuorateVersion
 {
     /// <summary>Gets the version without build metadata, such as 0.1.0.</summary>
-    public static string Text { get; } = (typeof(QuorateVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0").Split('+')[0];
+    public static string Text { get; } =
+        (
+            typeof(QuorateVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0"
+        ).Split('+')[0];
 }

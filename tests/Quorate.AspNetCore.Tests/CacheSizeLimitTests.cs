@@ -10,9 +10,11 @@ public class CacheSizeLimitTests(Instances instances) : IClassFixture<Instances>
     [InlineData("keyed", 4)]
     public async Task Instances_share_one_limit_that_includes_the_entries_from_before_it(string group, int partitions)
     {
-        const int Limit = 200_000, Entry = 129 + 1 + 5 + 65;
+        const int Limit = 200_000,
+            Entry = 129 + 1 + 5 + 65;
         var byKey = new QuorateGroupOptions { Partitions = partitions, PartitionBy = QuoratePartitionBy.Key };
-        if (partitions > 1) await instances.Member.Groups.CreateAsync(group, byKey);
+        if (partitions > 1)
+            await instances.Member.Groups.CreateAsync(group, byKey);
         var map = instances.Member.GetGroup(group).GetMap<string, byte[]>("m");
         var unlimited = await StartAsync(group, "m", null);
         var (one, two) = (await StartAsync(group, "m", Limit), await StartAsync(group, "m", Limit));

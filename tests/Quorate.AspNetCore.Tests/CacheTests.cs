@@ -51,8 +51,10 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         var forEver = new Expiring { AbsoluteExpiration = DateTimeOffset.MaxValue, SlidingExpiration = TimeSpan.MaxValue };
         await cache.SetStringAsync("kept", "x", forEver);
         foreach (string name in new[] { "at a time", "after a time", "unread" })
-            while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync(name) is not null) await Task.Delay(10);
-        while (await cache.GetAsync("read") is not null) await Task.Delay(10);
+            while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync(name) is not null)
+                await Task.Delay(10);
+        while (await cache.GetAsync("read") is not null)
+            await Task.Delay(10);
         Assert.Equal("x", await cache.GetStringAsync("kept"));
         var past = new Expiring { AbsoluteExpiration = DateTimeOffset.UtcNow.AddSeconds(-1) };
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cache.SetStringAsync("past", "x", past));
@@ -80,7 +82,8 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
                 long began = Stopwatch.GetTimestamp();
                 value = await cache.GetStringAsync("session");
                 // The gap runs from the start of one use to the end of the next, so it includes a stall at any point.
-                if (Stopwatch.GetElapsedTime(lastUsed) is var gap && gap > longest) longest = gap;
+                if (Stopwatch.GetElapsedTime(lastUsed) is var gap && gap > longest)
+                    longest = gap;
                 lastUsed = began;
             } while (!hasOtherExpired);
         } while (value is null && longest > sliding / 4); // this machine was too slow to keep it
@@ -103,10 +106,12 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         builder.Services.AddQuorateCache("counted");
         var cache = (await instances.StartAsync(builder)).Services.GetRequiredService<IDistributedCache>();
         await cache.SetStringAsync("a", "x", s_forAnHour);
-        for (int i = 0; i < 50; i++) Assert.Equal("x", await cache.GetStringAsync("a"));
+        for (int i = 0; i < 50; i++)
+            Assert.Equal("x", await cache.GetStringAsync("a"));
         Assert.Equal(0, renewed);
         await cache.SetStringAsync("a", "x", new Expiring { SlidingExpiration = TimeSpan.FromSeconds(10) });
-        while (renewed == 0) await cache.RefreshAsync("a"); // within a second
+        while (renewed == 0)
+            await cache.RefreshAsync("a"); // within a second
     }
 
     [Fact]
@@ -118,7 +123,8 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         ValueTask<string> Ask(CancellationToken cancellationToken) => new($"answer {++asked}");
         Assert.Equal("answer 1", await here.GetOrCreateAsync("rates", Ask));
         // It answers first, and stores then.
-        while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync("rates") is null) await Task.Delay(1);
+        while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync("rates") is null)
+            await Task.Delay(1);
         Assert.Equal("answer 1", await there.GetOrCreateAsync("rates", Ask));
         await here.RemoveAsync("rates");
         var third = (await StartAsync()).GetRequiredService<HybridCache>();

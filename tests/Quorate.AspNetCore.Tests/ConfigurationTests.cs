@@ -68,15 +68,21 @@ public class ConfigurationTests : IAsyncLifetime
         builder.Configuration.AddQuorate();
         IConfiguration configuration = builder.Configuration;
         var failed = new TaskCompletionSource();
-        configuration.GetReloadToken().RegisterChangeCallback(_ =>
-        {
-            failed.SetResult();
-            throw new InvalidOperationException("a listener's own fault");
-        }, null);
+        configuration
+            .GetReloadToken()
+            .RegisterChangeCallback(
+                _ =>
+                {
+                    failed.SetResult();
+                    throw new InvalidOperationException("a listener's own fault");
+                },
+                null
+            );
         await map.SetAsync("Rate", "2");
         await failed.Task;
         await map.SetAsync("Rate", "3");
-        while (configuration["Rate"] != "3") await Task.Delay(10);
+        while (configuration["Rate"] != "3")
+            await Task.Delay(10);
         await builder.Build().DisposeAsync();
     }
 

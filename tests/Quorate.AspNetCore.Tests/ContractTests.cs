@@ -19,7 +19,8 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
         // The layout that a2f511f reads: a 1, no sliding time, the absolute end, and the value.
         Assert.Equal([1, .. new byte[8], .. BitConverter.GetBytes(end.ToUnixTimeMilliseconds()), 7], stored);
         await map.SetAsync("code", stored, TimeSpan.FromHours(1)); // as if the members' time had stood still
-        while (DateTimeOffset.UtcNow <= end) await Task.Delay(50);
+        while (DateTimeOffset.UtcNow <= end)
+            await Task.Delay(50);
         Assert.Null(await cache.GetAsync("code"));
     }
 
@@ -46,10 +47,12 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
         string[] keys = [.. Enumerable.Range(0, 30).Select(number => $"key{number}")];
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await client.GetGroup("cache").GetMap<string, byte[]>("cache").CountAsync(stop.Token); // waits until all partitions serve
-        foreach (string key in keys) cache.Set(key, [1]);
+        foreach (string key in keys)
+            cache.Set(key, [1]);
 
         await cluster.StopAsync(cluster.Leader % 3 + 1);
-        bool[] first = await Task.WhenAll(keys.Select(IsServedAsync)), duringKnownOutage = await Task.WhenAll(keys.Select(IsServedAsync));
+        bool[] first = await Task.WhenAll(keys.Select(IsServedAsync)),
+            duringKnownOutage = await Task.WhenAll(keys.Select(IsServedAsync));
 
         Assert.InRange(first.Count(isServed => isServed), 15, 25);
         Assert.Equal(first, duringKnownOutage);
@@ -66,8 +69,11 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
         await map.SetAsync("Cut", "\"ab\\ud83d\""u8.ToArray());
         await map.SetAsync("Section", """{"Rate":5,"Empty":[]}"""u8.ToArray());
 
-        using var settings = (ConfigurationRoot)new ConfigurationBuilder()
-            .AddInMemoryCollection([new("ConnectionStrings:quorate", instances.ConnectionString)]).AddQuorate("encoded").Build();
+        using var settings = (ConfigurationRoot)
+            new ConfigurationBuilder()
+                .AddInMemoryCollection([new("ConnectionStrings:quorate", instances.ConnectionString)])
+                .AddQuorate("encoded")
+                .Build();
 
         Assert.Equal(("5", null), (settings["Section:Rate"], settings["Latin"]));
         Assert.Contains(settings.GetSection("Section").GetChildren(), child => child.Key == "Empty");
@@ -79,6 +85,9 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
     }
 
     private static IDistributedCache CacheOf(QuorateClient client, Action<QuorateCacheOptions> configure) =>
-        new ServiceCollection().AddSingleton(client).AddQuorateCache(configure).BuildServiceProvider()
+        new ServiceCollection()
+            .AddSingleton(client)
+            .AddQuorateCache(configure)
+            .BuildServiceProvider()
             .GetRequiredService<IDistributedCache>();
 }

@@ -49,7 +49,8 @@ public sealed class Instances : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        foreach (var app in _started) await app.DisposeAsync();
+        foreach (var app in _started)
+            await app.DisposeAsync();
         await Member.DisposeAsync();
     }
 }

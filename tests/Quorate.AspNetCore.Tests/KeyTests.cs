@@ -90,7 +90,8 @@ public class KeyTests : IAsyncLifetime
             });
             return new Uri(app.Urls.First());
         }
-        Uri one = await StartAsync(), two = await StartAsync();
+        Uri one = await StartAsync(),
+            two = await StartAsync();
         using var browser = new HttpClient(); // its cookies are for the host, whatever the port
         Assert.Equal("1", await browser.GetStringAsync(one));
         Assert.Equal("2", await browser.GetStringAsync(two));
@@ -106,7 +107,8 @@ public class KeyTests : IAsyncLifetime
         {
             int before = repository.GetAllElements().Count;
             string large = new('x', 2000);
-            for (int i = 0; i < 600; i++) repository.StoreElement(new XElement("key", large, i), "key-" + i);
+            for (int i = 0; i < 600; i++)
+                repository.StoreElement(new XElement("key", large, i), "key-" + i);
             Assert.Equal(before + 600, repository.GetAllElements().Count);
         });
     }

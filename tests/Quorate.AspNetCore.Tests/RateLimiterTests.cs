@@ -11,34 +11,43 @@ namespace Quorate.AspNetCore.Tests;
 public class RateLimiterTests(Instances instances, ITestOutputHelper output) : IClassFixture<Instances>
 {
     /// <summary>It does not fill while a test runs.</summary>
-    private static TokenBucketRateLimiterOptions Slow(int tokens, int queue = 0) => new()
-    {
-        TokenLimit = tokens, TokensPerPeriod = 1, ReplenishmentPeriod = TimeSpan.FromHours(1), QueueLimit = queue,
-    };
+    private static TokenBucketRateLimiterOptions Slow(int tokens, int queue = 0) =>
+        new()
+        {
+            TokenLimit = tokens,
+            TokensPerPeriod = 1,
+            ReplenishmentPeriod = TimeSpan.FromHours(1),
+            QueueLimit = queue,
+        };
 
     [Fact]
     public async Task All_instances_together_get_so_many()
     {
         await using var other = QuorateClient.Create(instances.ConnectionString);
-        RateLimiter[] limiters =
-            [.. new[] { instances.Member, other, other }.Select(client => client.GetRateLimiter("shared", Slow(200)))];
+        RateLimiter[] limiters = [.. new[] { instances.Member, other, other }.Select(client => client.GetRateLimiter("shared", Slow(200)))];
         int granted = 0;
-        await Task.WhenAll(Enumerable.Range(0, 12).Select(async i =>
-        {
-            while (true)
-            {
-                try
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 12)
+                .Select(async i =>
                 {
-                    using var lease = await limiters[i % 3].AcquireAsync();
-                    if (!lease.IsAcquired) return;
-                    Interlocked.Increment(ref granted);
-                }
-                catch (QuorateUnavailableException lost) when (lost.Message.Contains("too many instances", StringComparison.Ordinal))
-                {
-                    output.WriteLine(lost.Message); // this limiter lost every race for a second, took nothing, and tries again
-                }
-            }
-        }));
+                    while (true)
+                    {
+                        try
+                        {
+                            using var lease = await limiters[i % 3].AcquireAsync();
+                            if (!lease.IsAcquired)
+                                return;
+                            Interlocked.Increment(ref granted);
+                        }
+                        catch (QuorateUnavailableException lost)
+                            when (lost.Message.Contains("too many instances", StringComparison.Ordinal))
+                        {
+                            output.WriteLine(lost.Message); // this limiter lost every race for a second, took nothing, and tries again
+                        }
+                    }
+                })
+        );
         Assert.Equal(200, granted);
         Assert.Equal(granted, limiters.Sum(l => l.GetStatistics()!.TotalSuccessfulLeases));
     }
@@ -60,10 +69,16 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     [Fact]
     public async Task It_fills_with_time_and_serves_those_who_wait()
     {
-        await using var limiter = instances.Member.GetRateLimiter("filling", new()
-        {
-            TokenLimit = 4, TokensPerPeriod = 1, ReplenishmentPeriod = TimeSpan.FromMilliseconds(20), QueueLimit = 100,
-        });
+        await using var limiter = instances.Member.GetRateLimiter(
+            "filling",
+            new()
+            {
+                TokenLimit = 4,
+                TokensPerPeriod = 1,
+                ReplenishmentPeriod = TimeSpan.FromMilliseconds(20),
+                QueueLimit = 100,
+            }
+        );
         var leases = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => limiter.AcquireAsync(1 + i % 4).AsTask()));
         Assert.All(leases, lease => Assert.True(lease.IsAcquired));
     }
@@ -116,7 +131,8 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     {
         await using (var first = instances.Member.GetRateLimiter("exact", Slow(100)))
         {
-            for (int i = 0; i < 10; i++) Assert.True((await first.AcquireAsync()).IsAcquired);
+            for (int i = 0; i < 10; i++)
+                Assert.True((await first.AcquireAsync()).IsAcquired);
             Assert.False((await first.AcquireAsync(95)).IsAcquired);
             Assert.Null(first.IdleDuration);
         }
@@ -137,7 +153,8 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
         };
         ActivitySource.AddActivityListener(listener);
         await using var limiter = instances.Member.GetRateLimiter("busy", Slow(100_000));
-        for (int i = 0; i < 5_000; i++) Assert.True((await limiter.AcquireAsync()).IsAcquired);
+        for (int i = 0; i < 5_000; i++)
+            Assert.True((await limiter.AcquireAsync()).IsAcquired);
         Assert.InRange(asked, 1, 1_000);
     }
 
@@ -166,8 +183,11 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
             builder.Services.AddRateLimiter(limiting =>
             {
                 limiting.RejectionStatusCode = (int)HttpStatusCode.TooManyRequests;
-                limiting.AddPolicy("api", context => RateLimitPartition.Get(
-                    "all", _ => context.RequestServices.GetRequiredService<QuorateClient>().GetRateLimiter("api", Slow(10))));
+                limiting.AddPolicy("api", context =>
+                    RateLimitPartition.Get("all", _ =>
+                        context.RequestServices.GetRequiredService<QuorateClient>().GetRateLimiter("api", Slow(10))
+                    )
+                );
             });
             var app = await instances.StartAsync(builder, app =>
             {

@@ -8,14 +8,18 @@ internal static class StarvedPool
     {
         using var over = new ManualResetEventSlim();
         ThreadPool.GetMinThreads(out int workers, out _);
-        int occupied = workers * 100, passed = 0; // more than the pool gets threads for in the meantime
+        int occupied = workers * 100,
+            passed = 0; // more than the pool gets threads for in the meantime
         for (int i = 0; i < occupied; i++)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(_ =>
-            {
-                over.Wait();
-                Interlocked.Increment(ref passed);
-            }, null);
+            ThreadPool.UnsafeQueueUserWorkItem(
+                _ =>
+                {
+                    over.Wait();
+                    Interlocked.Increment(ref passed);
+                },
+                null
+            );
         }
         Exception? failure = null;
         var caller = new Thread(() =>
@@ -34,7 +38,8 @@ internal static class StarvedPool
         int waiting = occupied - Volatile.Read(ref passed);
         bool wasStarved = waiting > ThreadPool.ThreadCount;
         over.Set();
-        while (Volatile.Read(ref passed) < occupied) await Task.Yield();
+        while (Volatile.Read(ref passed) < occupied)
+            await Task.Yield();
         Assert.Null(failure);
         Assert.True(ended, "it waits for a thread of the pool");
         Assert.True(wasStarved, "the pool had a free thread: this test shows nothing");

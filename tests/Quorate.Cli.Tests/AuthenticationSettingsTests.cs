@@ -25,7 +25,14 @@ public sealed class AuthenticationSettingsTests : IDisposable
     {
         File.WriteAllText(_file, content);
         var properties = new Dictionary<string, string> { ["pw"] = "1" };
-        var users = JaasFile.UsersOf(new() { JaasFile = _file, SaslSuperPassword = "new", JavaProperties = properties });
+        var users = JaasFile.UsersOf(
+            new()
+            {
+                JaasFile = _file,
+                SaslSuperPassword = "new",
+                JavaProperties = properties,
+            }
+        );
         Assert.Equal(expected, users is null ? null : string.Join(' ', users.Select(static u => $"{u.Key}={u.Value}")));
         for (int length = 0; length < content.Length; length++)
             Assert.True(Record.Exception(() => new JaasParser(content[..length]).Parse()) is null or FormatException);
@@ -48,8 +55,9 @@ public sealed class AuthenticationSettingsTests : IDisposable
     public void A_setting_that_cannot_be_honored_stops_the_start(string content, string expected, params string[] sets)
     {
         File.WriteAllText(_file, content);
-        var error = Assert.Throws<CommandException>(
-            () => SettingFiles.Check(ServeSettings.Read(null, [], ["jaasFile=" + _file, .. sets], [])));
+        var error = Assert.Throws<CommandException>(() =>
+            SettingFiles.Check(ServeSettings.Read(null, [], ["jaasFile=" + _file, .. sets], []))
+        );
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter", error.Message, StringComparison.Ordinal);
     }

@@ -11,7 +11,8 @@ public class BenchTests
     [InlineData("get1k", "Get", 1024)]
     [InlineData("mix", "Mix", null)]
     [InlineData("create10", "Create", 10)]
-    public void A_mode_may_carry_its_size(string text, string mode, int? size) => Assert.Equal((Enum.Parse<LoadMode>(mode), size), LoadOptions.Parse(text));
+    public void A_mode_may_carry_its_size(string text, string mode, int? size) =>
+        Assert.Equal((Enum.Parse<LoadMode>(mode), size), LoadOptions.Parse(text));
 
     [Theory]
     [InlineData("put100")]
@@ -24,8 +25,10 @@ public class BenchTests
     public void Quantiles_are_within_two_percent()
     {
         var table = new LatencyTable();
-        for (int i = 1; i <= 100_000; i++) table.Add(i * 10L);
-        foreach (double part in new[] { 0.01, 0.5, 0.9, 0.99, 0.999 }) Assert.InRange(table.Quantile(part), part * 1_000_000 * 0.98, part * 1_000_000 * 1.02);
+        for (int i = 1; i <= 100_000; i++)
+            table.Add(i * 10L);
+        foreach (double part in new[] { 0.01, 0.5, 0.9, 0.99, 0.999 })
+            Assert.InRange(table.Quantile(part), part * 1_000_000 * 0.98, part * 1_000_000 * 1.02);
         Assert.Equal(1_000_000, table.Max);
         Assert.Equal(1_000_000, table.Quantile(1));
         Assert.Equal(0, new LatencyTable().Quantile(0.5));

@@ -13,12 +13,13 @@ internal sealed class Command : IDisposable
     /// </summary>
     public static readonly string Program =
 #if !MUTANTS
-        Environment.GetEnvironmentVariable("TESTED_COMMAND") ??
+    Environment.GetEnvironmentVariable("TESTED_COMMAND") ??
 #endif
         Path.Combine(AppContext.BaseDirectory, "Quorate.Cli");
 
     private readonly Process _process;
-    private readonly StringBuilder _out = new(), _error = new();
+    private readonly StringBuilder _out = new(),
+        _error = new();
 
     private Command(Process process) => _process = process;
 
@@ -28,7 +29,8 @@ internal sealed class Command : IDisposable
     {
         get
         {
-            lock (_out) return _out.ToString();
+            lock (_out)
+                return _out.ToString();
         }
     }
 
@@ -36,7 +38,8 @@ internal sealed class Command : IDisposable
     {
         get
         {
-            lock (_error) return _error.ToString();
+            lock (_error)
+                return _error.ToString();
         }
     }
 
@@ -46,10 +49,14 @@ internal sealed class Command : IDisposable
     {
         var start = new ProcessStartInfo(Program)
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
-        foreach (string argument in arguments) start.ArgumentList.Add(argument);
-        foreach (var (name, value) in environment ?? []) start.Environment[name] = value;
+        foreach (string argument in arguments)
+            start.ArgumentList.Add(argument);
+        foreach (var (name, value) in environment ?? [])
+            start.Environment[name] = value;
         var command = new Command(new Process { StartInfo = start });
         command._process.OutputDataReceived += (_, line) => Append(command._out, line.Data);
         command._process.ErrorDataReceived += (_, line) => Append(command._error, line.Data);
@@ -77,7 +84,10 @@ internal sealed class Command : IDisposable
     public void WaitFor(Func<string, bool> said, double seconds = 30)
     {
         for (long start = Stopwatch.GetTimestamp(); !said(Out); Thread.Sleep(20))
-            Assert.True(Stopwatch.GetElapsedTime(start).TotalSeconds < seconds && !_process.HasExited, $"it did not say so within {seconds} s; it said:\n{Out}\n{Error}");
+            Assert.True(
+                Stopwatch.GetElapsedTime(start).TotalSeconds < seconds && !_process.HasExited,
+                $"it did not say so within {seconds} s; it said:\n{Out}\n{Error}"
+            );
     }
 
     public void Type(string line)
@@ -90,14 +100,17 @@ internal sealed class Command : IDisposable
 
     public void Dispose()
     {
-        if (!_process.HasExited) _process.Kill();
+        if (!_process.HasExited)
+            _process.Kill();
         _process.Dispose();
     }
 
     private static void Append(StringBuilder to, string? line)
     {
-        if (line is null) return;
-        lock (to) to.AppendLine(line);
+        if (line is null)
+            return;
+        lock (to)
+            to.AppendLine(line);
     }
 }
 

@@ -106,8 +106,14 @@ public class CommandLineTests
         using var directory = new TemporaryDirectory();
         var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
-        string address = taken.LocalEndpoint.ToString()!, data = Path.Combine(directory.Path, "data");
-        string[] rest = setting switch { "zookeeper" => ["--http", "none"], "http" => ["--zookeeper", "127.0.0.1:0"], _ => ["--zookeeper", "127.0.0.1:0", "--http", "none", "--members", "1=" + address] };
+        string address = taken.LocalEndpoint.ToString()!,
+            data = Path.Combine(directory.Path, "data");
+        string[] rest = setting switch
+        {
+            "zookeeper" => ["--http", "none"],
+            "http" => ["--zookeeper", "127.0.0.1:0"],
+            _ => ["--zookeeper", "127.0.0.1:0", "--http", "none", "--members", "1=" + address],
+        };
         var (code, _, error) = Command.Run(["serve", "--data", data, "--" + setting, address, .. rest]);
         taken.Stop();
         Assert.Equal((2, $"quorate: {setting}: {address} is in use by another process\n"), (code, error));

@@ -18,9 +18,12 @@ public class CommandsPageTests
     public void The_reference_page_matches_the_command_tree()
     {
         string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Quorate.slnx"))) root = Path.GetDirectoryName(root)!;
-        string path = Path.Combine(root, "docs", "reference", "commands.md"), page = Generate();
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(path, page);
+        while (!File.Exists(Path.Combine(root, "Quorate.slnx")))
+            root = Path.GetDirectoryName(root)!;
+        string path = Path.Combine(root, "docs", "reference", "commands.md"),
+            page = Generate();
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(path, page);
         Assert.True(File.ReadAllText(path) == page, "docs/reference/commands.md is out of date. To regenerate it: " + Rewrite);
     }
 
@@ -58,8 +61,8 @@ public class CommandsPageTests
         var page = new StringBuilder($"# Command reference\n\n<!-- Generated. To update: {Rewrite} -->\n\n");
         page.Append("This page lists the commands of `quorate`. Add `--help` to a command to see the same information in a terminal.\n\n");
         page.Append("| Group | Command | Summary |\n|---|---|---|\n");
-        var commands = CommandHelp.Groups
-            .SelectMany(group => group.Commands.Select(name => (group.Title, Command: root.Subcommands.Single(c => c.Name == name))))
+        var commands = CommandHelp
+            .Groups.SelectMany(group => group.Commands.Select(name => (group.Title, Command: root.Subcommands.Single(c => c.Name == name))))
             .ToList();
         foreach (var (title, command) in commands)
             page.Append(Row(title, $"[`{command.Name}`](#quorate-{command.Name})", CommandHelp.SummaryOf(command)));
@@ -71,11 +74,19 @@ public class CommandsPageTests
     private static string Section(CliCommand command, string path)
     {
         var parent = (CliCommand)command.Parents.Single();
-        string usage = path + string.Concat(command.Arguments.Select(a => " " + UsageOf(a)))
-            + (command.Subcommands.Count == 0 ? "" : command.Action is null ? " <command>" : " [command]");
+        string usage =
+            path
+            + string.Concat(command.Arguments.Select(a => " " + UsageOf(a)))
+            + (
+                command.Subcommands.Count == 0 ? ""
+                : command.Action is null ? " <command>"
+                : " [command]"
+            );
         string text = $"\n{(parent.Parents.Any() ? "###" : "##")} {path}\n\n{command.Description}\n\n```text\n{usage} [options]\n```\n";
-        text += Table("Argument", command.Arguments.Select(a =>
-            Row($"`{a.Name}`", Code(a.HasDefaultValue ? a.GetDefaultValue() : null), a.Description!)));
+        text += Table(
+            "Argument",
+            command.Arguments.Select(a => Row($"`{a.Name}`", Code(a.HasDefaultValue ? a.GetDefaultValue() : null), a.Description!))
+        );
         text += Table("Option", command.Options.Where(o => !o.Hidden).Select(o => Row(UsageOf(o), DefaultOf(o), o.Description!)));
         if (parent.Parents.Any() && parent.Options.Where(o => o.Recursive).Select(o => $"`{o.Name}`").ToList() is [_, ..] inherited)
             text += $"\nInherited from [`{parent.Name}`](#quorate-{parent.Name}): {string.Join(", ", inherited)}.\n";
@@ -91,9 +102,11 @@ public class CommandsPageTests
     private static string UsageOf(Option option) =>
         string.Join(", ", option.Aliases.Prepend(option.Name).Select(name => Code($"{name} {option.HelpName}".TrimEnd())));
 
-    private static string DefaultOf(Option option) => option.Required ? "required"
+    private static string DefaultOf(Option option) =>
+        option.Required ? "required"
         : option.Parents.Single().Name == "serve" ? Code(Settings.Find(option.Name[2..].Replace("-", ""))?.Get(ServeSettings.Defaults))
-        : option.HasDefaultValue && !s_machineDependent.Contains(option.Name) ? Code(option.GetDefaultValue()) : "";
+        : option.HasDefaultValue && !s_machineDependent.Contains(option.Name) ? Code(option.GetDefaultValue())
+        : "";
 
     private static string Code(object? value) =>
         value is null or "" or false ? "" : $"`{Convert.ToString(value, CultureInfo.InvariantCulture)}`";

@@ -44,7 +44,8 @@ public sealed partial class DemoTests : IDisposable
             Signals.Send(pids[1], Signals.Continue);
         }
         await ExpectActivityAsync(client);
-        foreach (int pid in pids[..2]) Assert.True(Signals.Send(pid, Signals.Kill));
+        foreach (int pid in pids[..2])
+            Assert.True(Signals.Send(pid, Signals.Kill));
         Stop(dev);
     }
 
@@ -116,8 +117,12 @@ public sealed partial class DemoTests : IDisposable
         var counter = client.GetCounter("order-updates");
         long before = await counter.GetAsync(Token);
         await UntilAsync(async () => await counter.GetAsync(Token) > before + 5);
-        (QuoratePrimitiveKind, string)[] contended = [(QuoratePrimitiveKind.Election, "scheduler"),
-            (QuoratePrimitiveKind.Lock, "sales-report"), (QuoratePrimitiveKind.Semaphore, "payment-gateway")];
+        (QuoratePrimitiveKind, string)[] contended =
+        [
+            (QuoratePrimitiveKind.Election, "scheduler"),
+            (QuoratePrimitiveKind.Lock, "sales-report"),
+            (QuoratePrimitiveKind.Semaphore, "payment-gateway"),
+        ];
         foreach (var (kind, name) in contended)
             await UntilAsync(async () => await client.ListLockRequestsAsync(kind, name, Token).CountAsync(Token) == 3);
         await using var znodes = new ZnodeSession(new QuorateClientOptions { ConnectionString = Server }, []);
@@ -127,11 +132,24 @@ public sealed partial class DemoTests : IDisposable
 
     private async Task UntilAsync(Func<Task<bool>> condition)
     {
-        while (!await condition()) await Task.Delay(50, Token);
+        while (!await condition())
+            await Task.Delay(50, Token);
     }
 
-    private Command Start(string[] options) => Command.Start(["dev", "--demo", "--data", _directory.Path,
-        "--zookeeper-port", $"{_ports.ZooKeeper}", "--peer-port", $"{_ports.Peer}", "--http-port", $"{_ports.Http}", .. options]);
+    private Command Start(string[] options) =>
+        Command.Start([
+            "dev",
+            "--demo",
+            "--data",
+            _directory.Path,
+            "--zookeeper-port",
+            $"{_ports.ZooKeeper}",
+            "--peer-port",
+            $"{_ports.Peer}",
+            "--http-port",
+            $"{_ports.Http}",
+            .. options,
+        ]);
 
     private Command StartFilled(params string[] options)
     {

@@ -7,12 +7,23 @@ namespace Quorate.Cli.Tests;
 [Trait("Tier", "Slow")]
 public partial class DeterminismTests
 {
-    private static readonly Dictionary<string, string> s_unoptimized = new() { ["DOTNET_JITMinOpts"] = "1", ["DOTNET_TieredCompilation"] = "0", ["DOTNET_ReadyToRun"] = "0" };
+    private static readonly Dictionary<string, string> s_unoptimized = new()
+    {
+        ["DOTNET_JITMinOpts"] = "1",
+        ["DOTNET_TieredCompilation"] = "0",
+        ["DOTNET_ReadyToRun"] = "0",
+    };
     private static readonly Dictionary<string, string> s_plainProcessor = new() { ["DOTNET_EnableHWIntrinsic"] = "0" };
     private static readonly Dictionary<string, string> s_atOnce = new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_gcServer"] = "1" };
 
     public static TheoryData<string, string, string> Worlds =>
-        new() { { "core", "11..17", "1" }, { "served", "21..23", "1" }, { "calm", "31", "20" }, { "busy", "41", "0.3" } };
+        new()
+        {
+            { "core", "11..17", "1" },
+            { "served", "21..23", "1" },
+            { "calm", "31", "20" },
+            { "busy", "41", "0.3" },
+        };
 
     [Theory]
     [MemberData(nameof(Worlds))]
@@ -26,7 +37,18 @@ public partial class DeterminismTests
 
     private static string HashOf(Dictionary<string, string>? environment, string world, string seeds, string seconds, string workers)
     {
-        using var command = Command.Start(environment, "sim", "--world", world, "--seeds", seeds, "--fault-seconds", seconds, "--workers", workers);
+        using var command = Command.Start(
+            environment,
+            "sim",
+            "--world",
+            world,
+            "--seeds",
+            seeds,
+            "--fault-seconds",
+            seconds,
+            "--workers",
+            workers
+        );
         int code = command.WaitForEnd(120);
         Assert.True(code == 0, command.Out + command.Error);
         return Hash().Matches(command.Out)[^1].Value;

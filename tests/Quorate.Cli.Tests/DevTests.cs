@@ -20,12 +20,30 @@ public partial class DevTests
     {
         using var directory = new TemporaryDirectory();
         var (zookeeper, peer, http) = LocalCluster.FreePorts(3);
-        using var dev = Command.Start("dev", "--nodes", "3", "--data", directory.Path, "--zookeeper-port", Text(zookeeper), "--peer-port", Text(peer), "--http-port", Text(http), "--set", "segmentBytes=33554432");
+        using var dev = Command.Start(
+            "dev",
+            "--nodes",
+            "3",
+            "--data",
+            directory.Path,
+            "--zookeeper-port",
+            Text(zookeeper),
+            "--peer-port",
+            Text(peer),
+            "--http-port",
+            Text(http),
+            "--set",
+            "segmentBytes=33554432"
+        );
         dev.WaitFor(said => CountReady(said) == 3 && said.Contains($"console: http://127.0.0.1:{http}/", StringComparison.Ordinal));
         var servers = Enumerable.Range(0, 3).Select(i => new Address("127.0.0.1", zookeeper + i)).ToArray();
-        using (var client = BenchConnection.Open(servers[0])) Assert.Equal(0, client.Create("/kept", "x"u8).Error);
+        using (var client = BenchConnection.Open(servers[0]))
+            Assert.Equal(0, client.Create("/kept", "x"u8).Error);
 
-        int victim = int.Parse(Started().Matches(dev.Out).First(m => m.Groups[1].Value == "2").Groups[2].Value, CultureInfo.InvariantCulture);
+        int victim = int.Parse(
+            Started().Matches(dev.Out).First(m => m.Groups[1].Value == "2").Groups[2].Value,
+            CultureInfo.InvariantCulture
+        );
         Assert.True(Signals.Send(victim, Signals.Kill));
         dev.WaitFor(said => CountReady(said) == 4);
         using (var client = BenchConnection.Open(servers[1]))
@@ -37,7 +55,8 @@ public partial class DevTests
 
         dev.Signal(2);
         Assert.Equal(0, dev.WaitForEnd(12));
-        foreach (Match match in Started().Matches(dev.Out)) Assert.False(Signals.Send(int.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture), 0), match.Value + " still runs");
+        foreach (Match match in Started().Matches(dev.Out))
+            Assert.False(Signals.Send(int.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture), 0), match.Value + " still runs");
     }
 
     /// <summary>Nine windows do not fit into a segment of the default size (sessions.md §4.3): the command sees to it.</summary>
@@ -46,7 +65,19 @@ public partial class DevTests
     {
         using var directory = new TemporaryDirectory();
         var (zookeeper, peer, http) = LocalCluster.FreePorts(9);
-        using var dev = Command.Start("dev", "--nodes", "9", "--data", directory.Path, "--zookeeper-port", Text(zookeeper), "--peer-port", Text(peer), "--http-port", Text(http));
+        using var dev = Command.Start(
+            "dev",
+            "--nodes",
+            "9",
+            "--data",
+            directory.Path,
+            "--zookeeper-port",
+            Text(zookeeper),
+            "--peer-port",
+            Text(peer),
+            "--http-port",
+            Text(http)
+        );
         dev.WaitFor(said => CountReady(said) == 9);
         dev.Signal(2);
         Assert.Equal(0, dev.WaitForEnd(30));
@@ -58,13 +89,52 @@ public partial class DevTests
     {
         using var directory = new TemporaryDirectory();
         var (zookeeper, peer, http) = LocalCluster.FreePorts(4);
-        using var dev = Command.Start("dev", "--protocol", "pbft", "--data", directory.Path, "--zookeeper-port", Text(zookeeper), "--peer-port", Text(peer), "--http-port", Text(http), "--set", "segmentBytes=33554432", "--set", "fastReads=true");
+        using var dev = Command.Start(
+            "dev",
+            "--protocol",
+            "pbft",
+            "--data",
+            directory.Path,
+            "--zookeeper-port",
+            Text(zookeeper),
+            "--peer-port",
+            Text(peer),
+            "--http-port",
+            Text(http),
+            "--set",
+            "segmentBytes=33554432",
+            "--set",
+            "fastReads=true"
+        );
         dev.WaitFor(said => CountReady(said) == 4);
-        string[] bench = ["bench", "get100", "--direct", "--keys-file", Path.Combine(directory.Path, "group.keys"), "--conns", "2", "--pipeline", "2", "--keys", "20", "--seconds", "0.5", "--json", "--servers"];
+        string[] bench =
+        [
+            "bench",
+            "get100",
+            "--direct",
+            "--keys-file",
+            Path.Combine(directory.Path, "group.keys"),
+            "--conns",
+            "2",
+            "--pipeline",
+            "2",
+            "--keys",
+            "20",
+            "--seconds",
+            "0.5",
+            "--json",
+            "--servers",
+        ];
         var (code, _, error) = Command.Run([.. bench, "127.0.0.1:" + Text(zookeeper)]);
         Assert.Equal(1, code);
         Assert.Contains("3 are required: list all of them", error, StringComparison.Ordinal);
-        var result = JsonDocument.Parse(Command.Run([.. bench, $"127.0.0.1:1,{string.Join(',', Enumerable.Range(zookeeper, 3).Select(p => "127.0.0.1:" + Text(p)))}"]).Out).RootElement;
+        var result = JsonDocument
+            .Parse(
+                Command
+                    .Run([.. bench, $"127.0.0.1:1,{string.Join(',', Enumerable.Range(zookeeper, 3).Select(p => "127.0.0.1:" + Text(p)))}"])
+                    .Out
+            )
+            .RootElement;
         Assert.Equal((1, 0), (result.GetProperty("lost_conns").GetInt32(), result.GetProperty("errors").GetInt32()));
         Assert.True(result.GetProperty("ops").GetInt64() > 0);
     }
@@ -72,8 +142,12 @@ public partial class DevTests
     /// <summary>Leadership goes where it is sent, asked of a member that does not lead: it names the leader's HTTP side (DESIGN §8).</summary>
     private static async Task TransferAsync(int http)
     {
-        int leader = await LeaderAsync(http), target = (leader % 3) + 1;
-        Assert.Equal((0, "done\n", ""), Command.Run("transfer-leadership", "--to", Text(target), "--http", "127.0.0.1:" + Text(http + target - 1)));
+        int leader = await LeaderAsync(http),
+            target = (leader % 3) + 1;
+        Assert.Equal(
+            (0, "done\n", ""),
+            Command.Run("transfer-leadership", "--to", Text(target), "--http", "127.0.0.1:" + Text(http + target - 1))
+        );
         for (int tries = 0; await LeaderAsync(http) != target; tries++)
         {
             Assert.True(tries < 100, "leadership did not move");
@@ -86,8 +160,12 @@ public partial class DevTests
         using var client = new HttpClient();
         for (int tries = 0; tries < 200; tries++)
         {
-            int leader = JsonDocument.Parse(await client.GetStringAsync($"http://127.0.0.1:{Text(http)}/api/status")).RootElement.GetProperty("leader").GetInt32();
-            if (leader > 0) return leader;
+            int leader = JsonDocument
+                .Parse(await client.GetStringAsync($"http://127.0.0.1:{Text(http)}/api/status"))
+                .RootElement.GetProperty("leader")
+                .GetInt32();
+            if (leader > 0)
+                return leader;
             await Task.Delay(50);
         }
         throw new InvalidOperationException("nobody leads");

@@ -31,7 +31,8 @@ public class HostingTests
         var member = host.Services.GetRequiredService<QuorateMember>();
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
-        using (var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value)) Assert.Equal(0, client.Create("/in-process", "x"u8).Error);
+        using (var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value))
+            Assert.Equal(0, client.Create("/in-process", "x"u8).Error);
         Assert.True((await member.StatusAsync()).Serving);
         await host.StopAsync();
         Assert.False(member.IsServing);
@@ -63,7 +64,10 @@ public class HostingTests
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
         using var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value);
         var asked = member.QueryAsync<int>(_ => throw new InvalidOperationException("told to break"));
-        Assert.Equal("told to break", Assert.IsType<InvalidOperationException>(await member.Ended.WaitAsync(TimeSpan.FromSeconds(30))).Message);
+        Assert.Equal(
+            "told to break",
+            Assert.IsType<InvalidOperationException>(await member.Ended.WaitAsync(TimeSpan.FromSeconds(30))).Message
+        );
         Assert.False(member.IsLive);
         Assert.False(member.IsServing);
         await Assert.ThrowsAsync<QuorateException>(() => asked);
@@ -103,18 +107,26 @@ public class HostingTests
     {
         var options = OptionsOf(c => c.GetSection("q"), new("q:tickTime", "500"), new("q:jute:maxbuffer", "2048"));
         Assert.Equal((500, 2048), (options.TickTime, options.JuteMaxBuffer));
-        options =
-            OptionsOf(c => c.GetSection("Quorate"), new("Quorate:Id", "3"), new("Quorate:DATA", "/x"),
-            new("Quorate:FourLetterWords", "ruok"), new("Quorate:Members:3", "a:7101"));
+        options = OptionsOf(
+            c => c.GetSection("Quorate"),
+            new("Quorate:Id", "3"),
+            new("Quorate:DATA", "/x"),
+            new("Quorate:FourLetterWords", "ruok"),
+            new("Quorate:Members:3", "a:7101")
+        );
         Assert.Equal((3, "/x", "ruok", "3=a:7101"), (options.Id, options.Data, options.FourLetterWords, options.Members));
     }
 
     [Fact]
     public void The_whole_configuration_of_an_application_may_be_given()
     {
-        var options =
-            OptionsOf(c => c, new("Logging:LogLevel:Default", "Information"), new("AllowedHosts", "*"), new("Quorate:Id", "3"),
-            new("Quorate:LogLevel", "debug"));
+        var options = OptionsOf(
+            c => c,
+            new("Logging:LogLevel:Default", "Information"),
+            new("AllowedHosts", "*"),
+            new("Quorate:Id", "3"),
+            new("Quorate:LogLevel", "debug")
+        );
         Assert.Equal(3, options.Id);
         Assert.StartsWith("LogLevel: ignored by an embedded member", Assert.Single(options.Notices).Text, StringComparison.Ordinal);
     }
@@ -122,13 +134,16 @@ public class HostingTests
     [Fact]
     public void An_unknown_key_in_a_section_is_an_error_that_names_the_nearest_one()
     {
-        var error =
-            Assert.Throws<QuorateConfigurationException>(() => OptionsOf(c => c.GetSection("Quorate"), new KeyValuePair<string,
-            string?>("Quorate:TickTme", "1")));
+        var error = Assert.Throws<QuorateConfigurationException>(() =>
+            OptionsOf(c => c.GetSection("Quorate"), new KeyValuePair<string, string?>("Quorate:TickTme", "1"))
+        );
         Assert.Equal("there is no setting 'TickTme' (configuration, Quorate); did you mean tickTime?", error.Message);
         Assert.Throws<QuorateConfigurationException>(() => OptionsOf(c => c, new("id", "2"), new("colour", "red")));
-        Assert.StartsWith("the application's configuration has no section 'Quorate'",
-            Assert.Single(OptionsOf(c => c, new("PATH", "/bin"), new("colour", "red")).Notices).Text, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "the application's configuration has no section 'Quorate'",
+            Assert.Single(OptionsOf(c => c, new("PATH", "/bin"), new("colour", "red")).Notices).Text,
+            StringComparison.Ordinal
+        );
     }
 
     private static QuorateOptions OptionsOf(Func<IConfiguration, IConfiguration> given, params KeyValuePair<string, string?>[] values)

@@ -24,7 +24,8 @@ public class KeysTests
         Assert.Equal("", reason);
         Assert.Equal(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103", "127.0.0.1:7104"], group.Formed.Members.Select(m => m.Address));
         Assert.Equal(MemberKey.Read(DataOf(directory, 2)).Public, group.Formed.Members[1].Key);
-        if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(MemberKey.PathIn(DataOf(directory, 2))));
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(MemberKey.PathIn(DataOf(directory, 2))));
 
         // The order of lines says nothing; another key makes another group, and its statements count nowhere else.
         Assert.Equal(group.Domain(0), KeysFile.Parse(string.Join('\n', lines.Reverse()), "pbft", out _)!.Domain(0));
@@ -42,14 +43,31 @@ public class KeysTests
     public void A_file_for_one_that_joins_holds_the_first_list_and_who_votes_since()
     {
         using var directory = new TemporaryDirectory();
-        string[] lines = [.. Enumerable.Range(1, 5).Select(id => KeysFile.LineOf(Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id))))];
+        string[] lines =
+        [
+            .. Enumerable
+                .Range(1, 5)
+                .Select(id =>
+                    KeysFile.LineOf(Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id)))
+                ),
+        ];
         var first = KeysFile.Parse(string.Join('\n', lines[..4]), "pbft", out _)!;
-        string text = string.Join('\n', [.. lines[..4], "configuration 0 behind 0", .. lines[..4], "configuration 1 behind 384", .. lines]) + "\n";
+        string text =
+            string.Join('\n', [.. lines[..4], "configuration 0 behind 0", .. lines[..4], "configuration 1 behind 384", .. lines]) + "\n";
         var group = KeysFile.Parse(text, "pbft", out string reason)!;
         Assert.Equal("", reason);
         Assert.Equal((first.Domain(0), 5, 384L), (group.Domain(0), group.Latest.Members.Length, group.Later[1].Above));
         Assert.Equal(text, KeysFile.Write(group));
-        foreach (string wrong in new[] { "configuration", "configuration 1", "configuration x behind 3", "configuration 3 behind 500", "configuration 2 behind 384" })
+        foreach (
+            string wrong in new[]
+            {
+                "configuration",
+                "configuration 1",
+                "configuration x behind 3",
+                "configuration 3 behind 500",
+                "configuration 2 behind 384",
+            }
+        )
         {
             Assert.Null(KeysFile.Parse(text + wrong + "\n" + string.Join('\n', lines), "pbft", out reason));
             Assert.StartsWith("line 16: ", reason, StringComparison.Ordinal);
@@ -63,7 +81,11 @@ public class KeysTests
     {
         using var directory = new TemporaryDirectory();
         Commands.LocalCluster Cluster(params string[] sets) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=pbft", .. sets]);
-        Assert.Contains("rotateEvery: 'x'", Assert.Throws<CommandException>(Cluster("rotateEvery=x").CreateKeys).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "rotateEvery: 'x'",
+            Assert.Throws<CommandException>(Cluster("rotateEvery=x").CreateKeys).Message,
+            StringComparison.Ordinal
+        );
         Cluster("rotateEvery=1000", "fastReads=true").CreateKeys();
         string text = File.ReadAllText(Cluster().KeysFile);
         var group = KeysFile.Parse(text, "pbft", out _)!;
@@ -75,8 +97,11 @@ public class KeysTests
         Assert.NotEqual((group.Domain(0), group.Formed.ClusterId), (without.Domain(0), without.Formed.ClusterId));
         Assert.Equal(without.Domain(0), KeysFile.Parse(text.Replace("1000", "0"), "pbft", out _)!.Domain(0));
         Cluster().CreateKeys();
-        Assert.Contains("without this setting", Assert.Throws<CommandException>(Cluster("rotateEvery=7").CreateKeys).Message,
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "without this setting",
+            Assert.Throws<CommandException>(Cluster("rotateEvery=7").CreateKeys).Message,
+            StringComparison.Ordinal
+        );
         foreach (string wrong in new[] { "rotateEvery=x", "rotateEvery=-1", "rotate=3", "fastReads=1" })
         {
             Assert.Null(KeysFile.Parse(wrong + "\n" + text, "pbft", out string reason));
@@ -100,7 +125,14 @@ public class KeysTests
     public void What_is_wrong_with_a_keys_file_is_said_with_its_line()
     {
         using var directory = new TemporaryDirectory();
-        string[] lines = [.. Enumerable.Range(1, 4).Select(id => KeysFile.LineOf(Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id))))];
+        string[] lines =
+        [
+            .. Enumerable
+                .Range(1, 4)
+                .Select(id =>
+                    KeysFile.LineOf(Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id)))
+                ),
+        ];
         string[][] fields = [.. lines.Select(l => l.Split(' '))];
         void Says(string what, params string[] file)
         {
@@ -130,9 +162,19 @@ public class KeysTests
     {
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "group.keys");
-        QuorateOptions Of(int id, int data) => new() { Id = id, Protocol = "pbft", Keys = file, Data = DataOf(directory, data) };
+        QuorateOptions Of(int id, int data) =>
+            new()
+            {
+                Id = id,
+                Protocol = "pbft",
+                Keys = file,
+                Data = DataOf(directory, data),
+            };
         string Refused(int id, int data) => Assert.ThrowsAny<Exception>(() => Hosting.KeyedIdentity.Open(Of(id, data))).Message;
-        var members = Enumerable.Range(1, 4).Select(id => Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id))).ToArray();
+        var members = Enumerable
+            .Range(1, 4)
+            .Select(id => Shell.NewMember.Create((byte)id, DataOf(directory, id), "disk", new Address("127.0.0.1", 7100 + id)))
+            .ToArray();
         Assert.Contains(file, Refused(1, 1), StringComparison.Ordinal);
         File.WriteAllLines(file, members.Select(KeysFile.LineOf));
         var place = Hosting.KeyedIdentity.Open(Of(3, 3));
@@ -154,7 +196,21 @@ public class KeysTests
         Cluster("pbft").DeleteData(); // nothing is there yet
         Cluster("pbft").CreateKeys();
         string keys = File.ReadAllText(Cluster("pbft").KeysFile);
-        for (int id = 1; id <= 4; id++) Assert.Equal(id, Hosting.KeyedIdentity.Open(new QuorateOptions { Id = id, Protocol = "pbft", Keys = Cluster("pbft").KeysFile, Data = Cluster("pbft").DataOf(id - 1) }).Self.Id.Value);
+        for (int id = 1; id <= 4; id++)
+            Assert.Equal(
+                id,
+                Hosting
+                    .KeyedIdentity.Open(
+                        new QuorateOptions
+                        {
+                            Id = id,
+                            Protocol = "pbft",
+                            Keys = Cluster("pbft").KeysFile,
+                            Data = Cluster("pbft").DataOf(id - 1),
+                        }
+                    )
+                    .Self.Id.Value
+            );
         Cluster("pbft").CreateKeys();
         Assert.Equal(keys, File.ReadAllText(Cluster("pbft").KeysFile));
         File.Delete(Cluster("pbft").KeysFile);
@@ -171,10 +227,27 @@ public class KeysTests
     [InlineData("group.keys", "", false, "memory", "", "counts as faulty")]
     [InlineData("group.keys", "", false, "disk", "super:x", "claim the superuser's identity")]
     [InlineData("group.keys", "", false, "disk", "", null)]
-    public void A_group_that_believes_nobody_is_told_what_it_needs(string keys, string members, bool formWithQuorum, string storage, string super, string? what)
+    public void A_group_that_believes_nobody_is_told_what_it_needs(
+        string keys,
+        string members,
+        bool formWithQuorum,
+        string storage,
+        string super,
+        string? what
+    )
     {
-        string? said = new QuorateOptions { Protocol = "pbft", Keys = keys, Members = members, FormWithQuorum = formWithQuorum, Storage = storage, SuperDigest = super }.CheckKeys();
-        if (what is null) Assert.Null(said);
-        else Assert.Contains(what, said, StringComparison.Ordinal);
+        string? said = new QuorateOptions
+        {
+            Protocol = "pbft",
+            Keys = keys,
+            Members = members,
+            FormWithQuorum = formWithQuorum,
+            Storage = storage,
+            SuperDigest = super,
+        }.CheckKeys();
+        if (what is null)
+            Assert.Null(said);
+        else
+            Assert.Contains(what, said, StringComparison.Ordinal);
     }
 }

@@ -32,16 +32,38 @@ public sealed class LiarTests : IDisposable
     {
         string keys = Path.Join(_root, "group.keys");
         int peer = LocalCluster.FreePorts(Members).Peer;
-        LocalKeys.Create(keys, Members, "disk", i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
-            i => new Address("127.0.0.1", peer + i), rules);
-        var members = Enumerable.Range(0, Members).Select(i => new QuorateMember(new QuorateOptions
-        {
-            Id = i + 1, Data = Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)), Keys = keys, Protocol = "pbft", ZooKeeper = "127.0.0.1:0", SegmentBytes = 32 * 1024 * 1024,
-        }, NullLogger.Instance) { Lies = i == 0 }).ToArray();
+        LocalKeys.Create(
+            keys,
+            Members,
+            "disk",
+            i => Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
+            i => new Address("127.0.0.1", peer + i),
+            rules
+        );
+        var members = Enumerable
+            .Range(0, Members)
+            .Select(i => new QuorateMember(
+                new QuorateOptions
+                {
+                    Id = i + 1,
+                    Data = Path.Join(_root, i.ToString(CultureInfo.InvariantCulture)),
+                    Keys = keys,
+                    Protocol = "pbft",
+                    ZooKeeper = "127.0.0.1:0",
+                    SegmentBytes = 32 * 1024 * 1024,
+                },
+                NullLogger.Instance
+            )
+            {
+                Lies = i == 0,
+            })
+            .ToArray();
         try
         {
-            foreach (var m in members) m.Start();
-            foreach (var m in members.Skip(1)) await m.Serving.WaitAsync(s_patience);
+            foreach (var m in members)
+                m.Start();
+            foreach (var m in members.Skip(1))
+                await m.Serving.WaitAsync(s_patience);
             Address[] all = [.. members.Select(m => Address.Parse(m.ZooKeeper, out _)!.Value)];
             await Task.Run(() => WriteAndRead(all[1..])).WaitAsync(s_patience);
             Assert.Equal("z", await Task.Run(() => Lie(all[0])).WaitAsync(s_patience));
@@ -50,15 +72,22 @@ public sealed class LiarTests : IDisposable
             foreach (var mode in new[] { LoadMode.Set, LoadMode.Get })
             {
                 var direct = await Task.Run(() => AskAll(group, all, mode)).WaitAsync(s_patience);
-                Assert.True(direct.Ops > 0 && direct.Clean, $"{mode}: {direct.Ops} operations, {direct.Errors} errors, the first {direct.FirstError}, other data {direct.SizeBreaches} times");
+                Assert.True(
+                    direct.Ops > 0 && direct.Clean,
+                    $"{mode}: {direct.Ops} operations, {direct.Errors} errors, the first {direct.FirstError}, other data {direct.SizeBreaches} times"
+                );
             }
             await CaughtAsync(members[1..]).WaitAsync(s_patience); // it lied to the others, too
             await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_patience);
-            Assert.True((await Task.Run(() => BelieveTheFirst(group, all)).WaitAsync(s_patience)).SizeBreaches > 0, "nobody lied to direct clients");
+            Assert.True(
+                (await Task.Run(() => BelieveTheFirst(group, all)).WaitAsync(s_patience)).SizeBreaches > 0,
+                "nobody lied to direct clients"
+            );
         }
         finally
         {
-            foreach (var m in members) await m.StopAsync();
+            foreach (var m in members)
+                await m.StopAsync();
         }
     }
 
@@ -76,19 +105,34 @@ public sealed class LiarTests : IDisposable
             Assert.Equal(said, Read(reader, "/truth"));
         }
         clients[0].Create("/y", "{"u8); // with its last bit turned a z
-        foreach (var client in clients) client.Dispose();
+        foreach (var client in clients)
+            client.Dispose();
     }
 
     private static LoadResult AskAll(KeyedGroup group, Address[] servers, LoadMode mode)
     {
-        using var load = new DirectLoad(new LoadOptions { Servers = servers, Connections = 8, Pipeline = 1, Keys = 10, Seconds = 1, WarmSeconds = 0, Root = "/direct", Mode = mode }, group);
+        using var load = new DirectLoad(
+            new LoadOptions
+            {
+                Servers = servers,
+                Connections = 8,
+                Pipeline = 1,
+                Keys = 10,
+                Seconds = 1,
+                WarmSeconds = 0,
+                Root = "/direct",
+                Mode = mode,
+            },
+            group
+        );
         return load.Measure(default);
     }
 
     /// <summary>One of them says in its status that member 1 was caught; that is made anew once a second.</summary>
     private static async Task CaughtAsync(QuorateMember[] honest)
     {
-        while (!honest.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal)))) await Task.Delay(100);
+        while (!honest.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal))))
+            await Task.Delay(100);
     }
 
     /// <summary>It is hung up, and so costs its member one verification.</summary>
@@ -131,7 +175,8 @@ public sealed class LiarTests : IDisposable
         client.Socket.Send(w.Written);
         byte[] reply = new byte[4096];
         int have = 0;
-        while (RawRequests.FrameLength(reply.AsSpan(0, have)) == 0) have += client.Socket.Receive(reply.AsSpan(have));
+        while (RawRequests.FrameLength(reply.AsSpan(0, have)) == 0)
+            have += client.Socket.Receive(reply.AsSpan(have));
         int length = BinaryPrimitives.ReadInt32BigEndian(reply.AsSpan(20));
         return Encoding.UTF8.GetString(reply, 24, length);
     }

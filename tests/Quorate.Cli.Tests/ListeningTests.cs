@@ -23,7 +23,8 @@ public sealed class ListeningTests
                 Assert.Equal(SocketError.ConnectionRefused, failure.SocketErrorCode);
             }
         });
-        while (!connects.IsCompleted) Assert.Null(Listening.Refusal("zookeeper", address));
+        while (!connects.IsCompleted)
+            Assert.Null(Listening.Refusal("zookeeper", address));
         await connects;
     }
 }

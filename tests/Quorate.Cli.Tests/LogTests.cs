@@ -27,21 +27,30 @@ public partial class LogTests
         string data = Path.Combine(directory.Path, "data");
         string killed = Run(data, Signals.Kill);
         Assert.All(killed.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => Assert.Matches(Line(), line));
-        Assert.Contains($"quorate {QuorateVersion.Text} starts: member 1, alone, protocol raft, data {data} (storage disk), process ",
-            killed.Split('\n')[0], StringComparison.Ordinal);
+        Assert.Contains(
+            $"quorate {QuorateVersion.Text} starts: member 1, alone, protocol raft, data {data} (storage disk), process ",
+            killed.Split('\n')[0],
+            StringComparison.Ordinal
+        );
 
-        var lines =
-            Run(data, Signals.Term, "--log-format", "json").Split('\n',
-            StringSplitOptions.RemoveEmptyEntries).Select(l => JsonDocument.Parse(l).RootElement).ToList();
+        var lines = Run(data, Signals.Term, "--log-format", "json")
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(l => JsonDocument.Parse(l).RootElement)
+            .ToList();
         Assert.All(lines, l => Assert.Equal(1, l.GetProperty("member").GetInt32()));
-        var warning =
-            Assert.Single(lines, l => l.GetProperty("level").GetString() == "warn"
-            && l.GetProperty("event").GetInt32() == (int)LogEvent.Started);
-        Assert.StartsWith("the previous run did not shut down cleanly: it was killed, or it crashed (process ",
-            warning.GetProperty("text").GetString(), StringComparison.Ordinal);
+        var warning = Assert.Single(lines, l =>
+            l.GetProperty("level").GetString() == "warn" && l.GetProperty("event").GetInt32() == (int)LogEvent.Started
+        );
+        Assert.StartsWith(
+            "the previous run did not shut down cleanly: it was killed, or it crashed (process ",
+            warning.GetProperty("text").GetString(),
+            StringComparison.Ordinal
+        );
         lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)LogEvent.SlowTurn); // on a busy machine, at any time
-        Assert.Equal(["stopping: SIGTERM; finishing work in progress", "stopped: SIGTERM"],
-            lines[^2..].Select(l => l.GetProperty("text").GetString()));
+        Assert.Equal(
+            ["stopping: SIGTERM; finishing work in progress", "stopped: SIGTERM"],
+            lines[^2..].Select(l => l.GetProperty("text").GetString())
+        );
         Assert.Equal([(int)LogEvent.Stopping, (int)LogEvent.Stopped], lines[^2..].Select(l => l.GetProperty("event").GetInt32()));
 
         string interrupted = Run(data, 2, "--log-level", "debug");
@@ -52,9 +61,18 @@ public partial class LogTests
 
     private static string Run(string data, int signal, params string[] more)
     {
-        using var member =
-            Command.Start(["serve", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none", "--set", "segmentBytes=33554432",
-            .. more]);
+        using var member = Command.Start([
+            "serve",
+            "--data",
+            data,
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--http",
+            "none",
+            "--set",
+            "segmentBytes=33554432",
+            .. more,
+        ]);
         member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
         member.Signal(signal);
         member.WaitForEnd(10);
@@ -75,8 +93,11 @@ public partial class LogTests
             await host.StopAsync();
         }
         var ours = log.Lines.Where(l => l.Category == "Quorate.Shell.QuorateMember").ToList();
-        Assert.StartsWith("quorate 0.2.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
-            ours[0].Text, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "quorate 0.2.0 starts: member 1, alone, protocol raft, no persistent data (storage memory), process ",
+            ours[0].Text,
+            StringComparison.Ordinal
+        );
         Assert.Equal((LogEvent.Started, "Started", 1), ((LogEvent)ours[0].Id.Id, ours[0].Id.Name, ours[0].Member));
         Assert.Equal("stopped: the application is shutting down", ours[^1].Text);
     }
@@ -88,10 +109,16 @@ public partial class LogTests
         var first = new RunningFile(directory.Path, "boot 1");
         Assert.Null(first.PreviousRun);
         Assert.Null(first.Write());
-        Assert.StartsWith("it was killed, or it crashed (process ", new RunningFile(directory.Path, "boot 1").PreviousRun,
-            StringComparison.Ordinal);
-        Assert.StartsWith("the machine went down or was restarted (process ", new RunningFile(directory.Path, "boot 2").PreviousRun,
-            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "it was killed, or it crashed (process ",
+            new RunningFile(directory.Path, "boot 1").PreviousRun,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "the machine went down or was restarted (process ",
+            new RunningFile(directory.Path, "boot 2").PreviousRun,
+            StringComparison.Ordinal
+        );
         first.Remove();
         Assert.Null(new RunningFile(directory.Path, "boot 2").PreviousRun);
     }
@@ -106,14 +133,21 @@ public partial class LogTests
 
         private sealed class Logger(string category, ConcurrentQueue<(string, EventId, int, string)> lines) : ILogger
         {
-            public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+            public IDisposable? BeginScope<TState>(TState state)
+                where TState : notnull => null;
+
             public bool IsEnabled(LogLevel logLevel) => true;
 
-            public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?,
-                string> formatter)
+            public void Log<TState>(
+                LogLevel logLevel,
+                EventId eventId,
+                TState state,
+                Exception? exception,
+                Func<TState, Exception?, string> formatter
+            )
             {
-                int member = state is IReadOnlyList<KeyValuePair<string, object?>> values && values[0] is { Key: "Member", Value: int id }
-                    ? id : 0;
+                int member =
+                    state is IReadOnlyList<KeyValuePair<string, object?>> values && values[0] is { Key: "Member", Value: int id } ? id : 0;
                 lines.Enqueue((category, eventId, member, formatter(state, exception)));
             }
         }

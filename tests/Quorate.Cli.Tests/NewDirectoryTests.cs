@@ -18,8 +18,7 @@ public class NewDirectoryTests
         Assert.Null(new NewDirectory(data, "disk", _ => 286_000_000).Validate(Limits.SegmentBytes));
         Assert.Null(new NewDirectory(data, "memory", _ => 0).Validate(Limits.SegmentBytes));
         Directory.CreateDirectory(Path.Combine(data, "disk"));
-        Assert.Null(new NewDirectory(data, "disk",
-            _ => 60_000_000).Validate(Limits.SegmentBytes)); // a member was here before, and has its room
+        Assert.Null(new NewDirectory(data, "disk", _ => 60_000_000).Validate(Limits.SegmentBytes)); // a member was here before, and has its room
     }
 
     /// <summary>What a new member takes on the disk is what it was asked to have free.</summary>
@@ -28,13 +27,20 @@ public class NewDirectoryTests
     {
         using var directory = new TemporaryDirectory();
         const int segment = 32 * 1024 * 1024;
-        await using var member =
-            new QuorateMember(new QuorateOptions { Data = directory.Path, ZooKeeper = "127.0.0.1:0", SegmentBytes = segment },
-            NullLogger.Instance);
+        await using var member = new QuorateMember(
+            new QuorateOptions
+            {
+                Data = directory.Path,
+                ZooKeeper = "127.0.0.1:0",
+                SegmentBytes = segment,
+            },
+            NullLogger.Instance
+        );
         member.Start();
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
         long Taken() => new DirectoryInfo(directory.Path).EnumerateFiles("*", SearchOption.AllDirectories).Sum(f => f.Length);
-        for (int i = 0; i < 500 && Taken() < NewDirectory.StartBytes(segment); i++) await Task.Delay(20);
+        for (int i = 0; i < 500 && Taken() < NewDirectory.StartBytes(segment); i++)
+            await Task.Delay(20);
         Assert.InRange(Taken(), NewDirectory.StartBytes(segment), NewDirectory.StartBytes(segment) + 100_000);
     }
 
@@ -72,7 +78,8 @@ public class NewDirectoryTests
         string root = Path.Combine(directory.Path, "disk");
         var late = new NewDirectory(directory.Path, "disk");
         Directory.CreateDirectory(root);
-        using (disk.Lock(root)) late.Undo(disk);
+        using (disk.Lock(root))
+            late.Undo(disk);
         Assert.True(File.Exists(Path.Combine(root, "lock")));
     }
 }

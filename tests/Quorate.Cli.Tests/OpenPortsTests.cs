@@ -20,21 +20,33 @@ public class OpenPortsTests
     public void Every_open_port_stands_in_one_line()
     {
         string said = Warning("10.0.0.1:7101", "zookeeper=0.0.0.0:2181", "http=0.0.0.0:8080")!;
-        Assert.Equal("other machines can reach unsecured ports: the client port (0.0.0.0:2181) lets any client read and write; "
-            + "the peer port (10.0.0.1:7101) accepts any caller as a member; "
-            + "the HTTP port (0.0.0.0:8080) lets any caller change the cluster. "
-            + "See docs/security.md", said);
+        Assert.Equal(
+            "other machines can reach unsecured ports: the client port (0.0.0.0:2181) lets any client read and write; "
+                + "the peer port (10.0.0.1:7101) accepts any caller as a member; "
+                + "the HTTP port (0.0.0.0:8080) lets any caller change the cluster. "
+                + "See docs/security.md",
+            said
+        );
     }
 
     [Fact]
     public void What_is_locked_is_not_named()
     {
         string[] locked =
-            ["secureClientPort=0.0.0.0:2281", "tlsCertificate=/c", "tlsAuthority=/a", "tlsMembers=true", "http=https://0.0.0.0:8080",
-            "httpChanges=operator"];
+        [
+            "secureClientPort=0.0.0.0:2281",
+            "tlsCertificate=/c",
+            "tlsAuthority=/a",
+            "tlsMembers=true",
+            "http=https://0.0.0.0:8080",
+            "httpChanges=operator",
+        ];
         Assert.Null(Warning("10.0.0.1:7101", locked));
-        Assert.Contains("the client port (0.0.0.0:2181)", Warning("10.0.0.1:7101", [.. locked, "zookeeper=0.0.0.0:2181"]),
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "the client port (0.0.0.0:2181)",
+            Warning("10.0.0.1:7101", [.. locked, "zookeeper=0.0.0.0:2181"]),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -49,11 +61,25 @@ public class OpenPortsTests
     [Fact]
     public void ZooKeepers_names_of_settings_mean_the_same()
     {
-        var options = ServeSettings.Read(null, [], ["secureClientPort=2281", "ssl.keyStore.location=/k", "ssl.keyStore.password=p",
-            "ssl.trustStore.location=/t", "ssl.clientAuth=want", "sslQuorum=true", "zookeeper=127.0.0.2:2181"], []);
+        var options = ServeSettings.Read(
+            null,
+            [],
+            [
+                "secureClientPort=2281",
+                "ssl.keyStore.location=/k",
+                "ssl.keyStore.password=p",
+                "ssl.trustStore.location=/t",
+                "ssl.clientAuth=want",
+                "sslQuorum=true",
+                "zookeeper=127.0.0.2:2181",
+            ],
+            []
+        );
         Assert.Equal("127.0.0.2:2281", options.SecureAddress().ToString());
-        Assert.Equal(("/k", "p", "/t", "want", "true"),
-            (options.TlsCertificate, options.TlsPassword, options.TlsAuthority, options.TlsClients, options.TlsMembers));
+        Assert.Equal(
+            ("/k", "p", "/t", "want", "true"),
+            (options.TlsCertificate, options.TlsPassword, options.TlsAuthority, options.TlsClients, options.TlsMembers)
+        );
         Assert.Empty(options.Notices);
     }
 }

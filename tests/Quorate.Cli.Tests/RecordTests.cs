@@ -24,12 +24,21 @@ public sealed class RecordTests : IDisposable
 
     private QuorateMember Start(string storage = "disk", long recordSize = 256L * 1024 * 1024, string groups = "")
     {
-        var member = new QuorateMember(new QuorateOptions
-        {
-            Data = Path.Combine(_root, "data"), ZooKeeper = "127.0.0.1:0", Storage = storage, SegmentBytes = 20 * 1024 * 1024,
-            Record = Record, RecordSize = recordSize, Groups = groups,
-        }, NullLogger.Instance);
-        if (Directory.Exists(Record)) _earlier = Directory.GetFiles(Record, "*.record");
+        var member = new QuorateMember(
+            new QuorateOptions
+            {
+                Data = Path.Combine(_root, "data"),
+                ZooKeeper = "127.0.0.1:0",
+                Storage = storage,
+                SegmentBytes = 20 * 1024 * 1024,
+                Record = Record,
+                RecordSize = recordSize,
+                Groups = groups,
+            },
+            NullLogger.Instance
+        );
+        if (Directory.Exists(Record))
+            _earlier = Directory.GetFiles(Record, "*.record");
         member.Start();
         return member;
     }
@@ -49,12 +58,15 @@ public sealed class RecordTests : IDisposable
     private async Task<Socket> Live(QuorateMember member, int writes, int? rest = null)
     {
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
-        if (rest is int span) await Task.Delay(span);
-        else await Begun(member);
+        if (rest is int span)
+            await Task.Delay(span);
+        else
+            await Begun(member);
         var address = Address.Parse(member.ZooKeeper, out _)!.Value;
         using var client = BenchConnection.Open(address);
         Assert.Equal(0, client.Create("/recorded", "x"u8).Error);
-        for (int i = 0; i < writes; i++) Assert.Equal(0, client.Set("/recorded"u8, Encoding.ASCII.GetBytes("value " + i)).Error);
+        for (int i = 0; i < writes; i++)
+            Assert.Equal(0, client.Set("/recorded"u8, Encoding.ASCII.GetBytes("value " + i)).Error);
         await member.StatusAsync();
         // A client that shows a password, is told of files that are open, and stays in the middle of a request.
         var other = BenchConnection.Open(address);
@@ -91,7 +103,8 @@ public sealed class RecordTests : IDisposable
     public async Task A_recorded_member_runs_again_byte_for_byte(string storage)
     {
         var member = Start(storage);
-        using (await Live(member, 200)) await member.DisposeAsync();
+        using (await Live(member, 200))
+            await member.DisposeAsync();
         var outcome = Replay();
         Assert.True(outcome.IsClean, outcome.Breach ?? outcome.Difference ?? outcome.Damage);
         Assert.Equal("asked to", outcome.Ended);
@@ -108,7 +121,8 @@ public sealed class RecordTests : IDisposable
             var member = Start();
             await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
             await Begun(member);
-            using (var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value)) client.Create("/run" + run, "x"u8);
+            using (var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value))
+                client.Create("/run" + run, "x"u8);
             await member.DisposeAsync();
         }
         var lines = new List<string>();
@@ -123,18 +137,22 @@ public sealed class RecordTests : IDisposable
     public async Task No_password_stands_in_a_record_and_nobody_else_may_read_it()
     {
         var member = Start();
-        using (await Live(member, 3)) await member.DisposeAsync();
+        using (await Live(member, 3))
+            await member.DisposeAsync();
         foreach (string file in Directory.GetFiles(Record).Append(Path.Combine(_root, "data", "record.key")))
         {
-            if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+            if (!OperatingSystem.IsWindows())
+                Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
             string bytes = Encoding.Latin1.GetString(File.ReadAllBytes(file));
-            foreach (string secret in new[] { "OPEN-SESAME", "somebody", "/recorded", "value 1" }) Assert.DoesNotContain(secret, bytes, StringComparison.Ordinal);
+            foreach (string secret in new[] { "OPEN-SESAME", "somebody", "/recorded", "value 1" })
+                Assert.DoesNotContain(secret, bytes, StringComparison.Ordinal);
         }
         // Not even for who has the key: what an identity is proved with is not in what is sealed.
         using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
         var all = new StringBuilder();
         all.Append(Encoding.Latin1.GetString(record.Opening().Span));
-        for (var piece = record.Piece(); piece.Length > 0; piece = record.Piece()) all.Append(Encoding.Latin1.GetString(piece.Span));
+        for (var piece = record.Piece(); piece.Length > 0; piece = record.Piece())
+            all.Append(Encoding.Latin1.GetString(piece.Span));
         Assert.Contains("value 1", all.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("OPEN-SESAME", all.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("SESAME", all.ToString(), StringComparison.Ordinal);
@@ -144,7 +162,8 @@ public sealed class RecordTests : IDisposable
     public async Task A_flipped_bit_is_named_and_a_torn_tail_is_no_damage()
     {
         var member = Start();
-        using (await Live(member, 200)) await member.DisposeAsync();
+        using (await Live(member, 200))
+            await member.DisposeAsync();
         string file = Directory.GetFiles(Record, "*.record").Order(StringComparer.Ordinal).Last();
         byte[] whole = await File.ReadAllBytesAsync(file);
         long turns = Replay().Turns;
@@ -176,7 +195,13 @@ public sealed class RecordTests : IDisposable
         var member = Start();
         using (await Live(member, 3, rest))
         {
-            Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(Record, "*.record") is [var only] && new FileInfo(only).Length > 0, TimeSpan.FromSeconds(30)), "no opening");
+            Assert.True(
+                SpinWait.SpinUntil(
+                    () => Directory.GetFiles(Record, "*.record") is [var only] && new FileInfo(only).Length > 0,
+                    TimeSpan.FromSeconds(30)
+                ),
+                "no opening"
+            );
             await member.DisposeAsync();
         }
         using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
@@ -189,10 +214,15 @@ public sealed class RecordTests : IDisposable
     public async Task Another_key_opens_nothing()
     {
         var member = Start();
-        using (await Live(member, 1)) await member.DisposeAsync();
+        using (await Live(member, 1))
+            await member.DisposeAsync();
         string key = Path.Combine(_root, "other.key");
         await File.WriteAllBytesAsync(key, new byte[32]);
-        Assert.Contains("the key is wrong", Assert.Throws<RecordException>(() => MemberReplay.Run(Record, key)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "the key is wrong",
+            Assert.Throws<RecordException>(() => MemberReplay.Run(Record, key)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>More than a ring holds: the oldest segments go, and the replay begins at an opening in the member's mid-life.</summary>
@@ -216,7 +246,13 @@ public sealed class RecordTests : IDisposable
                 asking.Send(w.Written);
                 Assert.Equal(20, asking.Receive(reply));
                 // The recorder's thread gives way to everybody: when too much waits for it, a gap is right, and not what is looked for here.
-                if (i == 250) Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(Record, "*.record").Sum(s => new FileInfo(s).Length) > 40_000_000, TimeSpan.FromSeconds(60)));
+                if (i == 250)
+                    Assert.True(
+                        SpinWait.SpinUntil(
+                            () => Directory.GetFiles(Record, "*.record").Sum(s => new FileInfo(s).Length) > 40_000_000,
+                            TimeSpan.FromSeconds(60)
+                        )
+                    );
             }
             asking.Dispose();
             Assert.Equal(2, await counter.IncrementAsync());
@@ -241,7 +277,8 @@ public sealed class RecordTests : IDisposable
     public async Task A_planted_bug_is_found_by_the_replay_of_a_healthy_member()
     {
         var member = Start();
-        using (await Live(member, 50)) await member.DisposeAsync();
+        using (await Live(member, 50))
+            await member.DisposeAsync();
         Assert.True(Replay().IsClean);
         try
         {

@@ -10,7 +10,10 @@ public class ReleaseAssembliesTests
     [Fact]
     public void No_release_assembly_contains_planted_bugs()
     {
-        string[] ours = [.. Directory.GetFiles(AppContext.BaseDirectory, "Quorate*.dll").Where(f => !f.EndsWith(".Tests.dll", StringComparison.Ordinal))];
+        string[] ours =
+        [
+            .. Directory.GetFiles(AppContext.BaseDirectory, "Quorate*.dll").Where(f => !f.EndsWith(".Tests.dll", StringComparison.Ordinal)),
+        ];
         Assert.Contains(ours, f => Path.GetFileName(f) == "Quorate.Kernel.dll");
         Assert.Contains(ours, f => Path.GetFileName(f) == "Quorate.Storage.dll");
         Assert.Contains(ours, f => Path.GetFileName(f) == "Quorate.Cli.dll");

@@ -23,12 +23,25 @@ public partial class RingTests
         string page = File.ReadAllText(Page());
         string dev = Regex.Match(page, @"^    \./quorate (dev .*totem=agreed)$", RegexOptions.Multiline).Groups[1].Value;
         var shown = Regex.Match(page, @"^    \$ \./quorate (ring --http 127\.0\.0\.1:)8081\n((?:    .+\n)+)", RegexOptions.Multiline);
-        string[] lines = [.. shown.Groups[2].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => Name().Replace(l.Trim(), "ring NAME"))];
+        string[] lines =
+        [
+            .. shown.Groups[2].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => Name().Replace(l.Trim(), "ring NAME")),
+        ];
         Assert.Equal("2: hello", lines[1]);
 
         using var directory = new TemporaryDirectory();
         var (zookeeper, peer, http) = LocalCluster.FreePorts(3);
-        using var members = Command.Start([.. dev.Split(' '), "--data", directory.Path, "--zookeeper-port", Text(zookeeper), "--peer-port", Text(peer), "--http-port", Text(http)]);
+        using var members = Command.Start([
+            .. dev.Split(' '),
+            "--data",
+            directory.Path,
+            "--zookeeper-port",
+            Text(zookeeper),
+            "--peer-port",
+            Text(peer),
+            "--http-port",
+            Text(http),
+        ]);
         members.WaitFor(said => Regex.Count(said, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
         using var ring = Command.Start([.. (shown.Groups[1].Value + Text(http + 1)).Split(' ')]);
         ring.WaitFor(said => Heard(said, lines[..1]));
@@ -46,14 +59,25 @@ public partial class RingTests
     }
 
     [Fact]
-    public void A_message_looks_like_nothing_else() => Assert.Equal("2: a·-- ring·[2J", RingCommand.Format(new RingLine("message", "1-0-1", From: 2, Text: "a\n-- ring\u001b[2J")));
+    public void A_message_looks_like_nothing_else() =>
+        Assert.Equal("2: a·-- ring·[2J", RingCommand.Format(new RingLine("message", "1-0-1", From: 2, Text: "a\n-- ring\u001b[2J")));
 
     [Fact]
     public void A_member_with_a_tree_is_no_ring()
     {
         using var directory = new TemporaryDirectory();
         int port = LocalCluster.FreePorts(1).Http;
-        using var member = Command.Start("serve", "--data", directory.Path, "--zookeeper", "127.0.0.1:0", "--http", "127.0.0.1:" + Text(port), "--storage", "memory");
+        using var member = Command.Start(
+            "serve",
+            "--data",
+            directory.Path,
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--http",
+            "127.0.0.1:" + Text(port),
+            "--storage",
+            "memory"
+        );
         member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
         var (code, _, error) = Command.Run("ring", "--http", "127.0.0.1:" + Text(port));
         Assert.Equal(1, code);
@@ -65,14 +89,16 @@ public partial class RingTests
     {
         int next = 0;
         foreach (string line in said.Split('\n'))
-            if (next < lines.Length && Name().Replace(line.Trim(), "ring NAME") == lines[next]) next++;
+            if (next < lines.Length && Name().Replace(line.Trim(), "ring NAME") == lines[next])
+                next++;
         return next == lines.Length;
     }
 
     private static string Page()
     {
         string at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quorate.slnx"))) at = Path.GetDirectoryName(at)!;
+        while (!File.Exists(Path.Combine(at, "Quorate.slnx")))
+            at = Path.GetDirectoryName(at)!;
         return Path.Combine(at, "docs", "protocols", "totem.md");
     }
 

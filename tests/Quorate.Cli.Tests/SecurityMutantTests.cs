@@ -10,17 +10,17 @@ public class SecurityMutantTests
 {
     [Fact]
     public void A_test_finds_HTTP_requests_that_skip_the_gate() => Catches(Mutant.HttpSkipsGate, () =>
-    {
-        using var tests = new HttpAccessTests();
-        tests.Each_route_is_allowed_exactly_with_its_permission_and_each_write_is_audited("no key", false, "");
-    });
+        {
+            using var tests = new HttpAccessTests();
+            tests.Each_route_is_allowed_exactly_with_its_permission_and_each_write_is_audited("no key", false, "");
+        });
 
     [Fact]
     public void A_test_finds_an_empty_variable_that_clears_the_users() => Catches(Mutant.EmptySettingClearsSecurity, () =>
-    {
-        using var tests = new SecuritySettingsTests();
-        tests.An_empty_variable_does_not_replace_a_security_setting("users");
-    });
+        {
+            using var tests = new SecuritySettingsTests();
+            tests.An_empty_variable_does_not_replace_a_security_setting("users");
+        });
 
     [Fact]
     public void A_test_finds_a_trusted_certificate_of_an_unlisted_authority() =>

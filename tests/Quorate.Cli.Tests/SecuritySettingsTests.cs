@@ -33,15 +33,25 @@ public sealed partial class SecuritySettingsTests : IDisposable
     [Fact]
     public void Empty_and_misplaced_values_are_warnings()
     {
-        Assert.Equal("users is empty (--set): every client that connects has all permissions",
-            Warning(ServeSettings.Read(Config("""{ "users": "u" }"""), [], ["users="], [])));
-        Assert.StartsWith("QUORATE_USERS is empty (the environment): every client",
-            Warning(ServeSettings.Read(null, [new("QUORATE_USERS", "")], [], [])), StringComparison.Ordinal);
+        Assert.Equal(
+            "users is empty (--set): every client that connects has all permissions",
+            Warning(ServeSettings.Read(Config("""{ "users": "u" }"""), [], ["users="], []))
+        );
+        Assert.StartsWith(
+            "QUORATE_USERS is empty (the environment): every client",
+            Warning(ServeSettings.Read(null, [new("QUORATE_USERS", "")], [], [])),
+            StringComparison.Ordinal
+        );
         Assert.EndsWith("value r is cleared", Warning(ServeSettings.Read(null, [], ["record=r", "record="], [])), StringComparison.Ordinal);
-        Assert.Contains("no settings file is read", Warning(ServeSettings.Read(null, [new("QUORATE_CONFIG", "")], [], [])),
-            StringComparison.Ordinal);
-        Assert.Matches("^users .* is ignored, because it is outside the section 'Quorate'",
-            Warning(ServeSettings.Read(Config("""{ "users": "u", "Other": 1, "Quorate": { "id": 1 } }"""), [], [], [])));
+        Assert.Contains(
+            "no settings file is read",
+            Warning(ServeSettings.Read(null, [new("QUORATE_CONFIG", "")], [], [])),
+            StringComparison.Ordinal
+        );
+        Assert.Matches(
+            "^users .* is ignored, because it is outside the section 'Quorate'",
+            Warning(ServeSettings.Read(Config("""{ "users": "u", "Other": 1, "Quorate": { "id": 1 } }"""), [], [], []))
+        );
         Assert.Contains("a revoked certificate is accepted", Warning(Read("ssl.crl=true")), StringComparison.Ordinal);
     }
 
@@ -78,9 +88,16 @@ public sealed partial class SecuritySettingsTests : IDisposable
     }
 
     [Fact]
-    public void A_password_that_is_given_twice_is_not_shown() => Assert.DoesNotContain("hunter", Assert.Throws<CommandException>(() =>
-        ServeSettings.Read(Config("""{ "tlsPassword": "hunter1", "TlsPassword": "hunter2" }"""), [], [], [])).Message,
-        StringComparison.Ordinal);
+    public void A_password_that_is_given_twice_is_not_shown() =>
+        Assert.DoesNotContain(
+            "hunter",
+            Assert
+                .Throws<CommandException>(() =>
+                    ServeSettings.Read(Config("""{ "tlsPassword": "hunter1", "TlsPassword": "hunter2" }"""), [], [], [])
+                )
+                .Message,
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("users", "users=/nowhere/u")]
@@ -102,11 +119,13 @@ public sealed partial class SecuritySettingsTests : IDisposable
     [Fact]
     public void A_keys_file_may_be_separated_by_tabs()
     {
-        var lines = Enumerable.Range(1, 4).Select(id =>
-        {
-            var key = Runtime.Signatures.Cryptography.MemberKey.Create(Path.Join(_directory.Path, $"m{id}"));
-            return $"{id}\t127.0.0.1:710{id}\t000000000000000{id}\t{key.Public}";
-        });
+        var lines = Enumerable
+            .Range(1, 4)
+            .Select(id =>
+            {
+                var key = Runtime.Signatures.Cryptography.MemberKey.Create(Path.Join(_directory.Path, $"m{id}"));
+                return $"{id}\t127.0.0.1:710{id}\t000000000000000{id}\t{key.Public}";
+            });
         Assert.True(KeysFile.Parse(string.Join('\n', lines), "pbft", out string reason) is not null, reason);
     }
 

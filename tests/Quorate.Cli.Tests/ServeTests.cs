@@ -12,7 +12,18 @@ public partial class ServeTests
 {
     private static (Command Member, Address ZooKeeper, Address Http) Serve(string data, params string[] more)
     {
-        var member = Command.Start(["serve", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "127.0.0.1:0", "--set", "segmentBytes=33554432", .. more]);
+        var member = Command.Start([
+            "serve",
+            "--data",
+            data,
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--http",
+            "127.0.0.1:0",
+            "--set",
+            "segmentBytes=33554432",
+            .. more,
+        ]);
         member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
         var ready = Ready().Match(member.Out);
         return (member, Address.Parse(ready.Groups[1].Value, out _)!.Value, Address.Parse(ready.Groups[2].Value, out _)!.Value);
@@ -49,7 +60,8 @@ public partial class ServeTests
         }
         var (again, address, _) = Serve(Path.Combine(directory.Path, "data"));
         using (again)
-        using (var client = BenchConnection.Open(address)) Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
+        using (var client = BenchConnection.Open(address))
+            Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
     }
 
     /// <summary>`quorate serve` alone has no address for others: it says so, and keeps its data when it gets one and another joins.</summary>
@@ -58,11 +70,14 @@ public partial class ServeTests
     {
         using var directory = new TemporaryDirectory();
         int peer = LocalCluster.FreePorts(2).Peer;
-        string one = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"1=127.0.0.1:{peer}"), two = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"127.0.0.1:{peer + 1}"), data = Path.Combine(directory.Path, "data");
+        string one = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"1=127.0.0.1:{peer}"),
+            two = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"127.0.0.1:{peer + 1}"),
+            data = Path.Combine(directory.Path, "data");
         var (alone, zookeeper, http) = Serve(data);
         using (alone)
         {
-            using (var client = BenchConnection.Open(zookeeper)) Assert.Equal(0, client.Create("/kept", "x"u8).Error);
+            using (var client = BenchConnection.Open(zookeeper))
+                Assert.Equal(0, client.Create("/kept", "x"u8).Error);
             var (code, _, error) = Command.Run("members", "add", "2", two, "--http", http.ToString());
             Assert.Equal(1, code);
             Assert.Contains("start it again with --members 1=HOST:PORT", error, StringComparison.Ordinal);
@@ -72,9 +87,25 @@ public partial class ServeTests
         {
             Assert.Equal(0, Command.Run("members", "add", "2", two, "--http", http.ToString()).Code);
             Assert.Contains("start it", Command.Run("members", "promote", "2", "--http", http.ToString()).Error, StringComparison.Ordinal);
-            using var joiner = Command.Start("serve", "--id", "2", "--members", $"{one},2={two}", "--data", data + "2", "--zookeeper", "127.0.0.1:0", "--http", "none", "--set", "segmentBytes=33554432");
+            using var joiner = Command.Start(
+                "serve",
+                "--id",
+                "2",
+                "--members",
+                $"{one},2={two}",
+                "--data",
+                data + "2",
+                "--zookeeper",
+                "127.0.0.1:0",
+                "--http",
+                "none",
+                "--set",
+                "segmentBytes=33554432"
+            );
             joiner.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
-            using var client = BenchConnection.Open(Address.Parse(Regex.Match(joiner.Out, @"zookeeper=(\S+)").Groups[1].Value, out _)!.Value);
+            using var client = BenchConnection.Open(
+                Address.Parse(Regex.Match(joiner.Out, @"zookeeper=(\S+)").Groups[1].Value, out _)!.Value
+            );
             Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
         }
     }
@@ -88,20 +119,47 @@ public partial class ServeTests
         {
             int peer = LocalCluster.FreePorts(2).Peer;
             string both = string.Create(System.Globalization.CultureInfo.InvariantCulture, $"1=127.0.0.1:{peer},2=127.0.0.1:{peer + 1}");
-            using var second = Command.Start("serve", "--id", "2", "--members", both, "--data", Path.Combine(directory.Path, "2"), "--zookeeper", "127.0.0.1:0", "--http", "none", "--set", "segmentBytes=33554432");
+            using var second = Command.Start(
+                "serve",
+                "--id",
+                "2",
+                "--members",
+                both,
+                "--data",
+                Path.Combine(directory.Path, "2"),
+                "--zookeeper",
+                "127.0.0.1:0",
+                "--http",
+                "none",
+                "--set",
+                "segmentBytes=33554432"
+            );
             var (first, zookeeper, _) = Serve(Path.Combine(directory.Path, "1"), "--members", both);
             using (first)
-            using (var client = BenchConnection.Open(zookeeper)) Assert.Equal(expected, client.Create("/kept", "x"u8).Error);
+            using (var client = BenchConnection.Open(zookeeper))
+                Assert.Equal(expected, client.Create("/kept", "x"u8).Error);
         }
         string http = LocalCluster.Loopback(LocalCluster.FreePorts(1).Http);
-        using var left =
-            Command.Start("serve", "--data", Path.Combine(directory.Path, "1"), "--zookeeper", "127.0.0.1:0", "--http", http, "--set",
-            "segmentBytes=33554432");
-        left.WaitFor(said => said.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum",
-            StringComparison.Ordinal));
+        using var left = Command.Start(
+            "serve",
+            "--data",
+            Path.Combine(directory.Path, "1"),
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--http",
+            http,
+            "--set",
+            "segmentBytes=33554432"
+        );
+        left.WaitFor(said =>
+            said.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum", StringComparison.Ordinal)
+        );
         string error = Command.Run("transfer-leadership", "--http", http).Error;
-        Assert.Contains("there is no leader: 1 of 2 is reachable, which is not a quorum; unreachable: member 2 (127.0.0.1:", error,
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "there is no leader: 1 of 2 is reachable, which is not a quorum; unreachable: member 2 (127.0.0.1:",
+            error,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -112,15 +170,29 @@ public partial class ServeTests
         using (member)
         using (var client = new HttpClient { BaseAddress = new Uri($"http://{http}") })
         {
-            foreach (string path in new[] { "/health", "/health/live", "/health/ready" }) Assert.Equal(200, (int)(await client.GetAsync(path)).StatusCode);
+            foreach (string path in new[] { "/health", "/health/live", "/health/ready" })
+                Assert.Equal(200, (int)(await client.GetAsync(path)).StatusCode);
             Assert.Equal(404, (int)(await client.GetAsync("/nothing")).StatusCode);
             Assert.Equal(405, (int)(await client.PostAsync("/health", null)).StatusCode);
             string metrics = await client.GetStringAsync("/metrics");
             Assert.Contains("quorate_replica_serving{id=\"1\"} 1\n", metrics, StringComparison.Ordinal);
-            foreach (var role in Enum.GetValues<Role>()) Assert.Contains(string.Create(System.Globalization.CultureInfo.InvariantCulture, $" {role:D} "), metrics.Split('\n').First(l => l.StartsWith("# HELP quorate_replica_role ", StringComparison.Ordinal)), StringComparison.Ordinal);
-            foreach (string line in metrics.Split('\n', StringSplitOptions.RemoveEmptyEntries)) Assert.Matches(@"^(# (HELP|TYPE) \S+ .+|[a-z_]+(\{[^}]*\})? [0-9.eE+-]+)$", line);
+            foreach (var role in Enum.GetValues<Role>())
+                Assert.Contains(
+                    string.Create(System.Globalization.CultureInfo.InvariantCulture, $" {role:D} "),
+                    metrics.Split('\n').First(l => l.StartsWith("# HELP quorate_replica_role ", StringComparison.Ordinal)),
+                    StringComparison.Ordinal
+                );
+            foreach (string line in metrics.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                Assert.Matches(@"^(# (HELP|TYPE) \S+ .+|[a-z_]+(\{[^}]*\})? [0-9.eE+-]+)$", line);
             var status = JsonDocument.Parse(await client.GetStringAsync("/api/status")).RootElement;
-            Assert.Equal(("standalone", true, 1), (status.GetProperty("role").GetString(), status.GetProperty("serving").GetBoolean(), status.GetProperty("members").GetArrayLength()));
+            Assert.Equal(
+                ("standalone", true, 1),
+                (
+                    status.GetProperty("role").GetString(),
+                    status.GetProperty("serving").GetBoolean(),
+                    status.GetProperty("members").GetArrayLength()
+                )
+            );
             Assert.Equal(409, (int)(await client.PostAsync("/api/members/remove?id=1", null)).StatusCode);
             Assert.Equal(400, (int)(await client.PostAsync("/api/members/remove?id=x", null)).StatusCode);
         }
@@ -166,7 +238,21 @@ public partial class ServeTests
         using (member)
             foreach (string mode in new[] { "set100", "get100", "mix1k", "create10" })
             {
-                var (code, json, error) = Command.Run("bench", mode, "--servers", zookeeper.ToString(), "--conns", "4", "--pipeline", "8", "--seconds", "0.5", "--keys", "50", "--json");
+                var (code, json, error) = Command.Run(
+                    "bench",
+                    mode,
+                    "--servers",
+                    zookeeper.ToString(),
+                    "--conns",
+                    "4",
+                    "--pipeline",
+                    "8",
+                    "--seconds",
+                    "0.5",
+                    "--keys",
+                    "50",
+                    "--json"
+                );
                 Assert.Equal((0, ""), (code, error));
                 Assert.True(JsonDocument.Parse(json).RootElement.GetProperty("ops").GetInt64() > 0);
             }

@@ -10,7 +10,9 @@ public class SettingsPageTests
     [Fact]
     public void The_settings_reference_has_the_table_of_settings()
     {
-        string path = PathOf("docs", "reference", "settings.md"), page = File.ReadAllText(path), table = SettingsCommand.Markdown();
+        string path = PathOf("docs", "reference", "settings.md"),
+            page = File.ReadAllText(path),
+            table = SettingsCommand.Markdown();
         int begin = page.IndexOf(Head, StringComparison.Ordinal);
         Assert.True(begin >= 0, "docs/reference/settings.md has no table of settings");
         int end = page.IndexOf("\n\n", begin, StringComparison.Ordinal) + 1;
@@ -19,14 +21,18 @@ public class SettingsPageTests
             File.WriteAllText(path, page[..begin] + table + page[end..]);
             return;
         }
-        Assert.True(page[begin..end] == table, "docs/reference/settings.md differs from Settings.cs. To regenerate its table: "
-            + "QUORATE_REWRITE=1 dotnet test tests/Quorate.Cli.Tests --filter SettingsPage");
+        Assert.True(
+            page[begin..end] == table,
+            "docs/reference/settings.md differs from Settings.cs. To regenerate its table: "
+                + "QUORATE_REWRITE=1 dotnet test tests/Quorate.Cli.Tests --filter SettingsPage"
+        );
     }
 
     private static string PathOf(params string[] names)
     {
         string at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quorate.slnx"))) at = Path.GetDirectoryName(at)!;
+        while (!File.Exists(Path.Combine(at, "Quorate.slnx")))
+            at = Path.GetDirectoryName(at)!;
         return Path.Combine([at, .. names]);
     }
 }

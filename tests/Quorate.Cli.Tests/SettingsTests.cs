@@ -8,12 +8,17 @@ namespace Quorate.Cli.Tests;
 /// <summary>Settings as people type them, from every place that they come from.</summary>
 public class SettingsTests
 {
-    private static QuorateOptions Read(string? json = null, Dictionary<string, string>? environment = null, string[]? sets = null,
-        params GivenSetting[] flags)
+    private static QuorateOptions Read(
+        string? json = null,
+        Dictionary<string, string>? environment = null,
+        string[]? sets = null,
+        params GivenSetting[] flags
+    )
     {
         using var directory = new TemporaryDirectory();
         string? file = json is null ? null : Path.Combine(directory.Path, "c.json");
-        if (file is not null) File.WriteAllText(file, json);
+        if (file is not null)
+            File.WriteAllText(file, json);
         return ServeSettings.Read(file, environment ?? [], sets ?? [], flags);
     }
 
@@ -30,10 +35,18 @@ public class SettingsTests
     [Fact]
     public void Later_layers_win_over_earlier_ones()
     {
-        var options =
-            Read("""{ "tickTime": 100, "maxClientCnxns": 1, "data": "from-file", "id": 7, "http": "none" } // a comment is fine""",
-            new() { ["QUORATE_MAXCLIENTCNXNS"] = "2", ["QUORATE_DATA"] = "from-environment", ["QUORATE_ID"] = "8", ["PATH"] = "/bin" },
-            ["data=from-set", "id=9"], new GivenSetting("id", "10", "--id"));
+        var options = Read(
+            """{ "tickTime": 100, "maxClientCnxns": 1, "data": "from-file", "id": 7, "http": "none" } // a comment is fine""",
+            new()
+            {
+                ["QUORATE_MAXCLIENTCNXNS"] = "2",
+                ["QUORATE_DATA"] = "from-environment",
+                ["QUORATE_ID"] = "8",
+                ["PATH"] = "/bin",
+            },
+            ["data=from-set", "id=9"],
+            new GivenSetting("id", "10", "--id")
+        );
         Assert.Equal((100, 2, "from-set", 10, "none"), (options.TickTime, options.MaxClientCnxns, options.Data, options.Id, options.Http));
         Assert.Empty(options.Notices);
     }
@@ -50,7 +63,8 @@ public class SettingsTests
     [Fact]
     public void Every_setting_has_the_name_of_its_property_too()
     {
-        foreach (var p in typeof(QuorateOptions).GetProperties().Where(p => p.CanWrite)) Assert.NotNull(Settings.Find(p.Name));
+        foreach (var p in typeof(QuorateOptions).GetProperties().Where(p => p.CanWrite))
+            Assert.NotNull(Settings.Find(p.Name));
         Assert.Equal("4lw.commands.whitelist", Settings.Find("FourLetterWords")!.Name);
         Assert.Equal(Settings.All.Count, Settings.All.Select(s => SettingValues.Normalize(s.Name)).Distinct().Count());
     }
@@ -97,8 +111,11 @@ public class SettingsTests
             Read(environment: new() { ["Quorate__Groups__carts__PartitionBy"] = "key", ["Quorate__Groups__orders"] = "8" }),
         ];
         Assert.All(spellings, options => Assert.Equal([true, null], options.WantedGroups().Select(static g => g.IsByKey)));
-        Assert.EndsWith("partition-by is name or key, not 'hash'", ErrorOf(() => Read(sets: ["groups=carts=2:partition-by=hash"])),
-            StringComparison.Ordinal);
+        Assert.EndsWith(
+            "partition-by is name or key, not 'hash'",
+            ErrorOf(() => Read(sets: ["groups=carts=2:partition-by=hash"])),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -106,18 +123,28 @@ public class SettingsTests
     {
         AreBoth(Read("""{ "groups": { "orders": 8, "cache": { "partitions": 4, "protocol": "primary-backup" } } }"""));
         AreBoth(Read("""{ "Quorate": { "Groups": ["orders=8", "cache=4:primary-backup"] } }"""));
-        AreBoth(Read(environment: new()
-        {
-            ["Quorate__Groups__orders"] = "8", ["Quorate__Groups__cache__Partitions"] = "4",
-            ["Quorate__Groups__cache__Protocol"] = "primary-backup",
-        }));
+        AreBoth(
+            Read(
+                environment: new()
+                {
+                    ["Quorate__Groups__orders"] = "8",
+                    ["Quorate__Groups__cache__Partitions"] = "4",
+                    ["Quorate__Groups__cache__Protocol"] = "primary-backup",
+                }
+            )
+        );
         Assert.Equal(["shop.eu", "2024"], Read("""{ "groups": { "shop.eu": {}, "2024": 3 } }""").WantedGroups().Select(g => g.Name));
-        Assert.Equal(["memory", null], Read("""{ "groups": { "cache": { "storage": "Memory" }, "orders": 8 } }""").WantedGroups()
-            .Select(g => g.Storage));
+        Assert.Equal(
+            ["memory", null],
+            Read("""{ "groups": { "cache": { "storage": "Memory" }, "orders": 8 } }""").WantedGroups().Select(g => g.Storage)
+        );
         Assert.Equal(["mapped"], Read(sets: ["groups=cache=4:storage=mapped"]).WantedGroups().Select(g => g.Storage));
         Assert.Empty(Read(environment: new() { ["QUORATE_GROUPS"] = " " }).WantedGroups());
-        Assert.StartsWith("groups: 'cache:partition=4': unknown group option 'partition': use partitions, ",
-            ErrorOf(() => Read("""{ "groups": { "cache": { "partition": 4 } } }""")), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "groups: 'cache:partition=4': unknown group option 'partition': use partitions, ",
+            ErrorOf(() => Read("""{ "groups": { "cache": { "partition": 4 } } }""")),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -132,20 +159,29 @@ public class SettingsTests
         AreLabelled(Read("""{ "groups": { "films": { "label": ["zone=a,b", "disk=ssd"] }, "orders": 8 } }"""));
         AreLabelled(Read("""{ "groups": { "films": { "labels": { "disk": "ssd", "zone": ["a", "b"] } }, "orders": 8 } }"""));
         AreLabelled(Read("""{ "groups": ["films=4:label=disk=ssd:label=zone=a:label=zone=b", "orders=8"] }"""));
-        AreLabelled(Read(environment: new()
-        {
-            ["Quorate__Groups__films__Labels__zone"] = "a,b", ["Quorate__Groups__films__Labels__disk"] = "ssd",
-            ["Quorate__Groups__orders"] = "8",
-        }));
+        AreLabelled(
+            Read(
+                environment: new()
+                {
+                    ["Quorate__Groups__films__Labels__zone"] = "a,b",
+                    ["Quorate__Groups__films__Labels__disk"] = "ssd",
+                    ["Quorate__Groups__orders"] = "8",
+                }
+            )
+        );
     }
 
-    private static void AreLabelled(QuorateOptions options) => Assert.Equal(
-        [("films", "disk=ssd,zone=a,b"), ("orders", "")],
-        options.WantedGroups().Select(static g => (g.Name, Wire.Labels.Text(g.Labels))));
+    private static void AreLabelled(QuorateOptions options) =>
+        Assert.Equal(
+            [("films", "disk=ssd,zone=a,b"), ("orders", "")],
+            options.WantedGroups().Select(static g => (g.Name, Wire.Labels.Text(g.Labels)))
+        );
 
-    private static void AreBoth(QuorateOptions options) => Assert.Equal(
-        [("orders", 8, null), ("cache", 4, "primary-backup")],
-        options.WantedGroups().Select(g => (g.Name, g.Partitions!.Value, g.Protocol)));
+    private static void AreBoth(QuorateOptions options) =>
+        Assert.Equal(
+            [("orders", 8, null), ("cache", 4, "primary-backup")],
+            options.WantedGroups().Select(g => (g.Name, g.Partitions!.Value, g.Protocol))
+        );
 
     [Theory]
     [InlineData("groups: '8': a group needs a name: write NAME=PARTITIONS, as in orders=8", "groups=orders 8")]
@@ -242,8 +278,11 @@ public class SettingsTests
     {
         Assert.Equal("there is no setting 'tickTme' (--set); did you mean tickTime?", ErrorOf(() => Read(sets: ["tickTme=1"])));
         Assert.Equal("there is no setting 'colour' (--set)", ErrorOf(() => Read(sets: ["colour=red"])));
-        Assert.EndsWith("c.json line 2); did you mean maxClientCnxns?", ErrorOf(() => Read("{\n\"maxClientCnxn\": 1 }")),
-            StringComparison.Ordinal);
+        Assert.EndsWith(
+            "c.json line 2); did you mean maxClientCnxns?",
+            ErrorOf(() => Read("{\n\"maxClientCnxn\": 1 }")),
+            StringComparison.Ordinal
+        );
         Assert.EndsWith("did you mean initLimit?", ErrorOf(() => Read(sets: ["initLimt=5"])), StringComparison.Ordinal);
     }
 
@@ -251,15 +290,22 @@ public class SettingsTests
     [Fact]
     public void An_unknown_variable_is_a_warning_and_those_of_Kubernetes_are_nothing()
     {
-        var options = Read(environment: new()
-        {
-            ["QUORATE_SERVICE_HOST"] = "10.0.0.1", ["QUORATE_SERVICE_PORT"] = "2181", ["QUORATE_SERVICE_PORT_CLIENT"] = "2181",
+        var options = Read(
+            environment: new()
+            {
+                ["QUORATE_SERVICE_HOST"] = "10.0.0.1",
+                ["QUORATE_SERVICE_PORT"] = "2181",
+                ["QUORATE_SERVICE_PORT_CLIENT"] = "2181",
                 ["QUORATE_PORT"] = "tcp://10.0.0.1:2181",
-            ["QUORATE_PORT_2181_TCP"] = "tcp://10.0.0.1:2181", ["QUORATE_PORT_2181_TCP_PROTO"] = "tcp",
-                ["QUORATE_PORT_2181_TCP_PORT"] = "2181", ["QUORATE_PORT_2181_TCP_ADDR"] = "10.0.0.1",
-            ["QUORATE_PEERS_SERVICE_HOST"] = "10.0.0.2", ["QUORATE_PEERS_PORT_7101_TCP"] = "tcp://10.0.0.2:7101",
+                ["QUORATE_PORT_2181_TCP"] = "tcp://10.0.0.1:2181",
+                ["QUORATE_PORT_2181_TCP_PROTO"] = "tcp",
+                ["QUORATE_PORT_2181_TCP_PORT"] = "2181",
+                ["QUORATE_PORT_2181_TCP_ADDR"] = "10.0.0.1",
+                ["QUORATE_PEERS_SERVICE_HOST"] = "10.0.0.2",
+                ["QUORATE_PEERS_PORT_7101_TCP"] = "tcp://10.0.0.2:7101",
                 ["QUORATE_TEST_DIRECTORY"] = "x",
-        });
+            }
+        );
         Assert.Empty(options.Notices);
         Assert.Single(Read(environment: new() { ["QUORATE_CLIENTPORT"] = "2182" }).Notices);
         options = Read(environment: new() { ["QUORATE_HOME"] = "/opt", ["QUORATE_TICKTIMES"] = "1" });
@@ -268,7 +314,9 @@ public class SettingsTests
             [
                 "there is no setting 'QUORATE_HOME' (the environment), so it is ignored",
                 "there is no setting 'QUORATE_TICKTIMES' (the environment), so it is ignored; did you mean QUORATE_TICKTIME?",
-            ], NoticesOf(options));
+            ],
+            NoticesOf(options)
+        );
         Assert.All(options.Notices, n => Assert.Equal(2, n.Level));
     }
 
@@ -276,19 +324,33 @@ public class SettingsTests
     [Fact]
     public void Settings_of_ZooKeeper_that_mean_nothing_here_are_accepted_with_one_line()
     {
-        var options =
-            Read(sets: ["initLimit=10", "syncLimit=5", "autopurge.purgeInterval=1", "admin.idleTimeout=800", "zookeeper.snapCount=100000",
-            "tickTime=3000"]);
+        var options = Read(
+            sets:
+            [
+                "initLimit=10",
+                "syncLimit=5",
+                "autopurge.purgeInterval=1",
+                "admin.idleTimeout=800",
+                "zookeeper.snapCount=100000",
+                "tickTime=3000",
+            ]
+        );
         Assert.Equal(3000, options.TickTime);
         var notice = Assert.Single(options.Notices);
-        Assert.Equal((1,
-            "initLimit, syncLimit, autopurge.purgeInterval, admin.idleTimeout, zookeeper.snapCount: "
-                + "these ZooKeeper settings have no effect in Quorate"),
-            (notice.Level, notice.Text));
-        Assert.All(Read(sets: ["secureClientPort=2281", "ssl.keyStore.location=/k", "authProvider.1=x",
-            "enforce.auth.enabled=true"]).Notices, n => Assert.Equal(2, n.Level));
-        foreach (string name in ZooKeeperSettings.All) Assert.True(Settings.Find(name) is not null
-            || Read(sets: [name + "=1"]).Notices.Count == 1, name);
+        Assert.Equal(
+            (
+                1,
+                "initLimit, syncLimit, autopurge.purgeInterval, admin.idleTimeout, zookeeper.snapCount: "
+                    + "these ZooKeeper settings have no effect in Quorate"
+            ),
+            (notice.Level, notice.Text)
+        );
+        Assert.All(
+            Read(sets: ["secureClientPort=2281", "ssl.keyStore.location=/k", "authProvider.1=x", "enforce.auth.enabled=true"]).Notices,
+            n => Assert.Equal(2, n.Level)
+        );
+        foreach (string name in ZooKeeperSettings.All)
+            Assert.True(Settings.Find(name) is not null || Read(sets: [name + "=1"]).Notices.Count == 1, name);
     }
 
     [Theory]
@@ -361,12 +423,23 @@ public class SettingsTests
 
     /// <summary>A ring alone keeps nothing, and only totem has one.</summary>
     [Theory]
-    [InlineData("totem: 'agreed' is not allowed; it must be 'log' when the protocol is raft: only totem supports other values",
-        "totem=agreed", "storage=memory")]
-    [InlineData("storage: 'disk' is not allowed; it must be 'memory' when totem=safe: a ring without a log stores nothing",
-        "protocol=totem", "totem=safe")]
-    [InlineData("record: 'r' is not allowed; it must be empty when totem=agreed", "protocol=totem", "totem=agreed", "storage=memory",
-        "record=r")]
+    [InlineData(
+        "totem: 'agreed' is not allowed; it must be 'log' when the protocol is raft: only totem supports other values",
+        "totem=agreed",
+        "storage=memory"
+    )]
+    [InlineData(
+        "storage: 'disk' is not allowed; it must be 'memory' when totem=safe: a ring without a log stores nothing",
+        "protocol=totem",
+        "totem=safe"
+    )]
+    [InlineData(
+        "record: 'r' is not allowed; it must be empty when totem=agreed",
+        "protocol=totem",
+        "totem=agreed",
+        "storage=memory",
+        "record=r"
+    )]
     public void A_ring_alone_is_refused_with_what_it_cannot_have(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
 
@@ -376,8 +449,11 @@ public class SettingsTests
         foreach (var setting in Settings.All)
         {
             var options = new QuorateOptions();
-            string before = setting.Get(options), after = before is "true" ? "false" : before is "false" ? "true"
-                : int.TryParse(before, out int number) ? (number + 4096).ToString(CultureInfo.InvariantCulture) : before + "x";
+            string before = setting.Get(options),
+                after = before is "true" ? "false"
+                : before is "false" ? "true"
+                : int.TryParse(before, out int number) ? (number + 4096).ToString(CultureInfo.InvariantCulture)
+                : before + "x";
             Assert.Null(setting.Put(options, after));
             Assert.Equal(after, setting.Get(options));
         }
@@ -404,8 +480,17 @@ public class SettingsTests
             """;
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "appsettings.json");
-        foreach (var encoding in new[] { new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode,
-            Encoding.UTF32, new UnicodeEncoding(false, false) })
+        foreach (
+            var encoding in new[]
+            {
+                new UTF8Encoding(false),
+                Encoding.UTF8,
+                Encoding.Unicode,
+                Encoding.BigEndianUnicode,
+                Encoding.UTF32,
+                new UnicodeEncoding(false, false),
+            }
+        )
         {
             File.WriteAllText(file, json.ReplaceLineEndings("\r\n"), encoding);
             var options = ServeSettings.Read(file, [], [], []);
@@ -428,10 +513,14 @@ public class SettingsTests
     public void The_table_of_settings_has_every_one_with_its_default()
     {
         string page = SettingsCommand.Markdown();
-        foreach (var setting in Settings.All) Assert.Contains($"| {setting.Name} | ", page, StringComparison.Ordinal);
+        foreach (var setting in Settings.All)
+            Assert.Contains($"| {setting.Name} | ", page, StringComparison.Ordinal);
         Assert.Contains("| http | `127.0.0.1:8080` | ", page, StringComparison.Ordinal);
-        Assert.Contains("| storage | `disk` | durability: 'disk' survives a machine crash, 'mapped' survives a process crash, "
-            + "and 'memory' survives neither (`disk\\|mapped\\|memory`) |",
-            page, StringComparison.Ordinal);
+        Assert.Contains(
+            "| storage | `disk` | durability: 'disk' survives a machine crash, 'mapped' survives a process crash, "
+                + "and 'memory' survives neither (`disk\\|mapped\\|memory`) |",
+            page,
+            StringComparison.Ordinal
+        );
     }
 }

@@ -26,7 +26,19 @@ public class SimTests
     {
         using var directory = new TemporaryDirectory();
         string picture = Path.Combine(directory.Path, "sub", "world.html");
-        var (code, output, _) = Command.Run("sim", "--protocol", "raft", "--world", "core", "--seed", "42", "--fault-seconds", "0.5", "--picture", picture);
+        var (code, output, _) = Command.Run(
+            "sim",
+            "--protocol",
+            "raft",
+            "--world",
+            "core",
+            "--seed",
+            "42",
+            "--fault-seconds",
+            "0.5",
+            "--picture",
+            picture
+        );
         Assert.Equal(0, code);
         string[] lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal("# raft core world of seed 42", lines[0]);
@@ -44,11 +56,29 @@ public class SimTests
         {
             Shrink = (_, _, _, _) => throws ? throw new InvalidOperationException("the shrinker broke") : null,
         };
-        var hunt = new SimBatch(5, 9, new SimWorlds("raft", "core"), new SimOptions { FaultMicros = 100_000 }, failures, CancellationToken.None)
+        var hunt = new SimBatch(
+            5,
+            9,
+            new SimWorlds("raft", "core"),
+            new SimOptions { FaultMicros = 100_000 },
+            failures,
+            CancellationToken.None
+        )
         {
-            RunOne = (seed, options) => SimRun.Run(seed, options) is var outcome && seed is 6 or 7 ? outcome with { Broken = "Sake", Detail = "Sake: for the test's" } : SimRun.Run(seed, options),
+            RunOne = (seed, options) =>
+                SimRun.Run(seed, options) is var outcome && seed is 6 or 7
+                    ? outcome with
+                    {
+                        Broken = "Sake",
+                        Detail = "Sake: for the test's",
+                    }
+                    : SimRun.Run(seed, options),
         };
-        hunt.Run(2, done => { while (!done()) Thread.Sleep(5); });
+        hunt.Run(2, done =>
+        {
+            while (!done())
+                Thread.Sleep(5);
+        });
         var lines = hunt.TakeLines();
         Assert.Contains("seed 6: Sake was violated: for the test's", lines);
         Assert.Contains("seed 7: Sake was violated: for the test's", lines);
@@ -62,15 +92,27 @@ public class SimTests
     public void What_is_stopped_early_says_what_was_left()
     {
         using var stop = new CancellationTokenSource();
-        var hunt = new SimBatch(0, 1_000, new SimWorlds("raft", "core"), new SimOptions { FaultMicros = 100_000 }, new SimFailures(new DirectoryInfo("none"), 0, stop.Token), stop.Token)
+        var hunt = new SimBatch(
+            0,
+            1_000,
+            new SimWorlds("raft", "core"),
+            new SimOptions { FaultMicros = 100_000 },
+            new SimFailures(new DirectoryInfo("none"), 0, stop.Token),
+            stop.Token
+        )
         {
             RunOne = (seed, options) =>
             {
-                if (seed == 3) stop.Cancel();
+                if (seed == 3)
+                    stop.Cancel();
                 return SimRun.Run(seed, options);
             },
         };
-        hunt.Run(1, done => { while (!done()) Thread.Sleep(5); });
+        hunt.Run(1, done =>
+        {
+            while (!done())
+                Thread.Sleep(5);
+        });
         Assert.Equal(4UL, hunt.Now.Worlds);
         Assert.Equal(130, new SimProgress(hunt).Close());
     }
@@ -79,9 +121,18 @@ public class SimTests
     public void A_scenario_of_a_seeded_world_plays_and_is_drawn()
     {
         using var directory = new TemporaryDirectory();
-        string file = Path.Combine(directory.Path, "small.txt"), picture = Path.Combine(directory.Path, "small.html");
-        var script = new WorldScript { Faults = [new ScriptedFault(20_000, "power-cut", ["n1"], 7)], Clients = new() { [1] = [1, 2, 3] }, CalmNetwork = true };
-        File.WriteAllText(file, new SeededScenario(42, new SimOptions { FaultMicros = 100_000, Script = script }, null).Write("a page: a sentence"));
+        string file = Path.Combine(directory.Path, "small.txt"),
+            picture = Path.Combine(directory.Path, "small.html");
+        var script = new WorldScript
+        {
+            Faults = [new ScriptedFault(20_000, "power-cut", ["n1"], 7)],
+            Clients = new() { [1] = [1, 2, 3] },
+            CalmNetwork = true,
+        };
+        File.WriteAllText(
+            file,
+            new SeededScenario(42, new SimOptions { FaultMicros = 100_000, Script = script }, null).Write("a page: a sentence")
+        );
         var (code, output, _) = Command.Run("sim", "--scenario", file, "--picture", picture);
         Assert.Equal(0, code);
         Assert.Contains("at 0.020000 power-cut n1 chance=7\n", output, StringComparison.Ordinal);

@@ -17,8 +17,11 @@ public sealed class TwoPhaseCommitTests : IDisposable
     {
         var (one, two) = (new Shelf(), new Shelf());
         await using var commit = Start("a", new() { [1] = one, [2] = two });
-        string paid = commit.Begin(), refused = commit.Begin(), lost = commit.Begin();
-        foreach (string work in new[] { paid, refused, lost }) one.Put(work);
+        string paid = commit.Begin(),
+            refused = commit.Begin(),
+            lost = commit.Begin();
+        foreach (string work in new[] { paid, refused, lost })
+            one.Put(work);
         two.Put(paid);
         two.Put(refused, CommitVote.No);
 
@@ -37,7 +40,8 @@ public sealed class TwoPhaseCommitTests : IDisposable
     {
         var (one, two) = (new Shelf(), new Shelf { Fails = true });
         int port = LocalCluster.FreePorts(2).Peer;
-        string here = $"127.0.0.1:{port}", there = $"127.0.0.1:{port + 1}";
+        string here = $"127.0.0.1:{port}",
+            there = $"127.0.0.1:{port + 1}";
         await using var first = Start("a", new() { [1] = one }, here, new() { [2] = there });
         string transaction;
         await using (var second = Start("b", new() { [2] = two }, there, new() { [1] = here }))
@@ -48,8 +52,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
                 one.Put(transaction = first.Begin());
                 two.Put(transaction);
                 outcome = await first.CommitAsync(transaction, [1, 2]);
-            }
-            while (!outcome.Committed);
+            } while (!outcome.Committed);
         }
         Assert.Empty(two.Committed);
         two.Fails = false;
@@ -64,7 +67,8 @@ public sealed class TwoPhaseCommitTests : IDisposable
     {
         var shelf = new Shelf();
         string transaction;
-        await using (var commit = Start("a", new() { [1] = shelf })) transaction = commit.Begin();
+        await using (var commit = Start("a", new() { [1] = shelf }))
+            transaction = commit.Begin();
         shelf.Put(transaction);
         await shelf.PrepareAsync(transaction, default);
 
@@ -72,23 +76,31 @@ public sealed class TwoPhaseCommitTests : IDisposable
         await using (Start("another", new() { [1] = shelf }, log: log))
             await Until(() => log.Said.Any(l => l.Contains("roll it back manually", StringComparison.Ordinal)));
         Assert.Equal(1, shelf.Open);
-        await using (Start("a", new() { [1] = shelf })) await Until(() => shelf.Open == 0);
+        await using (Start("a", new() { [1] = shelf }))
+            await Until(() => shelf.Open == 0);
         Assert.Empty(shelf.Committed);
     }
 
     [Fact]
     public async Task With_certificates_only_processes_of_the_authority_take_part()
     {
-        using Authority ours = new(), foreign = new("Another authority");
+        using Authority ours = new(),
+            foreign = new("Another authority");
         var (one, two, log) = (new Shelf(), new Shelf(), new Lines());
         int port = LocalCluster.FreePorts(2).Peer;
-        TwoPhaseCommit Secure(int number, Shelf shelf, string certificate, string authority) => TwoPhaseCommit.Start(new()
-        {
-            Data = Path.Join(_folder.FullName, $"{number}"), Here = new Dictionary<int, ICommitResource> { [number] = shelf },
-            Address = LocalCluster.Loopback(port + number - 1), Logger = number == 1 ? log : new Lines(),
-            Elsewhere = new Dictionary<int, string> { [3 - number] = LocalCluster.Loopback(port + 2 - number) },
-            TlsCertificate = certificate, TlsAuthority = authority,
-        });
+        TwoPhaseCommit Secure(int number, Shelf shelf, string certificate, string authority) =>
+            TwoPhaseCommit.Start(
+                new()
+                {
+                    Data = Path.Join(_folder.FullName, $"{number}"),
+                    Here = new Dictionary<int, ICommitResource> { [number] = shelf },
+                    Address = LocalCluster.Loopback(port + number - 1),
+                    Logger = number == 1 ? log : new Lines(),
+                    Elsewhere = new Dictionary<int, string> { [3 - number] = LocalCluster.Loopback(port + 2 - number) },
+                    TlsCertificate = certificate,
+                    TlsAuthority = authority,
+                }
+            );
         await using var first = Secure(1, one, ours.Give("one"), ours.File);
         async Task<bool> CommitsAsync()
         {
@@ -105,7 +117,8 @@ public sealed class TwoPhaseCommitTests : IDisposable
         }
         await using (Secure(2, two, ours.Give("two"), ours.File))
         {
-            for (int tries = 0; !await CommitsAsync(); tries++) Assert.True(tries < 50, string.Join('\n', log.Said));
+            for (int tries = 0; !await CommitsAsync(); tries++)
+                Assert.True(tries < 50, string.Join('\n', log.Said));
             await Until(() => two.Committed.Length == 1);
         }
         var refused = Assert.Throws<QuorateConfigurationException>(() => Secure(2, two, "missing.pem", ours.File));
@@ -154,10 +167,12 @@ public sealed class TwoPhaseCommitTests : IDisposable
             for (int i = 0; i < 20; i++)
             {
                 string transaction = commit.Begin();
-                foreach (var shelf in shelves) shelf.Put(transaction);
+                foreach (var shelf in shelves)
+                    shelf.Put(transaction);
                 var outcome = commit.CommitAsync(transaction, Enumerable.Range(1, 254));
                 await Task.WhenAny(outcome).WaitAsync(timeout);
-                if (commit.Ended.IsCompleted) Assert.Fail($"{await commit.Ended}");
+                if (commit.Ended.IsCompleted)
+                    Assert.Fail($"{await commit.Ended}");
                 Assert.Equal(new CommitOutcome(true, ""), await outcome);
             }
             await Until(() => shelves.All(static shelf => shelf.Open == 0));
@@ -167,27 +182,45 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.Throws<QuorateConfigurationException>(() => Start("a", new() { [2] = shelves[1] })); // the lowest number has changed
     }
 
-    private TwoPhaseCommit StartWith(TimeSpan prepareTimeout, ICommitResource[] resources) => TwoPhaseCommit.Start(new()
-    {
-        Data = Path.Join(_folder.FullName, "a"), PrepareTimeout = prepareTimeout,
-        Here = resources.Index().ToDictionary(static r => r.Index + 1, static r => r.Item),
-    });
+    private TwoPhaseCommit StartWith(TimeSpan prepareTimeout, ICommitResource[] resources) =>
+        TwoPhaseCommit.Start(
+            new()
+            {
+                Data = Path.Join(_folder.FullName, "a"),
+                PrepareTimeout = prepareTimeout,
+                Here = resources.Index().ToDictionary(static r => r.Index + 1, static r => r.Item),
+            }
+        );
 
-    private TwoPhaseCommit Start(string data, Dictionary<int, ICommitResource> here, string address = "",
-        Dictionary<int, string>? elsewhere = null, ILogger? log = null) => TwoPhaseCommit.Start(new TwoPhaseCommitOptions
-    {
-        Data = Path.Join(_folder.FullName, data), Here = here, Address = address, Elsewhere = elsewhere ?? [], Logger = log ?? new Lines(),
-    });
+    private TwoPhaseCommit Start(
+        string data,
+        Dictionary<int, ICommitResource> here,
+        string address = "",
+        Dictionary<int, string>? elsewhere = null,
+        ILogger? log = null
+    ) =>
+        TwoPhaseCommit.Start(
+            new TwoPhaseCommitOptions
+            {
+                Data = Path.Join(_folder.FullName, data),
+                Here = here,
+                Address = address,
+                Elsewhere = elsewhere ?? [],
+                Logger = log ?? new Lines(),
+            }
+        );
 
     private static async Task Until(Func<bool> condition)
     {
-        while (!condition()) await Task.Delay(5);
+        while (!condition())
+            await Task.Delay(5);
     }
 
     /// <summary>A resource that outlives the process which speaks for it.</summary>
     private sealed class Shelf : ICommitResource
     {
-        private readonly ConcurrentDictionary<string, CommitVote> _work = new(), _prepared = new();
+        private readonly ConcurrentDictionary<string, CommitVote> _work = new(),
+            _prepared = new();
         private readonly ConcurrentQueue<string> _committed = new();
 
         public bool Fails { get; set; }
@@ -199,16 +232,21 @@ public sealed class TwoPhaseCommitTests : IDisposable
 
         public Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
         {
-            if (Hangs) return new TaskCompletionSource<CommitVote>().Task.WaitAsync(cancellationToken);
-            if (!_work.TryRemove(transaction, out var vote)) return Task.FromResult(CommitVote.Nothing);
-            if (vote == CommitVote.Yes) _prepared[transaction] = vote;
+            if (Hangs)
+                return new TaskCompletionSource<CommitVote>().Task.WaitAsync(cancellationToken);
+            if (!_work.TryRemove(transaction, out var vote))
+                return Task.FromResult(CommitVote.Nothing);
+            if (vote == CommitVote.Yes)
+                _prepared[transaction] = vote;
             return Task.FromResult(vote);
         }
 
         public Task CommitAsync(string transaction, CancellationToken cancellationToken)
         {
-            if (Fails) throw new IOException("it is away");
-            if (_prepared.TryRemove(transaction, out _)) _committed.Enqueue(transaction);
+            if (Fails)
+                throw new IOException("it is away");
+            if (_prepared.TryRemove(transaction, out _))
+                _committed.Enqueue(transaction);
             return Task.CompletedTask;
         }
 
@@ -222,10 +260,18 @@ public sealed class TwoPhaseCommitTests : IDisposable
     private sealed class Lines : ILogger
     {
         public ConcurrentQueue<string> Said { get; } = new();
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter) => Said.Enqueue(formatter(state, exception));
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Said.Enqueue(formatter(state, exception));
     }
 }

@@ -9,7 +9,8 @@ public class UserCommandTests
     public void Users_are_added_and_removed_through_a_symbolic_link()
     {
         using var directory = new TemporaryDirectory();
-        string target = Path.Join(directory.Path, "target"), link = Path.Join(directory.Path, "users");
+        string target = Path.Join(directory.Path, "target"),
+            link = Path.Join(directory.Path, "users");
         File.WriteAllText(target, "# stays\nold certificate read=* # goes with its user\n");
         File.CreateSymbolicLink(link, target);
 

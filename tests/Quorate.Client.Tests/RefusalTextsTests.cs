@@ -11,10 +11,14 @@ public sealed class RefusalTextsTests
     private static string ReadSources(params string[] folders)
     {
         string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "Quorate.slnx"))) root = Path.GetDirectoryName(root)!;
-        string sources = string.Concat(folders
-            .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(root, "src", folder), "*.cs", SearchOption.AllDirectories))
-            .Select(File.ReadAllText)).Replace("\\\"", "\"", StringComparison.Ordinal);
+        while (!File.Exists(Path.Combine(root, "Quorate.slnx")))
+            root = Path.GetDirectoryName(root)!;
+        string sources = string.Concat(
+                folders
+                    .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(root, "src", folder), "*.cs", SearchOption.AllDirectories))
+                    .Select(File.ReadAllText)
+            )
+            .Replace("\\\"", "\"", StringComparison.Ordinal);
         return Regex.Replace(sources, @"""\s*\+\s*\$?""", "");
     }
 
@@ -40,25 +44,35 @@ public sealed class RefusalTextsTests
     public void Every_pattern_matches_a_string_literal_in_the_sources()
     {
         string sources = ReadSources(
-            "Quorate.Primitives", "Quorate.Wire", "Quorate.Protocols/PrimaryBackup", "Quorate.Runtime/Groups", "Quorate/Custom",
-            "Quorate.Typed/Gossip");
+            "Quorate.Primitives",
+            "Quorate.Wire",
+            "Quorate.Protocols/PrimaryBackup",
+            "Quorate.Runtime/Groups",
+            "Quorate/Custom",
+            "Quorate.Typed/Gossip"
+        );
         Assert.All(RefusalTexts.Table, entry =>
-            Assert.True(Regex.IsMatch(sources, $"\"{string.Join(".+", entry.Pattern.Split('*').Select(Regex.Escape))}\""), entry.Pattern));
+            Assert.True(Regex.IsMatch(sources, $"\"{string.Join(".+", entry.Pattern.Split('*').Select(Regex.Escape))}\""), entry.Pattern)
+        );
     }
 
     [Fact]
     public void Every_pattern_is_reworded_by_its_own_entry() => Assert.All(RefusalTexts.Table, entry =>
-    {
-        string expected = string.Format(CultureInfo.InvariantCulture, entry.Format, 7, 7, 7);
-        Assert.Equal(expected, RefusalTexts.Reword(entry.Pattern.Replace('*', '7')));
-    });
+        {
+            string expected = string.Format(CultureInfo.InvariantCulture, entry.Format, 7, 7, 7);
+            Assert.Equal(expected, RefusalTexts.Reword(entry.Pattern.Replace('*', '7')));
+        });
 
     [Theory]
     [InlineData("5 permits never fit into 3", "Cannot acquire 5 permits, because the semaphore has only 3.")]
-    [InlineData("Log \"audit\": it cannot take part",
-        "Log \"audit\": This kind of primitive cannot be used in a transaction, or the members must be upgraded first.")]
-    [InlineData("partition 4 is not given to member 2: there is a primary, which has everything",
-        "Cannot promote member 2 in partition 4: The partition has a primary, which holds all committed data.")]
+    [InlineData(
+        "Log \"audit\": it cannot take part",
+        "Log \"audit\": This kind of primitive cannot be used in a transaction, or the members must be upgraded first."
+    )]
+    [InlineData(
+        "partition 4 is not given to member 2: there is a primary, which has everything",
+        "Cannot promote member 2 in partition 4: The partition has a primary, which holds all committed data."
+    )]
     public void Names_and_numbers_are_kept(string reason, string expected) => Assert.Equal(expected, RefusalTexts.Reword(reason));
 
     [Theory]

@@ -8,7 +8,8 @@ public sealed class ServerListTests
     public void A_long_lived_client_keeps_its_given_addresses_and_the_current_members()
     {
         var servers = new ServerList(["given:1"], 0);
-        for (int i = 1; i <= ClientLimits.MaxLearnedServers; i++) servers.Learn($"stays:1,m{i}:1", "given:1");
+        for (int i = 1; i <= ClientLimits.MaxLearnedServers; i++)
+            servers.Learn($"stays:1,m{i}:1", "given:1");
         Assert.Equal(1 + ClientLimits.MaxLearnedServers, servers.Count);
         Assert.Equal(["given:1", "stays:1", "m2:1"], servers.All.Take(3));
         Assert.Equal($"m{ClientLimits.MaxLearnedServers}:1", servers.All[^1]);

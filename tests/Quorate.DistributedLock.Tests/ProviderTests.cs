@@ -30,7 +30,8 @@ public sealed class ProviderTests : IAsyncLifetime
         await _member.DisposeAsync();
     }
 
-    private T Get<T>() where T : notnull => _host.Services.GetRequiredService<T>();
+    private T Get<T>()
+        where T : notnull => _host.Services.GetRequiredService<T>();
 
     [Fact]
     public async Task A_lock_is_held_by_one_and_its_token_rises()
@@ -72,7 +73,8 @@ public sealed class ProviderTests : IAsyncLifetime
         var semaphore = Get<IDistributedSemaphoreProvider>().CreateSemaphore("a", 2);
         Assert.Equal(("a", 2), (semaphore.Name, semaphore.MaxCount));
         await using var one = await semaphore.AcquireAsync();
-        await using (await semaphore.AcquireAsync()) Assert.Null(await semaphore.TryAcquireAsync());
+        await using (await semaphore.AcquireAsync())
+            Assert.Null(await semaphore.TryAcquireAsync());
         await using var again = await semaphore.TryAcquireAsync();
         Assert.NotNull(again);
     }
@@ -94,7 +96,10 @@ public sealed class ProviderTests : IAsyncLifetime
     {
         await Get<QuorateClient>().ConnectAsync();
         var (locks, both, permits) = (
-            Get<IDistributedLockProvider>(), Get<IDistributedReaderWriterLockProvider>(), Get<IDistributedSemaphoreProvider>());
+            Get<IDistributedLockProvider>(),
+            Get<IDistributedReaderWriterLockProvider>(),
+            Get<IDistributedSemaphoreProvider>()
+        );
         using var over = new ManualResetEventSlim();
         using var late = new CancellationTokenSource();
         Exception? failure = null;
@@ -117,7 +122,8 @@ public sealed class ProviderTests : IAsyncLifetime
                 using (both.AcquireReadLock("a"))
                 using (permits.AcquireSemaphore("a", 1))
                     Assert.Null(both.TryAcquireWriteLock("a"));
-                using (both.AcquireWriteLock("a")) isDone = true;
+                using (both.AcquireWriteLock("a"))
+                    isDone = true;
             }
             catch (Exception thrown)
             {
@@ -128,7 +134,8 @@ public sealed class ProviderTests : IAsyncLifetime
         bool ended = caller.Join(TimeSpan.FromSeconds(20));
         int waiting = occupied - Volatile.Read(ref _passed);
         over.Set();
-        while (Volatile.Read(ref _passed) < occupied) await Task.Yield();
+        while (Volatile.Read(ref _passed) < occupied)
+            await Task.Yield();
         Assert.Null(failure);
         Assert.True(ended && isDone);
         Assert.True(waiting > ThreadPool.ThreadCount, "the pool had a free thread: this test shows nothing");
@@ -142,11 +149,14 @@ public sealed class ProviderTests : IAsyncLifetime
         ThreadPool.GetMinThreads(out int workers, out _);
         int count = workers * 100;
         for (int i = 0; i < count; i++)
-            ThreadPool.UnsafeQueueUserWorkItem(_ =>
-            {
-                over.Wait();
-                Interlocked.Increment(ref _passed);
-            }, null);
+            ThreadPool.UnsafeQueueUserWorkItem(
+                _ =>
+                {
+                    over.Wait();
+                    Interlocked.Increment(ref _passed);
+                },
+                null
+            );
         return count;
     }
 }

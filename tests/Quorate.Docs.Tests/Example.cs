@@ -15,18 +15,33 @@ internal sealed partial record Example(string Page, int Line, string Code)
 {
     private static readonly string[] s_implicit =
     [
-        "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks",
+        "System",
+        "System.Collections.Generic",
+        "System.IO",
+        "System.Linq",
+        "System.Net.Http",
+        "System.Threading",
+        "System.Threading.Tasks",
     ];
 
     private static readonly string[] s_implicitInWeb =
     [
-        "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Http", "Microsoft.AspNetCore.Routing",
-        "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting",
+        "Microsoft.AspNetCore.Builder",
+        "Microsoft.AspNetCore.Hosting",
+        "Microsoft.AspNetCore.Http",
+        "Microsoft.AspNetCore.Routing",
+        "Microsoft.Extensions.Configuration",
+        "Microsoft.Extensions.DependencyInjection",
+        "Microsoft.Extensions.Hosting",
         "Microsoft.Extensions.Logging",
     ];
 
-    private static readonly MetadataReference[] s_references = [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
-        .Split(Path.PathSeparator).Select(static file => MetadataReference.CreateFromFile(file))];
+    private static readonly MetadataReference[] s_references =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator)
+            .Select(static file => MetadataReference.CreateFromFile(file)),
+    ];
 
     public static IReadOnlyList<Example> All { get; } = [.. FindPages().SelectMany(Read)];
 
@@ -49,8 +64,10 @@ internal sealed partial record Example(string Page, int Line, string Code)
             .Where(static other => !other.Members.Any(static member => member is GlobalStatementSyntax));
         var usings = SyntaxFactory.ParseCompilationUnit(string.Concat(namespaces.Select(static name => $"global using {name};")));
         string[] allowed = ["CS1998"]; // the SDK's compiler no longer warns of an async lambda without await
-        var options = new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable)
-            .WithSpecificDiagnosticOptions(allowed.ToDictionary(static id => id, static _ => ReportDiagnostic.Suppress));
+        var options = new CSharpCompilationOptions(
+            OutputKind.ConsoleApplication,
+            nullableContextOptions: NullableContextOptions.Enable
+        ).WithSpecificDiagnosticOptions(allowed.ToDictionary(static id => id, static _ => ReportDiagnostic.Suppress));
         var trees = declarations.Append(usings).Append(code).Select(static unit => CSharpSyntaxTree.ParseText(unit.ToFullString()));
 
         using var image = new MemoryStream();
@@ -63,14 +80,20 @@ internal sealed partial record Example(string Page, int Line, string Code)
 
     private static string FolderOf([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
 
-    private static IEnumerable<string> FindPages() => Directory.GetFiles(Path.Join(Root, "docs"), "*.md", SearchOption.AllDirectories)
-        .Concat(Directory.GetDirectories(Path.Join(Root, "src")).SelectMany(static project => Directory.GetFiles(project, "package.md")))
-        .Select(static page => Path.GetRelativePath(Root, page)).Concat(["README.md", "samples/README.md"]);
+    private static IEnumerable<string> FindPages() =>
+        Directory
+            .GetFiles(Path.Join(Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Concat(
+                Directory.GetDirectories(Path.Join(Root, "src")).SelectMany(static project => Directory.GetFiles(project, "package.md"))
+            )
+            .Select(static page => Path.GetRelativePath(Root, page))
+            .Concat(["README.md", "samples/README.md"]);
 
     private static IEnumerable<Example> Read(string page)
     {
         string text = File.ReadAllText(Path.Join(Root, page));
-        return Blocks().Matches(text)
+        return Blocks()
+            .Matches(text)
             .Select(block => new Example(page, text.AsSpan(0, block.Index).Count('\n') + 1, block.Groups[1].Value));
     }
 

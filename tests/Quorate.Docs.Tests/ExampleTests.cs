@@ -66,10 +66,14 @@ public sealed partial class ExampleTests : IDisposable
     private async Task RunAsync(MethodInfo main)
     {
         var running = Task.Factory.StartNew(
-            () => main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [Array.Empty<string>()], null), CancellationToken.None,
-            TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [Array.Empty<string>()], null),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
         var failure = await Record.ExceptionAsync(() => running.WaitAsync(s_timeout));
-        if (failure is not OperationCanceledException || !_stopping.IsCancellationRequested) Assert.Null(failure);
+        if (failure is not OperationCanceledException || !_stopping.IsCancellationRequested)
+            Assert.Null(failure);
     }
 
     private WebApplicationBuilder CreateBuilder(string address, string code)
@@ -78,7 +82,8 @@ public sealed partial class ExampleTests : IDisposable
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         builder.Services.PostConfigure<QuorateOptions>(static options => options.ZooKeeper = "127.0.0.1:0");
-        if (NeedsMember().IsMatch(code)) builder.Services.AddQuorate(static options => options.Storage = "memory");
+        if (NeedsMember().IsMatch(code))
+            builder.Services.AddQuorate(static options => options.Storage = "memory");
         if (code.Contains("app.Run()", StringComparison.Ordinal))
             builder.Services.AddHostedService(services => new Stopper(services.GetRequiredService<IHostApplicationLifetime>()));
         return builder;

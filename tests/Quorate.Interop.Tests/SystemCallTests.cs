@@ -6,7 +6,8 @@ namespace Quorate.Interop.Tests;
 /// <summary>Counts the system calls of a real member that depend on the number of requests, and not on time.</summary>
 public sealed class SystemCallTests
 {
-    private const int Writes = 300, Requests = 2 * Writes;
+    private const int Writes = 300,
+        Requests = 2 * Writes;
 
     [InteropFact(Needs.Quorate | Needs.Strace)]
     public void A_request_costs_one_receive_and_one_send_and_a_write_also_one_sync()
@@ -15,8 +16,10 @@ public sealed class SystemCallTests
         using var ensemble = Ensemble.Start(false, 1);
         using var session = new RawSession(ensemble[0].Port, 30000);
         _ = session.Must(Op.Create, Op.CreateBody("/n", [], Acl.Open, 0));
-        using var strace = new Child(BadInput.Refusals.Scratch(),
-            ["/usr/bin/strace", "-f", "-y", "-e", "trace=%network,epoll_ctl,pwrite64,fdatasync", "-p", $"{ensemble[0].Child!.Pid}"]);
+        using var strace = new Child(
+            BadInput.Refusals.Scratch(),
+            ["/usr/bin/strace", "-f", "-y", "-e", "trace=%network,epoll_ctl,pwrite64,fdatasync", "-p", $"{ensemble[0].Child!.Pid}"]
+        );
         strace.WaitForOutput("attached");
 
         for (int i = 0; i < Writes; i++)
@@ -35,8 +38,11 @@ public sealed class SystemCallTests
         AssertCalls(Writes, "fdatasync(", ".segment>");
 
         // The margins cover a request during the attach, and the empty batch that the journal writes after a pause.
-        void AssertCalls(int expected, string name, string file) => Assert.InRange(
-            calls.Count(call => call.Contains(name, StringComparison.Ordinal) && call.Contains(file, StringComparison.Ordinal)),
-            expected * 9 / 10, expected * 5 / 4);
+        void AssertCalls(int expected, string name, string file) =>
+            Assert.InRange(
+                calls.Count(call => call.Contains(name, StringComparison.Ordinal) && call.Contains(file, StringComparison.Ordinal)),
+                expected * 9 / 10,
+                expected * 5 / 4
+            );
     }
 }

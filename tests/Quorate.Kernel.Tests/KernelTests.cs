@@ -12,12 +12,15 @@ public class LogMapTests
             var map = new LogMap();
             var model = new List<(ulong Term, int Bytes)>();
             long begin = 0;
-            ulong beginTerm = 0, term = 1;
+            ulong beginTerm = 0,
+                term = 1;
             for (int step = 0; step < 150; step++)
             {
                 switch (chance.Below(11))
                 {
-                    case 0: term += (ulong)chance.Below(3); break;
+                    case 0:
+                        term += (ulong)chance.Below(3);
+                        break;
                     case 1:
                         long cut = begin + chance.Below(model.Count + 1);
                         map.TruncateAfter(cut);
@@ -26,19 +29,25 @@ public class LogMapTests
                     case 2:
                         long to = begin + chance.Below(model.Count + 1);
                         map.BeginAt(to);
-                        if (to > begin) beginTerm = model[(int)(to - begin) - 1].Term;
+                        if (to > begin)
+                            beginTerm = model[(int)(to - begin) - 1].Term;
                         model.RemoveRange(0, (int)(to - begin));
                         begin = to;
                         break;
                     case 3 when model.Count > 0:
-                        int first = (int)chance.Below(model.Count), last = first + (int)chance.Below(Math.Min(5, model.Count - first));
+                        int first = (int)chance.Below(model.Count),
+                            last = first + (int)chance.Below(Math.Min(5, model.Count - first));
                         ulong stamp = 1 + (ulong)chance.Below((long)term + 2);
                         map.Stamp(begin + 1 + first, begin + 1 + last, stamp);
-                        for (int i = first; i <= last; i++) model[i] = (stamp, model[i].Bytes);
+                        for (int i = first; i <= last; i++)
+                            model[i] = (stamp, model[i].Bytes);
                         break;
                     case 4 when model.Count > 0:
                         int place = (int)chance.Below(model.Count);
-                        model[place] = (1 + (ulong)chance.Below((long)term + 2), (int)chance.Below(seed % 20 == 0 ? Limits.MaxEntryBytes : 50));
+                        model[place] = (
+                            1 + (ulong)chance.Below((long)term + 2),
+                            (int)chance.Below(seed % 20 == 0 ? Limits.MaxEntryBytes : 50)
+                        );
                         map.Put(begin + 1 + place, model[place].Term, model[place].Bytes);
                         break;
                     case 5 when chance.Chance(0.2):
@@ -55,7 +64,8 @@ public class LogMapTests
                         }
                         break;
                 }
-                if (chance.Chance(0.1)) map = map.Copy();
+                if (chance.Chance(0.1))
+                    map = map.Copy();
                 Same(map, model, begin, beginTerm, ref chance);
             }
         }
@@ -75,14 +85,20 @@ public class LogMapTests
         Assert.Equal(beginTerm, boundary);
         Assert.False(map.TryTermOf(begin - 1, out _));
         Assert.False(map.TryTermOf(map.Last + 1, out _));
-        if (model.Count == 0) return;
-        int from = (int)chance.Below(model.Count), end = from;
-        while (end + 1 < model.Count && model[end + 1].Term == model[from].Term) end++;
+        if (model.Count == 0)
+            return;
+        int from = (int)chance.Below(model.Count),
+            end = from;
+        while (end + 1 < model.Count && model[end + 1].Term == model[from].Term)
+            end++;
         Assert.Equal(begin + 1 + end, map.LastOfTermAt(begin + 1 + from));
-        for (int i = 1; i < map.Runs.Length; i++) Assert.NotEqual(map.Runs[i - 1].Term, map.Runs[i].Term);
-        long limit = chance.Below(200), sum = 0;
+        for (int i = 1; i < map.Runs.Length; i++)
+            Assert.NotEqual(map.Runs[i - 1].Term, map.Runs[i].Term);
+        long limit = chance.Below(200),
+            sum = 0;
         int last = from;
-        for (int i = from; i < model.Count && (sum += model[i].Bytes) <= limit; i++) last = i;
+        for (int i = from; i < model.Count && (sum += model[i].Bytes) <= limit; i++)
+            last = i;
         Assert.Equal(begin + 1 + last, map.LastWithin(begin + 1 + from, limit));
         ulong most = model[from].Term;
         int at = model.FindLastIndex(Math.Min(from, model.Count - 1), e => e.Term <= most);
@@ -166,7 +182,8 @@ public class ChanceTests
     {
         var chance = new Prng(3);
         var seen = new int[10];
-        for (int i = 0; i < 10_000; i++) seen[chance.Below(10)]++;
+        for (int i = 0; i < 10_000; i++)
+            seen[chance.Below(10)]++;
         Assert.All(seen, n => Assert.InRange(n, 850, 1150));
         Assert.Equal(0, chance.Below(0));
     }
@@ -200,13 +217,20 @@ public class ConfigurationTests
     public void Keys_stand_in_a_configuration_and_one_without_them_is_written_as_before()
     {
         var key = PublicKey.Of([.. Enumerable.Range(1, PublicKey.Bytes).Select(i => (byte)i)]);
-        var keyed = new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 11, true, "a:1", Key: key), new ConfiguredMember(new ReplicaId(2), 12, false, "b:1", Weight: 3)]);
+        var keyed = new ClusterConfiguration([
+            new ConfiguredMember(new ReplicaId(1), 11, true, "a:1", Key: key),
+            new ConfiguredMember(new ReplicaId(2), 12, false, "b:1", Weight: 3),
+        ]);
         var back = ClusterConfiguration.Decode(keyed.Encode())!;
         Assert.Equal(keyed.Members, back.Members);
         Assert.Equal((key, default), (back.Members[0].Key, back.Members[1].Key));
-        Assert.Equal("01" + "01000000" + "01" + "0000000000000000" + "01" + "00000000" + "00000000", Convert.ToHexStringLower(new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 0, true, "")]).Encode()));
+        Assert.Equal(
+            "01" + "01000000" + "01" + "0000000000000000" + "01" + "00000000" + "00000000",
+            Convert.ToHexStringLower(new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 0, true, "")]).Encode())
+        );
         byte[] bytes = keyed.Encode();
-        for (int i = 0; i < bytes.Length; i++) Assert.Null(ClusterConfiguration.Decode(bytes.AsSpan(0, i)));
+        for (int i = 0; i < bytes.Length; i++)
+            Assert.Null(ClusterConfiguration.Decode(bytes.AsSpan(0, i)));
     }
 
     [Fact]
@@ -214,14 +238,26 @@ public class ConfigurationTests
     {
         var key = PublicKey.Of([.. Enumerable.Range(1, PublicKey.Bytes).Select(i => (byte)i)]);
         Assert.Equal(key, PublicKey.Parse(key.ToString()));
-        foreach (string other in new[] { "", "none", key + "AA", key.ToString()[4..], " " + key, Convert.ToBase64String(new byte[PublicKey.Bytes]) }) Assert.Null(PublicKey.Parse(other));
+        foreach (
+            string other in new[]
+            {
+                "",
+                "none",
+                key + "AA",
+                key.ToString()[4..],
+                " " + key,
+                Convert.ToBase64String(new byte[PublicKey.Bytes]),
+            }
+        )
+            Assert.Null(PublicKey.Parse(other));
     }
 
     [Fact]
     public void Cut_bytes_are_no_configuration()
     {
         var bytes = new ClusterConfiguration([M(1), M(2)]).Encode();
-        for (int i = 0; i < bytes.Length; i++) Assert.Null(ClusterConfiguration.Decode(bytes.AsSpan(0, i)));
+        for (int i = 0; i < bytes.Length; i++)
+            Assert.Null(ClusterConfiguration.Decode(bytes.AsSpan(0, i)));
     }
 }
 
@@ -238,7 +274,8 @@ public class ChecksumTests
         for (int length = 0; length <= bytes.Length; length += 1 + length / 40)
         {
             uint state = ~0u;
-            foreach (byte b in bytes.AsSpan(0, length)) state = Crc32C.Continue(state, [b]);
+            foreach (byte b in bytes.AsSpan(0, length))
+                state = Crc32C.Continue(state, [b]);
             Assert.Equal(~state, Crc32C.Of(bytes.AsSpan(0, length)));
         }
     }

@@ -11,7 +11,11 @@ public sealed class TlsTests
         using var authority = new Authority();
         int port = Ports.Free();
         using var cluster = Cluster.Start(
-            1, $"secureClientPort={port}", $"tlsCertificate={authority.Give("member")}", $"tlsAuthority={authority.File}");
+            1,
+            $"secureClientPort={port}",
+            $"tlsCertificate={authority.Give("member")}",
+            $"tlsAuthority={authority.File}"
+        );
         string servers = $"127.0.0.1:{port};tlsAuthority={authority.File};tlsCertificate={authority.Give("client")}";
         QuorateClient client = null!;
 

@@ -10,7 +10,8 @@ internal sealed class WebInstance : IDisposable
 
     public WebInstance(int runtime, string servers, CookieContainer cookies)
     {
-        string url = $"http://127.0.0.1:{Ports.Free()}", configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+        string url = $"http://127.0.0.1:{Ports.Free()}",
+            configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         string program = Path.Combine(Mode.Root, $"tests/Quorate.Net8.Tests/WebApp/bin/{configuration}/net{runtime}.0/WebApp.dll");
         string host = runtime == Environment.Version.Major ? Environment.ProcessPath! : "dotnet";
         string directory = Path.Combine(Mode.Scratch, Guid.NewGuid().ToString("n"));
@@ -18,11 +19,12 @@ internal sealed class WebInstance : IDisposable
         _http = new(new HttpClientHandler { CookieContainer = cookies }) { BaseAddress = new Uri(url), Timeout = Wait.Timeout };
     }
 
-    public Task WaitUntilListeningAsync() => Wait.UntilAsync(() =>
-    {
-        Assert.False(_process.HasExited, _process.ErrText);
-        return _process.OutText.Contains("Application started");
-    });
+    public Task WaitUntilListeningAsync() =>
+        Wait.UntilAsync(() =>
+        {
+            Assert.False(_process.HasExited, _process.ErrText);
+            return _process.OutText.Contains("Application started");
+        });
 
     /// <summary>Returns the body, or the status code if it is not 200.</summary>
     public async Task<string> GetAsync(string path, CancellationToken cancellationToken = default)

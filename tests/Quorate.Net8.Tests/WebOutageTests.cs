@@ -37,7 +37,8 @@ public sealed class WebOutageTests
         await late.WaitUntilListeningAsync();
         Assert.Equal(("none", "500"), (await late.GetAsync("/setting"), await late.GetAsync("/visits"))); // it has no keys for cookies
 
-        foreach (var member in cluster.Ensemble.Members) member.Start();
+        foreach (var member in cluster.Ensemble.Members)
+            member.Start();
         cluster.Ensemble.WaitUntilAllServe(120);
         await settings.SetAsync("Color", "green");
         await CheckServingAsync(instances, "green", visits);
@@ -57,17 +58,20 @@ public sealed class WebOutageTests
     }
 
     /// <summary>The requests of each page would run into the timeout of the test if each of them waited for the adapter's second.</summary>
-    private static Task CheckOutageAsync(WebInstance[] instances, string color) => Task.WhenAll(instances.Select(async instance =>
-    {
-        await Wait.UntilAsync(async () => await instance.GetAsync("/closed") == "503");
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(Requests));
-        string runtime = await instance.GetAsync("/runtime", timeout.Token);
-        for (int i = 0; i < Requests; i++)
-        {
-            Assert.Equal("1", await instance.GetAsync("/visits", timeout.Token));
-            Assert.Equal(runtime, await instance.GetAsync($"/cached/{Guid.NewGuid()}", timeout.Token));
-            Assert.Equal("served", await instance.GetAsync("/open", timeout.Token));
-        }
-        Assert.Equal((color, "false"), (await instance.GetAsync("/setting"), await instance.GetAsync("/lock")));
-    }));
+    private static Task CheckOutageAsync(WebInstance[] instances, string color) =>
+        Task.WhenAll(
+            instances.Select(async instance =>
+            {
+                await Wait.UntilAsync(async () => await instance.GetAsync("/closed") == "503");
+                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(Requests));
+                string runtime = await instance.GetAsync("/runtime", timeout.Token);
+                for (int i = 0; i < Requests; i++)
+                {
+                    Assert.Equal("1", await instance.GetAsync("/visits", timeout.Token));
+                    Assert.Equal(runtime, await instance.GetAsync($"/cached/{Guid.NewGuid()}", timeout.Token));
+                    Assert.Equal("served", await instance.GetAsync("/open", timeout.Token));
+                }
+                Assert.Equal((color, "false"), (await instance.GetAsync("/setting"), await instance.GetAsync("/lock")));
+            })
+        );
 }

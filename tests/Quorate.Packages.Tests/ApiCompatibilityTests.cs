@@ -30,12 +30,24 @@ public class ApiCompatibilityTests(Outside outside)
         // The SDK skips the validation if this file is newer than the assembly, whatever the baseline is.
         string project = Path.Combine(Outside.Checkout, "src", package);
         string built = Path.Combine(project, "obj", Outside.Configuration);
-        foreach (string file in Directory.GetFiles(built, "*.ValidatePackage.semaphore", SearchOption.AllDirectories)) File.Delete(file);
+        foreach (string file in Directory.GetFiles(built, "*.ValidatePackage.semaphore", SearchOption.AllDirectories))
+            File.Delete(file);
         return outside.RunAsync(
-            Outside.Checkout, "dotnet", "pack", project, "-c", Outside.Configuration, "--no-build", "-v", "normal",
-            "-o", outside.PathOf("validated", baseline), "-p:EnablePackageValidation=true",
+            Outside.Checkout,
+            "dotnet",
+            "pack",
+            project,
+            "-c",
+            Outside.Configuration,
+            "--no-build",
+            "-v",
+            "normal",
+            "-o",
+            outside.PathOf("validated", baseline),
+            "-p:EnablePackageValidation=true",
             "-p:ApiCompatEnableRuleCannotChangeParameterName=true",
-            "-p:PackageValidationBaselinePath=" + Path.Combine(s_release, "packages", baseline + ".0.1.0.nupkg"));
+            "-p:PackageValidationBaselinePath=" + Path.Combine(s_release, "packages", baseline + ".0.1.0.nupkg")
+        );
     }
 
     /// <summary>Skips a theory when the packages of the release are not available.</summary>
@@ -43,7 +55,8 @@ public class ApiCompatibilityTests(Outside outside)
     {
         public ReleaseTheoryAttribute()
         {
-            if (!Directory.Exists(s_release)) Skip = "needs a build of a2f511f (./test --all makes it from git's history)";
+            if (!Directory.Exists(s_release))
+                Skip = "needs a build of a2f511f (./test --all makes it from git's history)";
         }
     }
 }

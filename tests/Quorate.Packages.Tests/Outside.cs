@@ -63,12 +63,18 @@ public sealed class Outside : IAsyncLifetime
     {
         var start = new ProcessStartInfo(command, arguments)
         {
-            WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true,
+            WorkingDirectory = folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
         };
         // What the test runner and the build around it set is none of a user's.
-        foreach (string name in start.Environment.Keys.Where(IsOfTheRunner).ToArray()) start.Environment.Remove(name);
-        foreach (var (name, value) in environment) start.Environment[name] = value;
-        if (folder != Checkout) start.Environment["NUGET_PACKAGES"] = PathOf("restored");
+        foreach (string name in start.Environment.Keys.Where(IsOfTheRunner).ToArray())
+            start.Environment.Remove(name);
+        foreach (var (name, value) in environment)
+            start.Environment[name] = value;
+        if (folder != Checkout)
+            start.Environment["NUGET_PACKAGES"] = PathOf("restored");
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = start.Environment["DOTNET_NOLOGO"] = "1";
         start.Environment["RunAnalyzers"] = "false"; // the checkout's own build has judged these sources
         start.Environment["DOTNET_TieredPGO"] = "0"; // half of what a short build's compiler takes
@@ -95,7 +101,8 @@ public sealed class Outside : IAsyncLifetime
     private static string FindCheckout()
     {
         for (string? at = AppContext.BaseDirectory; at is not null; at = Path.GetDirectoryName(at))
-            if (File.Exists(Path.Combine(at, "Quorate.slnx"))) return at;
+            if (File.Exists(Path.Combine(at, "Quorate.slnx")))
+                return at;
         throw new InvalidOperationException("there is no checkout above " + AppContext.BaseDirectory);
     }
 }

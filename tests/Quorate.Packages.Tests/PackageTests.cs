@@ -16,12 +16,14 @@ public class PackageTests(Outside outside)
         Assert.Equal(5, Directory.GetFiles(outside.Feed).Length);
         using var package = ZipFile.OpenRead(FileOf("Quorate"));
         AssertAssemblies(package, ".Primitives", ".Protocols", ".Runtime", ".Storage", ".Transport", ".Typed", ".ZooKeeper", "");
-        foreach (string file in new[] { "README.md", "CHANGELOG.md", "lib/net10.0/Quorate.xml" }) Assert.NotNull(package.GetEntry(file));
+        foreach (string file in new[] { "README.md", "CHANGELOG.md", "lib/net10.0/Quorate.xml" })
+            Assert.NotNull(package.GetEntry(file));
 
         var about = About(package, "Quorate");
         Assert.Equal("Apache-2.0", Of(about, "license"));
         Assert.Equal("README.md", Of(about, "readme"));
-        foreach (string said in new[] { "description", "authors", "tags", "releaseNotes" }) Assert.NotEqual("", Of(about, said));
+        foreach (string said in new[] { "description", "authors", "tags", "releaseNotes" })
+            Assert.NotEqual("", Of(about, said));
         Assert.Equal([$"Quorate.Client [{VersionOf("Quorate")}]", "Snappier 1.3.2"], Dependencies(about));
     }
 
@@ -32,24 +34,38 @@ public class PackageTests(Outside outside)
         using var package = ZipFile.OpenRead(FileOf("Quorate.Client"));
         AssertAssemblies(package, ".Client", ".Kernel", ".Wire");
         string[] beside = ["README.md", "CHANGELOG.md", "lib/net10.0/Quorate.Client.xml"];
-        foreach (string file in beside) Assert.NotNull(package.GetEntry(file));
+        foreach (string file in beside)
+            Assert.NotNull(package.GetEntry(file));
         Assert.Equal(
-            ["Microsoft.Extensions.Configuration.Abstractions 10.0.0", "Microsoft.Extensions.Diagnostics.HealthChecks 10.0.0",
-                "Microsoft.Extensions.Hosting.Abstractions 10.0.0", "Microsoft.Extensions.Logging.Abstractions 10.0.0",
-                "Microsoft.Extensions.Options 10.0.0"],
-            Dependencies(About(package, "Quorate.Client")));
+            [
+                "Microsoft.Extensions.Configuration.Abstractions 10.0.0",
+                "Microsoft.Extensions.Diagnostics.HealthChecks 10.0.0",
+                "Microsoft.Extensions.Hosting.Abstractions 10.0.0",
+                "Microsoft.Extensions.Logging.Abstractions 10.0.0",
+                "Microsoft.Extensions.Options 10.0.0",
+            ],
+            Dependencies(About(package, "Quorate.Client"))
+        );
 
         // What the code refers to is there: the framework of web applications, which it is built with, may be missing.
         using var stream = package.GetEntry("lib/net10.0/Quorate.Client.dll")!.Open();
         using var image = new PEReader(new MemoryStream(ReadAll(stream)));
         var reader = image.GetMetadataReader();
-        var extensions = reader.AssemblyReferences.Select(a => reader.GetString(reader.GetAssemblyReference(a).Name))
+        var extensions = reader
+            .AssemblyReferences.Select(a => reader.GetString(reader.GetAssemblyReference(a).Name))
             .Where(name => name.StartsWith("Microsoft.", StringComparison.Ordinal));
         Assert.Equal(
-            ["Microsoft.Extensions.Configuration.Abstractions", "Microsoft.Extensions.DependencyInjection.Abstractions",
-                "Microsoft.Extensions.Diagnostics.HealthChecks", "Microsoft.Extensions.Diagnostics.HealthChecks.Abstractions",
-                "Microsoft.Extensions.Hosting.Abstractions", "Microsoft.Extensions.Logging.Abstractions", "Microsoft.Extensions.Options"],
-            extensions.Order(StringComparer.Ordinal));
+            [
+                "Microsoft.Extensions.Configuration.Abstractions",
+                "Microsoft.Extensions.DependencyInjection.Abstractions",
+                "Microsoft.Extensions.Diagnostics.HealthChecks",
+                "Microsoft.Extensions.Diagnostics.HealthChecks.Abstractions",
+                "Microsoft.Extensions.Hosting.Abstractions",
+                "Microsoft.Extensions.Logging.Abstractions",
+                "Microsoft.Extensions.Options",
+            ],
+            extensions.Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -60,7 +76,8 @@ public class PackageTests(Outside outside)
         Assert.NotNull(package.GetEntry("README.md"));
         Assert.Equal(
             [$"Quorate.Client [{VersionOf("Quorate.Client")}]", "DistributedLock.Core 1.0.9"],
-            Dependencies(About(package, "Quorate.DistributedLock")));
+            Dependencies(About(package, "Quorate.DistributedLock"))
+        );
     }
 
     /// <summary>Its packages are a part of ASP.NET Core's framework, but a worker needs no more than them.</summary>
@@ -71,10 +88,15 @@ public class PackageTests(Outside outside)
         AssertAssemblies(package, ".AspNetCore");
         Assert.NotNull(package.GetEntry("README.md"));
         Assert.Equal(
-            [$"Quorate.Client [{VersionOf("Quorate.Client")}]", "Microsoft.AspNetCore.DataProtection 10.0.7",
-                "Microsoft.Extensions.Caching.Abstractions 10.0.0", "Microsoft.Extensions.Configuration 10.0.0",
-                "System.Threading.RateLimiting 10.0.0"],
-            Dependencies(About(package, "Quorate.AspNetCore")));
+            [
+                $"Quorate.Client [{VersionOf("Quorate.Client")}]",
+                "Microsoft.AspNetCore.DataProtection 10.0.7",
+                "Microsoft.Extensions.Caching.Abstractions 10.0.0",
+                "Microsoft.Extensions.Configuration 10.0.0",
+                "System.Threading.RateLimiting 10.0.0",
+            ],
+            Dependencies(About(package, "Quorate.AspNetCore"))
+        );
     }
 
     private static void AssertAssemblies(ZipArchive package, params string[] parts)
@@ -91,8 +113,12 @@ public class PackageTests(Outside outside)
     }
 
     private static IEnumerable<string> Dependencies(XElement about) =>
-        about.Elements().Single(e => e.Name.LocalName == "dependencies").Elements()
-            .Single(group => group.Attribute("targetFramework")?.Value == "net10.0").Elements()
+        about
+            .Elements()
+            .Single(e => e.Name.LocalName == "dependencies")
+            .Elements()
+            .Single(group => group.Attribute("targetFramework")?.Value == "net10.0")
+            .Elements()
             .Select(e => $"{e.Attribute("id")!.Value} {e.Attribute("version")!.Value}");
 
     /// <summary>A debugger steps into our sources, and a stack trace has their lines, without anything to download.</summary>
@@ -104,7 +130,8 @@ public class PackageTests(Outside outside)
             using var package = ZipFile.OpenRead(file);
             foreach (var entry in package.Entries.Where(e => e.Name.StartsWith("Quorate", StringComparison.Ordinal)))
             {
-                if (Path.GetExtension(entry.Name) != ".dll") continue;
+                if (Path.GetExtension(entry.Name) != ".dll")
+                    continue;
                 using var stream = entry.Open();
                 using var image = new PEReader(new MemoryStream(ReadAll(stream)));
                 var symbols = Assert.Single(image.ReadDebugDirectory(), d => d.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
@@ -131,7 +158,8 @@ public class PackageTests(Outside outside)
     private async Task<string> CompileClientAsync()
     {
         string reference = $"<PackageReference Include=\"Quorate.Client\" Version=\"{VersionOf("Quorate.Client")}\" />";
-        string folder = await outside.MakeAppAsync("ahead", reference, "Client"), published = Path.Combine(folder, "out");
+        string folder = await outside.MakeAppAsync("ahead", reference, "Client"),
+            published = Path.Combine(folder, "out");
         await AddNuGetOrgAsync(folder); // for the compiler and the abstractions
         await outside.RunAsync(folder, "dotnet", "publish", "-c", "Release", "-v", "quiet", "--use-current-runtime", "-o", published);
         return Path.Combine(published, "Client");
@@ -146,9 +174,12 @@ public class PackageTests(Outside outside)
         await outside.RunAsync(address, "git", "init", "-q");
         var asItIs = new Dictionary<string, string>
         {
-            ["GIT_DIR"] = Path.Combine(address, ".git"), ["GIT_WORK_TREE"] = Outside.Checkout,
-            ["GIT_AUTHOR_NAME"] = "test", ["GIT_AUTHOR_EMAIL"] = "test@localhost",
-            ["GIT_COMMITTER_NAME"] = "test", ["GIT_COMMITTER_EMAIL"] = "test@localhost",
+            ["GIT_DIR"] = Path.Combine(address, ".git"),
+            ["GIT_WORK_TREE"] = Outside.Checkout,
+            ["GIT_AUTHOR_NAME"] = "test",
+            ["GIT_AUTHOR_EMAIL"] = "test@localhost",
+            ["GIT_COMMITTER_NAME"] = "test",
+            ["GIT_COMMITTER_EMAIL"] = "test@localhost",
         };
         await outside.RunAsync(address, asItIs, "git", "add", "-A", Outside.Checkout);
         await outside.RunAsync(address, asItIs, "git", "commit", "-q", "-m", "as it is");
@@ -164,7 +195,9 @@ public class PackageTests(Outside outside)
     [Fact]
     public async Task The_tool_is_the_command()
     {
-        string tools = outside.PathOf("tools"), quorate = Path.Combine(tools, "quorate"), version = VersionOf("Quorate.Cli");
+        string tools = outside.PathOf("tools"),
+            quorate = Path.Combine(tools, "quorate"),
+            version = VersionOf("Quorate.Cli");
         string folder = Directory.CreateDirectory(outside.PathOf("anywhere")).FullName;
         await outside.RunAsync(folder, "dotnet", "tool", "install", "Quorate.Cli", "--tool-path", tools, "--version", version);
         Assert.Equal($"quorate {version}", (await outside.RunAsync(folder, quorate, "--version")).Trim());
@@ -174,11 +207,15 @@ public class PackageTests(Outside outside)
         Assert.Contains("of 1 kills", said, StringComparison.Ordinal);
     }
 
-    private static Task AddNuGetOrgAsync(string folder) => File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), """
-        <configuration>
-          <packageSources><add key="nuget.org" value="https://api.nuget.org/v3/index.json" protocolVersion="3" /></packageSources>
-        </configuration>
-        """);
+    private static Task AddNuGetOrgAsync(string folder) =>
+        File.WriteAllTextAsync(
+            Path.Combine(folder, "nuget.config"),
+            """
+            <configuration>
+              <packageSources><add key="nuget.org" value="https://api.nuget.org/v3/index.json" protocolVersion="3" /></packageSources>
+            </configuration>
+            """
+        );
 
     private async Task<string> BuildAndRunAsync(string app, params string[] more)
     {

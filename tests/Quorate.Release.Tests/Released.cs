@@ -21,7 +21,7 @@ internal static class Released
 
     /// <summary>Gets the releases that left the data of a register group.</summary>
     public static TheoryData<string> WithRegisters { get; } =
-        [.. Folders().Where(d => Directory.Exists(Path.Combine(d, "registers"))).Select(d => Path.GetFileName(d)!)];
+    [.. Folders().Where(d => Directory.Exists(Path.Combine(d, "registers"))).Select(d => Path.GetFileName(d)!)];
 
     public static string PathOf(string release, string file) => Path.Combine(s_folder, release, file);
 
@@ -32,8 +32,8 @@ internal static class Released
     {
         var groups = new TheoryData<string, string>();
         foreach (string release in Folders().Where(d => Directory.Exists(Path.Combine(d, folder))))
-            foreach (string data in Directory.GetFiles(Path.Combine(release, folder), "*.tar.xz").Order(StringComparer.Ordinal))
-                groups.Add(Path.GetFileName(release), Path.GetFileName(data)[..^".tar.xz".Length]);
+        foreach (string data in Directory.GetFiles(Path.Combine(release, folder), "*.tar.xz").Order(StringComparer.Ordinal))
+            groups.Add(Path.GetFileName(release), Path.GetFileName(data)[..^".tar.xz".Length]);
         return groups;
     }
 

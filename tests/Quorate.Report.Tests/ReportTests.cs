@@ -6,14 +6,16 @@ namespace Quorate.Report.Tests;
 /// <summary>Tests bench/report in a temporary repository that has a copy of the real README.</summary>
 public sealed class ReportTests : IDisposable
 {
-    private const string Published = "docs/benchmarks.md", OldPage = "old page";
+    private const string Published = "docs/benchmarks.md",
+        OldPage = "old page";
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-report-test-").FullName;
     private readonly string _readme;
 
     public ReportTests()
     {
         string checkout = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(checkout, "Quorate.slnx"))) checkout = Path.GetDirectoryName(checkout)!;
+        while (!File.Exists(Path.Combine(checkout, "Quorate.slnx")))
+            checkout = Path.GetDirectoryName(checkout)!;
         _readme = File.ReadAllText(Path.Combine(checkout, "README.md"));
         Directory.CreateDirectory(PathOf("docs"));
         File.WriteAllText(PathOf("README.md"), _readme);
@@ -37,7 +39,8 @@ public sealed class ReportTests : IDisposable
         var page = new Page(PathOf("page.md"));
         page.Measurements("a group of 8     1,234.5 /s\nabout 0.0 % are lost\n    CPU time    7 us");
         page.Save();
-        Assert.Equal("""
+        Assert.Equal(
+            """
             | measurement | result |
             |---|---:|
             | a group of 8 | 1,234.5 per second |
@@ -45,7 +48,9 @@ public sealed class ReportTests : IDisposable
 
             About 0.0 % are lost.
 
-            """, Read("page.md"));
+            """,
+            Read("page.md")
+        );
     }
 
     [Fact]
@@ -54,7 +59,8 @@ public sealed class ReportTests : IDisposable
         (await CompleteRunAsync()).Finish([]);
         Assert.Equal("![A plot](benchmarks-plot.svg)\n", Read(Published));
         Assert.Equal("<svg/>", Read("docs/benchmarks-plot.svg"));
-        int first = _readme.IndexOf("| writes of 100 bytes"), end = _readme.IndexOf("\n\n", first);
+        int first = _readme.IndexOf("| writes of 100 bytes"),
+            end = _readme.IndexOf("\n\n", first);
         Assert.Equal(_readme[..first] + "| writes | 200 | 2,000 |" + _readme[end..], Read("README.md"));
     }
 

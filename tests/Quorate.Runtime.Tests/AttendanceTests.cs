@@ -16,9 +16,11 @@ public class AttendanceTests
         Assert.Equal("5 of 5 are reachable", Told());
         Assert.Null(first.DescribeQuorum(new ReplicaId(9)));
         string[] expected =
-            ["4 of 5 are reachable, another failure can be tolerated",
+        [
+            "4 of 5 are reachable, another failure can be tolerated",
             "3 of 5 are reachable, another failure would lose the quorum",
-            "2 of 5 are reachable, which is not a quorum"];
+            "2 of 5 are reachable, which is not a quorum",
+        ];
         for (int i = 0; i < expected.Length; i++)
         {
             stage.Residents[4 - i].Door.Die();
@@ -33,9 +35,12 @@ public class AttendanceTests
         var first = stage.Start(1);
         stage.Residents.Add(new Resident(stage, 2, [(1, "m1:1"), (2, "m2:1"), (3, "m3:1")]));
         stage.Street.Run(500);
-        const string there = "1=m1:1,2=m2:1,3=m3:1", here = "1=m1:1,2=m2:1";
-        Assert.Single(first.Notes,
+        const string there = "1=m1:1,2=m2:1,3=m3:1",
+            here = "1=m1:1,2=m2:1";
+        Assert.Single(
+            first.Notes,
             $"member 2 was started with members {there}, but this member was started with members {here}. "
-            + "The cluster cannot form until these settings match");
+                + "The cluster cannot form until these settings match"
+        );
     }
 }

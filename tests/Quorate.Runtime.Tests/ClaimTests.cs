@@ -11,8 +11,20 @@ public class ClaimTests
     {
         var core = new RaftCore(new RaftOptions());
         var outbox = new Outbox();
-        var list = new ClusterConfiguration(Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 100 + (ulong)i, true, $"m{i}:1")));
-        core.Start(new Instant(1_000, 1), new Recovered { Self = new ReplicaId(2), Directory = 102, Run = 7, Configurations = [new ConfigurationAt(0, list)] }, outbox);
+        var list = new ClusterConfiguration(
+            Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 100 + (ulong)i, true, $"m{i}:1"))
+        );
+        core.Start(
+            new Instant(1_000, 1),
+            new Recovered
+            {
+                Self = new ReplicaId(2),
+                Directory = 102,
+                Run = 7,
+                Configurations = [new ConfigurationAt(0, list)],
+            },
+            outbox
+        );
         core.Receive(new Instant(2_000, 2), Sender.Host, new Answered(0), outbox);
         Assert.Equal(0, Claim(core, outbox, 1, 1, 3_000));
         core.Receive(new Instant(4_000, 4), Sender.Host, new Answered(4_000), outbox);
@@ -25,11 +37,26 @@ public class ClaimTests
     private static long Claim(RaftCore core, Outbox outbox, byte leader, ulong term, long micros)
     {
         outbox.Clear();
-        core.Receive(new Instant(micros, micros / 1000), new Sender(new ReplicaId(leader), 100UL + leader, 1),
-            new Append { Term = term, PrevIndex = 0, PrevTerm = 0, Last = 0, Commit = 0, Round = micros, ProvenMicros = 0, ProvenRun = 0 }, outbox);
+        core.Receive(
+            new Instant(micros, micros / 1000),
+            new Sender(new ReplicaId(leader), 100UL + leader, 1),
+            new Append
+            {
+                Term = term,
+                PrevIndex = 0,
+                PrevTerm = 0,
+                Last = 0,
+                Commit = 0,
+                Round = micros,
+                ProvenMicros = 0,
+                ProvenRun = 0,
+            },
+            outbox
+        );
         AppendReply? reply = null;
         foreach (ref readonly var v in outbox.Actions)
-            if (v.Kind == OutboxActionKind.Send && v.Message is AppendReply r) reply = r;
+            if (v.Kind == OutboxActionKind.Send && v.Message is AppendReply r)
+                reply = r;
         Assert.NotNull(reply);
         return reply.SentMicros;
     }

@@ -29,11 +29,13 @@ public class DirectSessionsTests
         return new Envelope(EnvelopeKind.Direct, s_key.Number, Digest.Of(body), body);
     }
 
-    private static Envelope Write(long sequence, string what) => Sign(sequence, DirectOperation.Of(DirectKind.Write, Encoding.UTF8.GetBytes(what)));
+    private static Envelope Write(long sequence, string what) =>
+        Sign(sequence, DirectOperation.Of(DirectKind.Write, Encoding.UTF8.GetBytes(what)));
 
     private void Pass(int slots)
     {
-        for (; slots > 0; slots--) _node.Sessions.BeginEntry(_stage.Append(EntryKind.Noop, []), 1);
+        for (; slots > 0; slots--)
+            _node.Sessions.BeginEntry(_stage.Append(EntryKind.Noop, []), 1);
     }
 
     private DirectAnswer? Order(Envelope envelope)
@@ -46,7 +48,8 @@ public class DirectSessionsTests
     private Envelope[] Open(long sequence)
     {
         var first = Sign(sequence, DirectOperation.Open(Timeout, 0));
-        if (Order(first) is not { HasSession: false } refused) return [first];
+        if (Order(first) is not { HasSession: false } refused)
+            return [first];
         var second = Sign(sequence + 1, DirectOperation.Open(Timeout, refused.Number));
         Assert.True(Order(second)!.Value.HasSession);
         return [first, second];
@@ -67,10 +70,12 @@ public class DirectSessionsTests
     {
         Pass(Limits.PbftOpenWithinSlots); // so that no slot is near 0
         Envelope[] said = [.. Open(1), Write(3, "once"), Sign(4, DirectOperation.Of(DirectKind.Close))];
-        foreach (var word in said[2..]) Assert.NotNull(Order(word));
+        foreach (var word in said[2..])
+            Assert.NotNull(Order(word));
         for (int again = 0; again < 3; again++)
         {
-            foreach (var word in said) Order(word);
+            foreach (var word in said)
+                Order(word);
             Pass(Limits.PbftOpenWithinSlots / 2);
         }
         Assert.Equal(["once"], _node.Machine.Written);

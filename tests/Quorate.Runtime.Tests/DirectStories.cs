@@ -50,7 +50,8 @@ public class DirectStories
         var client = stage.Welcome();
         stage.Street.Open("thief", new Thief(stage, client));
         long before = stage.Street.Micros;
-        for (int i = 0; i < 10; i++) client.Create("/mine" + i, []);
+        for (int i = 0; i < 10; i++)
+            client.Create("/mine" + i, []);
         Assert.InRange(stage.Street.Micros - before, 1, 10 * Limits.PbftTimeoutMicros / 2);
     }
 
@@ -58,9 +59,7 @@ public class DirectStories
     {
         private readonly Line[] _lines = [.. stage.Members.Select(m => new Line(m, stage.Mint.New()))];
 
-        public void BeginTurn(Instant now)
-        {
-        }
+        public void BeginTurn(Instant now) { }
 
         public void Pump(Instant now)
         {
@@ -81,7 +80,8 @@ public class DirectStories
         var line = new Line(stage[1], stage.Mint.New());
         stage.Street.Run(5);
         line.Replies();
-        for (int i = 1; i <= 100; i++) line.Say(new ClientRead(1, -i, DirectOperation.Of(DirectKind.Read, "/large"u8)), send: false);
+        for (int i = 1; i <= 100; i++)
+            line.Say(new ClientRead(1, -i, DirectOperation.Of(DirectKind.Read, "/large"u8)), send: false);
         line.Send();
         stage.Street.Run(1);
         int first = line.Replies().Count;

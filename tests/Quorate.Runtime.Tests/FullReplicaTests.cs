@@ -12,7 +12,8 @@ public sealed class FullReplicaTests
     {
         var member = new KeyedStage(members: members)[1].Member;
         var sessions = member.Sessions;
-        for (int i = 0; i < faulty; i++) member.Memory.OnReport(new ReplicaId((byte)(2 + i)), MemoryLevel.Exhausted);
+        for (int i = 0; i < faulty; i++)
+            member.Memory.OnReport(new ReplicaId((byte)(2 + i)), MemoryLevel.Exhausted);
         Assert.Null(sessions.RefuseForMemory(CapacityNeed.Data));
 
         var honest = new ReplicaId((byte)members);

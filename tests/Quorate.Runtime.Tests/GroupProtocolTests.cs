@@ -7,5 +7,6 @@ public sealed class GroupProtocolTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void It_tells_of_itself_in_its_own_words(string name) => Assert.IsType<ICoreMetricsSource>(GroupProtocol.Find(name, new AgreementOptions())!.MakeCore(), exactMatch: false);
+    public void It_tells_of_itself_in_its_own_words(string name) =>
+        Assert.IsType<ICoreMetricsSource>(GroupProtocol.Find(name, new AgreementOptions())!.MakeCore(), exactMatch: false);
 }

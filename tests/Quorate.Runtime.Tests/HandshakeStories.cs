@@ -13,7 +13,7 @@ public class HandshakeStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var first = stage.Welcome(stage[2]);
-        stage[2].HeldAt = stage.Last;                       // it does not learn of the move yet
+        stage[2].HeldAt = stage.Last; // it does not learn of the move yet
         var second = first.MoveTo(stage[3].Sessions);
         stage.Street.Until(() => second.Welcomed);
         first.Write("too late");

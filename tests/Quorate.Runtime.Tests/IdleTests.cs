@@ -74,7 +74,9 @@ public class IdleTests
     [InlineData(16)]
     public void The_writes_of_one_turn_cost_six_frames_and_one_sync_per_member(int writes)
     {
-        const int Turns = 100, MillisPerTurn = 6, HeartbeatFrames = 2 * 4 * ((Turns * MillisPerTurn / 25) + 2);
+        const int Turns = 100,
+            MillisPerTurn = 6,
+            HeartbeatFrames = 2 * 4 * ((Turns * MillisPerTurn / 25) + 2);
         var stage = Idle("raft", Limits.ServeWithoutLeaderMicros);
         var client = stage.Welcome(stage.Leader);
         stage.Street.Run(500);
@@ -84,7 +86,8 @@ public class IdleTests
 
         for (int turn = 0; turn < Turns; turn++)
         {
-            for (int i = 0; i < writes; i++) client.Write("w" + turn);
+            for (int i = 0; i < writes; i++)
+                client.Write("w" + turn);
             stage.Street.Run(MillisPerTurn);
             Assert.Equal("applied w" + turn, client.Heard[^1]);
         }

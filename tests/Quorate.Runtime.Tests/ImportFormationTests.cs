@@ -7,8 +7,10 @@ namespace Quorate.Runtime.Tests;
 /// <summary>Tests the formation of a cluster from imported data (import.md §3).</summary>
 public class ImportFormationTests
 {
-    private static readonly ServerFiles s_newest = new("newest", 5, 0x4_0000_0010), s_behind = new("behind", 4, 0x4_0000_0001),
-        s_uncommitted = new("uncommitted", 4, 0x4_0000_0020, AcceptedEpoch: 700_000), s_empty = new("");
+    private static readonly ServerFiles s_newest = new("newest", 5, 0x4_0000_0010),
+        s_behind = new("behind", 4, 0x4_0000_0001),
+        s_uncommitted = new("uncommitted", 4, 0x4_0000_0020, AcceptedEpoch: 700_000),
+        s_empty = new("");
 
     [Theory]
     [InlineData("raft", 1, 2, 3)]
@@ -19,7 +21,8 @@ public class ImportFormationTests
     public void The_highest_epoch_wins_and_no_member_is_indispensable(string protocol, params int[] order)
     {
         var stage = new ImportStage(s_empty, s_uncommitted, s_newest) { Protocol = protocol };
-        foreach (int id in order[..2]) stage.Start(id).Street.Run(500);
+        foreach (int id in order[..2])
+            stage.Start(id).Street.Run(500);
         stage.Start(order[2]).Street.Until(() => stage[1].Member.Store.Identity.Formed);
         stage[3].Kill();
         stage.AssertServes("newest");
@@ -115,7 +118,12 @@ public class ImportFormationTests
         ImportStage[] stages =
         [
             new(s_behind, s_empty, s_newest) { WithQuorum = true },
-            new(s_behind, s_behind, s_newest) { WithQuorum = true, Protocol = "zab", Quorums = "weights:1=1,2=1,3=3" },
+            new(s_behind, s_behind, s_newest)
+            {
+                WithQuorum = true,
+                Protocol = "zab",
+                Quorums = "weights:1=1,2=1,3=3",
+            },
         ];
         foreach (var stage in stages)
         {

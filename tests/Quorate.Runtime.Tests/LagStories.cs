@@ -7,7 +7,8 @@ namespace Quorate.Runtime.Tests;
 /// <summary>A member of a group with keys that is far behind, and whose processors are slow.</summary>
 public class LagStories
 {
-    private const int Window = 16, Others = 3;
+    private const int Window = 16,
+        Others = 3;
 
     /// <summary>1 It asks for decisions. 2 They wait to be verified, and it asks again and again. 3 The others go on deciding.</summary>
     [Fact]
@@ -17,7 +18,8 @@ public class LagStories
         var (client, late) = (stage.Welcome(), stage[4]);
         late.Door.Stopped = true;
         stage.Street.Run(11_000); // the others give its links up, so nothing waits in them
-        for (int i = 0; i < 12 * Window; i++) client.Create($"/before-{i}", []);
+        for (int i = 0; i < 12 * Window; i++)
+            client.Create($"/before-{i}", []);
         late.Door.Stopped = false;
         long applied = late.Member.Sessions.AppliedIndex;
         stage.Street.Until(() => late.Member.Sessions.AppliedIndex > applied);
@@ -28,7 +30,8 @@ public class LagStories
         late.SignaturesWait = false;
         stage.Street.Until(() => late.Member.Sessions.AppliedIndex == stage[1].Member.Sessions.AppliedIndex);
         late.SignaturesWait = true;
-        for (int i = 0; i < 12 * Window; i++) client.Create($"/meanwhile-{i}", []);
+        for (int i = 0; i < 12 * Window; i++)
+            client.Create($"/meanwhile-{i}", []);
         Assert.InRange(late.Unverified.Count(static m => m is Signed<Commit>), 1, Others * 2 * Window);
 
         late.SignaturesWait = false;
@@ -45,7 +48,8 @@ public class LagStories
         for (uint change = 1; change <= 4; change++)
         {
             var next = new ConfiguredMember(new ReplicaId(4), 1000 + change, true, "m4:1", Key: stage.Mint.New());
-            foreach (var host in hosts.Take(2)) host.Approve(next, default, static (isTaken, why) => Assert.True(isTaken, why));
+            foreach (var host in hosts.Take(2))
+                host.Approve(next, default, static (isTaken, why) => Assert.True(isTaken, why));
             stage.Street.Until(() => hosts.TrueForAll(h => ((PbftCore)h.Core).State.Electorate.Number == change));
         }
         Assert.All(hosts, static host => Assert.Equal([0U, 1, 2, 3, 4], host.Describe().Later.Select(static e => e.Number)));

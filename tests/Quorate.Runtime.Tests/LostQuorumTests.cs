@@ -5,7 +5,9 @@ namespace Quorate.Runtime.Tests;
 /// <summary>A partition may be recovered only if the root shows that too many of its voters have lost their data.</summary>
 public class LostQuorumTests
 {
-    private const ulong Second = 2UL << 40, Third = 3UL << 40, Replaced = 9UL << 40;
+    private const ulong Second = 2UL << 40,
+        Third = 3UL << 40,
+        Replaced = 9UL << 40;
 
     [Theory]
     [InlineData(Second, Third, true)]

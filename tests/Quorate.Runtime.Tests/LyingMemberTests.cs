@@ -13,7 +13,9 @@ namespace Quorate.Runtime.Tests;
 /// </summary>
 public sealed class LyingMemberTests
 {
-    private const byte Honest = 1, Here = 3, Liar = 4;
+    private const byte Honest = 1,
+        Here = 3,
+        Liar = 4;
     private static readonly byte[] s_nobody = Identities.OfAddress("127.0.0.1");
     private readonly SessionHost _sessions;
     private readonly CertifiedState _state;
@@ -24,13 +26,30 @@ public sealed class LyingMemberTests
     public LyingMemberTests()
     {
         var node = new SessionStage(1)[1];
-        var four = new ClusterConfiguration(Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), DirectoryOf((byte)i), true, $"m{i}:1")), rule: new QuorumRule(QuorumKind.Byzantine));
-        _sessions = new SessionHost(new ReplicaId(Here), DirectoryOf(Here), 1, new SessionOptions(), new DataTree(),
-            new PeerFrames(node.Mesh), node, node);
+        var four = new ClusterConfiguration(
+            Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), DirectoryOf((byte)i), true, $"m{i}:1")),
+            rule: new QuorumRule(QuorumKind.Byzantine)
+        );
+        _sessions = new SessionHost(
+            new ReplicaId(Here),
+            DirectoryOf(Here),
+            1,
+            new SessionOptions(),
+            new DataTree(),
+            new PeerFrames(node.Mesh),
+            node,
+            node
+        );
         _sessions.Begin(four);
-        _state = new CertifiedState(_sessions, new PbftOptions()) { Approved = (_, _, _) => { }, Ordered = _ => { }, Answered = (_, _, result) => _answer = result };
+        _state = new CertifiedState(_sessions, new PbftOptions())
+        {
+            Approved = (_, _, _) => { },
+            Ordered = _ => { },
+            Answered = (_, _, result) => _answer = result,
+        };
         _state.Begin(four);
-        for (byte m = 1; m <= 2; m++) Order(m, Settings(m));
+        for (byte m = 1; m <= 2; m++)
+            Order(m, Settings(m));
         Assert.NotEmpty(_sessions.Table.Settings);
     }
 
@@ -48,7 +67,15 @@ public sealed class LyingMemberTests
     {
         var batch = new Batch(_now++, [envelope]);
         var entry = new Decision(batch, new CommitCertificate(default, _sessions.AppliedIndex + 1, batch.Digest, [])).ToEntry();
-        _state.Apply(new EntryView { Index = _sessions.AppliedIndex + 1, Term = 1, Kind = entry.Kind, Payload = entry.Payload.Span });
+        _state.Apply(
+            new EntryView
+            {
+                Index = _sessions.AppliedIndex + 1,
+                Term = 1,
+                Kind = entry.Kind,
+                Payload = entry.Payload.Span,
+            }
+        );
     }
 
     private static byte[] Settings(byte member)
@@ -66,7 +93,12 @@ public sealed class LyingMemberTests
     private byte[] Numbered(byte member, CommandKind kind, long session, long connection, ReadOnlySpan<byte> body)
     {
         var w = new ByteWriter();
-        new Command { Kind = CommandKind.Request, Member = member, Position = new StreamPosition(DirectoryOf(member), 1, ++_numbers[member]) }.WriteHeader(w);
+        new Command
+        {
+            Kind = CommandKind.Request,
+            Member = member,
+            Position = new StreamPosition(DirectoryOf(member), 1, ++_numbers[member]),
+        }.WriteHeader(w);
         StreamRequest.WriteHeader(w.Take(StreamRequest.HeaderBytes), kind, session, connection);
         w.Bytes(body);
         return w.Written.ToArray();
@@ -99,7 +131,8 @@ public sealed class LyingMemberTests
         long session = Open(Honest, 7);
         int before = Nodes;
         long number = _numbers[Honest];
-        byte[] write = Numbered(Honest, CommandKind.Write, session, 7, Create("/invented")), close = Numbered(Honest, CommandKind.Close, session, 7, default);
+        byte[] write = Numbered(Honest, CommandKind.Write, session, 7, Create("/invented")),
+            close = Numbered(Honest, CommandKind.Close, session, 7, default);
         _numbers[Honest] = number;
         Order(Liar, write);
         Order(Liar, close);
@@ -117,16 +150,19 @@ public sealed class LyingMemberTests
     [Fact]
     public void Nobody_falls_over_what_it_says()
     {
-        long kept = Open(Honest, 7), own = Open(Liar, 3);
+        long kept = Open(Honest, 7),
+            own = Open(Liar, 3);
         Order(Honest, Numbered(Honest, CommandKind.Write, kept, 7, Create("/kept", flags: 1)));
         var chance = new Prng(4);
         for (int i = 0; i < 60_000; i++)
         {
             byte[] said = Any(ref chance, own);
-            if (chance.Chance(0.8)) said = Bend(ref chance, said);
+            if (chance.Chance(0.8))
+                said = Bend(ref chance, said);
             Order(Liar, said);
             _numbers[Liar] = _sessions.Table.PositionOf(Liar).Number;
-            if (_sessions.Table.Find(own) is null) own = Open(Liar, 3);
+            if (_sessions.Table.Find(own) is null)
+                own = Open(Liar, 3);
         }
         Assert.Equal(new Attachment(Honest, 1, 7), _sessions.Table.Find(kept)!.Attached);
         int before = Nodes;
@@ -142,7 +178,8 @@ public sealed class LyingMemberTests
     {
         var key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
         var chance = new Prng(5);
-        int before = Nodes, opened = 0;
+        int before = Nodes,
+            opened = 0;
         for (int i = 1; i <= 60_000; i++)
         {
             byte[] operation = chance.Below(6) switch
@@ -152,10 +189,12 @@ public sealed class LyingMemberTests
                 2 or 3 => DirectOperation.Of(DirectKind.Write, Create("/direct" + chance.Below(1000)).AsSpan(4 + s_nobody.Length)),
                 _ => DirectOperation.Open(30_000, _sessions.AppliedIndex),
             };
-            if (chance.Chance(0.5)) operation = Bend(ref chance, operation, from: 0);
+            if (chance.Chance(0.5))
+                operation = Bend(ref chance, operation, from: 0);
             byte[] body = new ClientOperation(i, operation, key).Encode();
             Order(new Envelope(EnvelopeKind.Direct, key.Number, Digest.Of(body), body));
-            if (_state.Clients.Find(key.Number) is { Session: not 0 }) opened++;
+            if (_state.Clients.Find(key.Number) is { Session: not 0 })
+                opened++;
         }
         Assert.True(opened > 10_000 && Nodes > before + 100, $"{opened} operations of an open session, {Nodes} nodes");
         _state.Digests();
@@ -183,7 +222,8 @@ public sealed class LyingMemberTests
         Order(question);
         Assert.InRange(_answer!.Length, 100_000, 101_000);
         Assert.InRange(_state.Part(2).Length, 1, 1_000);
-        byte[] before = _answer, state = _state.Part(1).ToArray();
+        byte[] before = _answer,
+            state = _state.Part(1).ToArray();
         _answer = null;
         Order(question);
         Order(Sign(2, DirectOperation.Of(DirectKind.Write, Create("/twice").AsSpan(4 + s_nobody.Length))));
@@ -214,7 +254,14 @@ public sealed class LyingMemberTests
     {
         var session = _sessions.Table.Find(on)!;
         var w = new ByteWriter();
-        new Command { Kind = CommandKind.Vote, Member = member, Session = on, Connection = session.Attached.Connection, Position = new StreamPosition(DirectoryOf(member), session.Attached.Run, number) }.WriteHeader(w);
+        new Command
+        {
+            Kind = CommandKind.Vote,
+            Member = member,
+            Session = on,
+            Connection = session.Attached.Connection,
+            Position = new StreamPosition(DirectoryOf(member), session.Attached.Run, number),
+        }.WriteHeader(w);
         w.Byte(session.Attached.Member);
         w.Byte(silent ? (byte)1 : (byte)0);
         w.UInt64(1);
@@ -228,7 +275,8 @@ public sealed class LyingMemberTests
     [Fact]
     public void A_word_of_silence_is_taken_back_in_whatever_order_the_primary_brings_it()
     {
-        long session = Open(Honest, 7), other = Open(Honest, 8);
+        long session = Open(Honest, 7),
+            other = Open(Honest, 8);
         Vote(2, 1, session, silent: true);
         Vote(2, 3, other, silent: true);
         Vote(2, 2, session, silent: false);
@@ -274,9 +322,12 @@ public sealed class LyingMemberTests
         var w = new ByteWriter();
         switch (chance.Below(9))
         {
-            case 0: return Numbered(Liar, CommandKind.Open, 0, chance.Below(5), new byte[20]);
-            case 1: return Numbered(Liar, CommandKind.Attach, own, 3, new byte[20]);
-            case 2: return Numbered(Liar, CommandKind.Close, own, 3, default);
+            case 0:
+                return Numbered(Liar, CommandKind.Open, 0, chance.Below(5), new byte[20]);
+            case 1:
+                return Numbered(Liar, CommandKind.Attach, own, 3, new byte[20]);
+            case 2:
+                return Numbered(Liar, CommandKind.Close, own, 3, default);
             case 3:
                 TreeRequests.Begin(w, s_nobody);
                 TreeRequests.Delete(w, bytes, -1);
@@ -300,10 +351,18 @@ public sealed class LyingMemberTests
                 TreeRequests.MultiEnd(w, at, 2);
                 break;
             case 7:
-                new Command { Kind = chance.Below(2) == 0 ? CommandKind.SweepRequest : CommandKind.Vote, Member = Liar, Session = own, Connection = 3, Position = new StreamPosition(DirectoryOf(Liar), 1, chance.Below(1000)) }.WriteHeader(w);
+                new Command
+                {
+                    Kind = chance.Below(2) == 0 ? CommandKind.SweepRequest : CommandKind.Vote,
+                    Member = Liar,
+                    Session = own,
+                    Connection = 3,
+                    Position = new StreamPosition(DirectoryOf(Liar), 1, chance.Below(1000)),
+                }.WriteHeader(w);
                 w.Bytes(Create(path));
                 return w.Written.ToArray();
-            default: return Numbered(Liar, CommandKind.Write, own, 3, Create(path, flags: (int)chance.Below(7)));
+            default:
+                return Numbered(Liar, CommandKind.Write, own, 3, Create(path, flags: (int)chance.Below(7)));
         }
         return Numbered(Liar, CommandKind.Write, own, 3, w.Written);
     }
@@ -317,9 +376,15 @@ public sealed class LyingMemberTests
         for (long times = chance.Below(4); times > 0 && bent.Length > from; times--)
         {
             int at = from + (int)chance.Below(bent.Length - from);
-            bent[at] = chance.Below(3) switch { 0 => 255, 1 => (byte)chance.Below(256), _ => (byte)(bent[at] ^ (1 << (int)chance.Below(8))) };
+            bent[at] = chance.Below(3) switch
+            {
+                0 => 255,
+                1 => (byte)chance.Below(256),
+                _ => (byte)(bent[at] ^ (1 << (int)chance.Below(8))),
+            };
         }
-        if (chance.Below(20) == 0 && bent.Length > 0) bent[0] = (byte)chance.Below(20);
+        if (chance.Below(20) == 0 && bent.Length > 0)
+            bent[0] = (byte)chance.Below(20);
         return bent;
     }
 }

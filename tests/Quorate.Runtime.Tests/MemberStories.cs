@@ -6,7 +6,8 @@ namespace Quorate.Runtime.Tests;
 /// <summary>storage.md §6 and what only whole members show: formation, the way back in two changes, joiners, a transfer in the turn of a write.</summary>
 public class MemberStories
 {
-    private protected virtual GroupProtocol Protocol { get; } = GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes });
+    private protected virtual GroupProtocol Protocol { get; } =
+        GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes });
 
     private MemberStage Listed(int members, bool withQuorum = false) => new(members, withQuorum) { Protocol = Protocol };
 
@@ -75,7 +76,8 @@ public class MemberStories
         bool learned = false;
         stage.Street.Until(() =>
         {
-            if (!stage.HasLeader) return false; // between two configurations
+            if (!stage.HasLeader)
+                return false; // between two configurations
             var c = stage.Leader.Member.Sessions.Configuration;
             learned |= c.Find(new ReplicaId(id)) is { Voter: false, Returning: true } && c.VoterCount == 2;
             return c.IsVoter(new ReplicaId(id), directory);
@@ -103,7 +105,8 @@ public class MemberStories
         var there = stage.Welcome(joiner);
         there.Write("there");
         stage.Street.Until(() => there.Unapplied == 0);
-        if (stage.Leader == joiner) return;
+        if (stage.Leader == joiner)
+            return;
         Assert.Null(stage.Change(MembershipChange.Remove, 4));
         stage.Street.Until(() => there.HungUp is not null);
         Assert.False(joiner.Member.Sessions.Serving);
@@ -156,11 +159,13 @@ public class MemberStories
         var cut = stage.Residents.First(r => r != stage.Leader);
         var client = stage.Welcome(cut);
         foreach (var other in stage.Residents)
-            if (other != cut) stage.Street.Hold(cut.Door, other.Door);
+            if (other != cut)
+                stage.Street.Hold(cut.Door, other.Door);
         stage.Street.Run(1850);
         Assert.NotNull(client.HungUp);
         foreach (var other in stage.Residents)
-            if (other != cut) stage.Street.Mend(cut.Door, other.Door);
+            if (other != cut)
+                stage.Street.Mend(cut.Door, other.Door);
         stage.Street.Until(() => cut.Member.Sessions.Serving);
     }
 
@@ -172,11 +177,13 @@ public class MemberStories
         var cut = stage.Residents.First(r => r != stage.Leader);
         var client = stage.Welcome(cut);
         foreach (var other in stage.Residents)
-            if (other != cut) stage.Street.Hold(cut.Door, other.Door);
+            if (other != cut)
+                stage.Street.Hold(cut.Door, other.Door);
         stage.Street.Run(1000);
         Assert.True(cut.Member.Sessions.IsSilent);
         foreach (var other in stage.Residents)
-            if (other != cut) stage.Street.Mend(cut.Door, other.Door);
+            if (other != cut)
+                stage.Street.Mend(cut.Door, other.Door);
         stage.Street.Until(() => !cut.Member.Sessions.IsSilent);
         Assert.Null(client.HungUp);
         client.Write("afterwards");
@@ -187,13 +194,15 @@ public class MemberStories
 /// <summary>The same over Multi-Paxos.</summary>
 public class MultiPaxosMemberStories : MemberStories
 {
-    private protected override GroupProtocol Protocol { get; } = GroupProtocol.MultiPaxos(new Protocols.MultiPaxos.MultiPaxosOptions { MaxEntryBytes = Resident.EntryBytes });
+    private protected override GroupProtocol Protocol { get; } =
+        GroupProtocol.MultiPaxos(new Protocols.MultiPaxos.MultiPaxosOptions { MaxEntryBytes = Resident.EntryBytes });
 }
 
 /// <summary>The same over ZAB, which changes any voters at once.</summary>
 public class ZabMemberStories : MemberStories
 {
-    private protected override GroupProtocol Protocol { get; } = GroupProtocol.Zab(new Protocols.Zab.ZabOptions { MaxEntryBytes = Resident.EntryBytes });
+    private protected override GroupProtocol Protocol { get; } =
+        GroupProtocol.Zab(new Protocols.Zab.ZabOptions { MaxEntryBytes = Resident.EntryBytes });
 
     [Fact]
     public void Any_voters_take_the_place_of_any_others_in_one_step()
@@ -213,7 +222,8 @@ public class ZabMemberStories : MemberStories
             wrong = stage.SetVoters(3, 4, 5);
         }
         Assert.Null(wrong);
-        foreach (var left in stage.Residents.Where(r => r.Id < 3)) left.Door.Die();
+        foreach (var left in stage.Residents.Where(r => r.Id < 3))
+            left.Door.Die();
         stage.Street.Until(() => stage.HasLeader);
         Assert.Equal([3, 4, 5], stage.Leader.Member.Sessions.Configuration.Members.Where(m => m.Voter).Select(m => (int)m.Id.Value));
         stage.Welcome(stage.Residents.First(r => r.Id == 5)).Write("after");

@@ -7,12 +7,15 @@ namespace Quorate.Runtime.Tests;
 /// <summary>storage.md §6.3, §6.4 and sessions.md §4.3: the way back, the last word, the room for windows.</summary>
 public class MembershipTests
 {
-    private static readonly ClusterConfiguration s_five = new(Enumerable.Range(1, 5).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 100 + (ulong)i, true, $"m{i}:1")));
+    private static readonly ClusterConfiguration s_five = new(
+        Enumerable.Range(1, 5).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 100 + (ulong)i, true, $"m{i}:1"))
+    );
 
     private static ulong[] Linked(params (byte Id, ulong Directory)[] others)
     {
         var linked = new ulong[256];
-        foreach (var (id, directory) in others) linked[id] = directory;
+        foreach (var (id, directory) in others)
+            linked[id] = directory;
         return linked;
     }
 
@@ -20,7 +23,9 @@ public class MembershipTests
     [Fact]
     public void A_member_whose_step_is_refused_does_not_keep_another_from_coming_back()
     {
-        var present = s_five.With(new ConfiguredMember(new ReplicaId(2), 202, false, "m2:1", true)).With(new ConfiguredMember(new ReplicaId(4), 204, false, "m4:1", true));
+        var present = s_five
+            .With(new ConfiguredMember(new ReplicaId(2), 202, false, "m2:1", true))
+            .With(new ConfiguredMember(new ReplicaId(4), 204, false, "m4:1", true));
         var linked = Linked((2, 202), (3, 103), (4, 204), (5, 105));
         var first = Membership.Membership.NextStep(present, new ReplicaId(1), default, linked, _ => true);
         Assert.Equal(2, first!.Value.Id.Value);
@@ -51,7 +56,8 @@ public class MembershipTests
         Assert.Null(stage.Change(MembershipChange.Add, 4));
         stage.Street.Until(() => fourth.Member.Formed && fourth.Member.Sessions.Serving);
         var others = stage.Residents.Where(r => r != fourth).ToList();
-        foreach (var other in others) stage.Street.Hold(fourth.Door, other.Door);
+        foreach (var other in others)
+            stage.Street.Hold(fourth.Door, other.Door);
         Assert.Null(stage.Change(MembershipChange.Remove, 4));
         stage.Street.Run(1000);
         foreach (var other in others)
@@ -108,7 +114,10 @@ public class MembershipTests
     {
         var stage = new MemberStage(17) { Protocol = Totem };
         var refusal = Assert.Throws<StorageRefusal>(() => stage.Start(1));
-        Assert.Equal("segmentBytes is 8388608; with 17 members it must be at least 8912896: their windows of 262144 bytes each must fit into half a segment", refusal.Message);
+        Assert.Equal(
+            "segmentBytes is 8388608; with 17 members it must be at least 8912896: their windows of 262144 bytes each must fit into half a segment",
+            refusal.Message
+        );
     }
 
     [Fact]
@@ -118,9 +127,11 @@ public class MembershipTests
         stage.StartAll(1, 2, 3);
         stage.Street.Until(() => stage.HasLeader);
         Assert.Contains("older release", stage.Change(MembershipChange.Add, 4), StringComparison.Ordinal);
-        foreach (var resident in stage.Residents) resident.Member.Facts.Announce(MemberFeatures.AllRules);
+        foreach (var resident in stage.Residents)
+            resident.Member.Facts.Announce(MemberFeatures.AllRules);
         stage.Street.Run(50);
-        for (byte id = 4; id <= Limits.MaxMembers; id++) Assert.Null(stage.Change(MembershipChange.Add, id));
+        for (byte id = 4; id <= Limits.MaxMembers; id++)
+            Assert.Null(stage.Change(MembershipChange.Add, id));
         Assert.Contains("at most 64 members", stage.Change(MembershipChange.Add, 65), StringComparison.Ordinal);
     }
 

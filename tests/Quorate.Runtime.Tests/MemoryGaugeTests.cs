@@ -4,7 +4,8 @@ namespace Quorate.Runtime.Tests;
 
 public class MemoryGaugeTests
 {
-    private const long Budget = 640_000, Reserve = 80_000;
+    private const long Budget = 640_000,
+        Reserve = 80_000;
     private readonly MemoryGauge _gauge = new(new MemoryLimits(Budget, Budget));
 
     private MemoryLevel LevelAt(long live, long held = 0, long coordination = 0)

@@ -15,19 +15,26 @@ public class MutantTests
     {
         [Mutant.FenceUnchecked] = () => new StreamStories().A_transaction_of_an_earlier_term_behind_a_later_one_is_skipped_by_everyone(),
         [Mutant.StreamNumberTwice] = () => new StreamStories().A_number_that_comes_a_second_time_takes_effect_once(),
-        [Mutant.ResendOnlyOnLeaderChange] = () => new StreamStories().What_was_lost_on_the_way_comes_again_without_a_leader_change_and_once_for_one_echo(),
+        [Mutant.ResendOnlyOnLeaderChange] = () =>
+            new StreamStories().What_was_lost_on_the_way_comes_again_without_a_leader_change_and_once_for_one_echo(),
         [Mutant.EmptiedAttachResentWhole] = () => new StreamStories().A_healed_members_old_attach_goes_empty_and_throws_nobody_off(),
         [Mutant.QueueKeptAcrossTerms] = () => new StreamStories().A_leaders_queue_belongs_to_one_term(),
-        [Mutant.PreparedOverConfiguration] = () => new StreamStories().Nothing_is_prepared_while_a_configuration_in_the_log_is_not_applied(),
+        [Mutant.PreparedOverConfiguration] = () =>
+            new StreamStories().Nothing_is_prepared_while_a_configuration_in_the_log_is_not_applied(),
         [Mutant.PositionResetByRemoval] = () => new StreamStories().A_position_outlives_its_members_removal(),
-        [Mutant.EpochBitFromConfiguration] = () => new StreamStories().A_member_that_replays_the_log_under_a_later_configuration_reaches_the_same_epochs(),
-        [Mutant.AttachJudgedLocally] = () => new HandshakeStories().A_member_that_has_not_applied_the_open_does_not_tell_a_living_session_that_it_expired(),
+        [Mutant.EpochBitFromConfiguration] = () =>
+            new StreamStories().A_member_that_replays_the_log_under_a_later_configuration_reaches_the_same_epochs(),
+        [Mutant.AttachJudgedLocally] = () =>
+            new HandshakeStories().A_member_that_has_not_applied_the_open_does_not_tell_a_living_session_that_it_expired(),
         [Mutant.OlderConnectionStays] = () => new HandshakeStories().A_session_that_moves_closes_its_older_connection(),
-        [Mutant.StaleAttachmentServed] = () => new HandshakeStories().A_session_that_moves_between_members_is_closed_where_it_was_and_its_late_write_takes_no_effect(),
+        [Mutant.StaleAttachmentServed] = () =>
+            new HandshakeStories().A_session_that_moves_between_members_is_closed_where_it_was_and_its_late_write_takes_no_effect(),
         [Mutant.ExpireBeforeQueuedAttach] = () => new HandshakeStories().A_queued_attach_is_taken_before_any_expire(),
         [Mutant.AttachDoesNotTouch] = () => new HandshakeStories().An_attach_that_arrives_touches_its_session_taken_or_not(),
-        [Mutant.SyncAnsweredLocally] = () => new HandshakeStories().A_sync_waits_until_what_was_committed_when_it_was_asked_is_applied_here(),
-        [Mutant.PendingKeptAcrossTerms] = () => new SessionPrepareTests().An_expire_is_dropped_when_the_session_was_attached_again_pending_attachments_included(),
+        [Mutant.SyncAnsweredLocally] = () =>
+            new HandshakeStories().A_sync_waits_until_what_was_committed_when_it_was_asked_is_applied_here(),
+        [Mutant.PendingKeptAcrossTerms] = () =>
+            new SessionPrepareTests().An_expire_is_dropped_when_the_session_was_attached_again_pending_attachments_included(),
         [Mutant.ServeForever] = () => new ServingStories().A_member_that_slept_past_its_permission_hangs_up_before_it_reads_a_client(),
         [Mutant.ServedWithoutBeingNamed] = () => new ServingStories().A_removed_member_hangs_up_and_gives_no_numbers(),
         [Mutant.ClientsReadUnproven] = () =>
@@ -45,24 +52,26 @@ public class MutantTests
         [Mutant.VerdictOfWhoLags] = () => new ReportStories().A_leader_that_lags_behind_a_reporter_gives_no_verdict(),
         [Mutant.OldReportEchoed] = () => new ReportStories().A_report_that_is_handed_over_as_old_is_not_echoed(),
         [Mutant.ReportEchoedByPart] = () => new ReportStories().A_part_of_a_report_that_was_lost_is_repeated_with_it(),
-        [Mutant.ClaimKeptAcrossLeaders] = () => new ClaimTests().The_first_acknowledgement_to_a_new_leader_claims_nothing_of_the_report_to_the_old_one(),
+        [Mutant.ClaimKeptAcrossLeaders] = () =>
+            new ClaimTests().The_first_acknowledgement_to_a_new_leader_claims_nothing_of_the_report_to_the_old_one(),
         [Mutant.PbftSpeaksForOthers] = () => new LyingMemberTests().It_speaks_for_itself_only(),
         [Mutant.PbftSilentInTurn] = () => new OrderedStories().Where_words_may_be_kept_back_the_others_wait_for_so_much_longer(),
-        [Mutant.PbftTakesBackInOrderOnly] = () => new LyingMemberTests().A_word_of_silence_is_taken_back_in_whatever_order_the_primary_brings_it(),
+        [Mutant.PbftTakesBackInOrderOnly] = () =>
+            new LyingMemberTests().A_word_of_silence_is_taken_back_in_whatever_order_the_primary_brings_it(),
         [Mutant.PbftAnswersWhoAskedLast] = () => new DirectStories().Nobody_takes_a_clients_answers_away_with_its_own_words(),
-        [Mutant.PbftSilenceByFewer] = () => new VouchingStories().A_session_is_not_ended_by_as_many_as_could_hold_one_that_lies_and_one_that_errs(),
+        [Mutant.PbftSilenceByFewer] = () =>
+            new VouchingStories().A_session_is_not_ended_by_as_many_as_could_hold_one_that_lies_and_one_that_errs(),
         [Mutant.MessageToStranger] = () => new MessengerTests().A_member_that_knows_no_messages_is_sent_none(),
-        [Mutant.MessageBegunUntold] = () =>
-            new MessengerTests().Whoever_begins_to_listen_waits_until_the_others_know_it_and_not_for_ever(),
+        [Mutant.MessageBegunUntold] = () => new MessengerTests().Whoever_begins_to_listen_waits_until_the_others_know_it_and_not_for_ever(),
         [Mutant.MessageToNobody] = () =>
             new MessengerTests().All_subscribers_hear_in_order_what_one_publishes_and_members_without_any_nothing(),
         [Mutant.MessageWaitsForEver] = () => new MessengerTests().Publishers_wait_for_a_member_that_does_not_read_and_not_for_ever(),
         [Mutant.MessageLossUncounted] = () =>
             new MessengerTests().Whoever_reads_slowly_loses_the_oldest_and_hears_how_many_and_nobody_else_does(),
-        [Mutant.MessageUnseenLost] = () => new MessengerTests()
-            .A_question_is_answered_by_another_one_when_nobody_has_seen_it_and_ends_at_once_when_somebody_had(),
-        [Mutant.MessageReplyOfAnybody] = () => new MessengerTests()
-            .A_question_is_answered_by_another_one_when_nobody_has_seen_it_and_ends_at_once_when_somebody_had(),
+        [Mutant.MessageUnseenLost] = () =>
+            new MessengerTests().A_question_is_answered_by_another_one_when_nobody_has_seen_it_and_ends_at_once_when_somebody_had(),
+        [Mutant.MessageReplyOfAnybody] = () =>
+            new MessengerTests().A_question_is_answered_by_another_one_when_nobody_has_seen_it_and_ends_at_once_when_somebody_had(),
         [Mutant.NewClusterTakesAnyVote] = () =>
             new SurvivorTests().Votes_of_an_older_ballot_are_taken_as_far_as_they_rest_on_what_is_there(),
         [Mutant.NewClustersAlike] = () => new SurvivorTests().Two_clusters_that_begin_with_one_state_count_differently(),

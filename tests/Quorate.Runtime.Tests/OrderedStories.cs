@@ -21,8 +21,10 @@ public class OrderedStories
         var clients = stage.Nodes.ConvertAll(n => stage.Welcome(n));
         for (int i = 0; i < 20; i++)
         {
-            foreach (var client in clients) client.Write($"{client.Session >> 56}:{i} ");
-            if (i % 3 == 0) stage.Street.Run(2);
+            foreach (var client in clients)
+                client.Write($"{client.Session >> 56}:{i} ");
+            if (i % 3 == 0)
+                stage.Street.Run(2);
         }
         stage.Street.Until(() => clients.TrueForAll(c => c.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 20));
         stage.AllApplied();
@@ -31,7 +33,8 @@ public class OrderedStories
             Assert.Equal(stage[1].Machine.Written, node.Machine.Written);
             Assert.Equal(stage[1].Sessions.Table.Digest, node.Sessions.Table.Digest);
         }
-        for (int m = 1; m <= 3; m++) Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{m}:{i} "), stage[1].Machine.Written.Where(w => w[0] == '0' + m));
+        for (int m = 1; m <= 3; m++)
+            Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{m}:{i} "), stage[1].Machine.Written.Where(w => w[0] == '0' + m));
     }
 
     [Fact]
@@ -42,15 +45,20 @@ public class OrderedStories
             var chance = new Prng(seed);
             var stage = Begin();
             var clients = stage.Nodes.ConvertAll(n => stage.Welcome(n, 30_000));
-            stage.Arrives = () => chance.Chance(0.2) ? 0 : chance.Chance(0.2) ? 2 : 1;
+            stage.Arrives = () =>
+                chance.Chance(0.2) ? 0
+                : chance.Chance(0.2) ? 2
+                : 1;
             for (int i = 0; i < 40; i++)
             {
-                foreach (var client in clients) client.Write($"{client.Session >> 56}:{i} ");
+                foreach (var client in clients)
+                    client.Write($"{client.Session >> 56}:{i} ");
                 stage.Street.Run(chance.Below(4));
             }
             stage.Street.Until(() => clients.TrueForAll(c => c.Heard.Count(h => h.StartsWith("applied", StringComparison.Ordinal)) == 40));
             stage.AllApplied();
-            for (int m = 1; m <= 3; m++) Assert.Equal(Enumerable.Range(0, 40).Select(i => $"{m}:{i} "), stage[1].Machine.Written.Where(w => w[0] == '0' + m));
+            for (int m = 1; m <= 3; m++)
+                Assert.Equal(Enumerable.Range(0, 40).Select(i => $"{m}:{i} "), stage[1].Machine.Written.Where(w => w[0] == '0' + m));
         }
     }
 
@@ -156,7 +164,14 @@ public class OrderedStories
         stage.AllApplied();
         var session = stage[1].Sessions.Table.Find(client.Session)!;
         var vote = new ByteWriter();
-        new Command { Kind = CommandKind.Vote, Member = 1, Session = session.Id, Connection = session.Attached.Connection, Position = new StreamPosition(stage[1].Directory, session.Attached.Run, 1) }.WriteHeader(vote);
+        new Command
+        {
+            Kind = CommandKind.Vote,
+            Member = 1,
+            Session = session.Id,
+            Connection = session.Attached.Connection,
+            Position = new StreamPosition(stage[1].Directory, session.Attached.Run, 1),
+        }.WriteHeader(vote);
         vote.Byte(session.Attached.Member);
         vote.Byte(1);
         vote.UInt64(0); // the run before this one
@@ -177,12 +192,15 @@ public class OrderedStories
         stage.Street.Hold(stage[2].Door, stage[3].Door);
         stage[3].HeldAt = stage.Last;
         stage[3].Follows = false;
-        stage.Street.Until(() =>
-        {
-            client.Touch();
-            Assert.Equal(1, stage[1].Sessions.SessionCount);
-            return client.HungUp is not null;
-        }, 2_000);
+        stage.Street.Until(
+            () =>
+            {
+                client.Touch();
+                Assert.Equal(1, stage[1].Sessions.SessionCount);
+                return client.HungUp is not null;
+            },
+            2_000
+        );
         stage.Street.Until(() => stage[1].Sessions.SessionCount == 0, 3_000);
     }
 
@@ -216,7 +234,8 @@ public class OrderedStories
         var stage = Begin();
         var client = stage.Welcome(stage[1]);
         stage[3].HeldAt = stage.Last;
-        for (int i = 0; i < 5; i++) client.Write($"w{i}");
+        for (int i = 0; i < 5; i++)
+            client.Write($"w{i}");
         stage.Street.Until(() => stage[1].Machine.Written.Count == 5);
         stage[3].InstallFrom(stage[1]);
         stage[3].HeldAt = long.MaxValue;

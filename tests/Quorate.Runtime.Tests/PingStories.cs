@@ -45,7 +45,8 @@ public class PingStories
             stage.Street.Run(1);
         }
         Assert.True(IsKept(client, ping));
-        long second = client.Ping(), third = client.Ping();
+        long second = client.Ping(),
+            third = client.Ping();
         stage.Street.Until(() => IsKept(client, third), 100);
         Assert.Equal(["kept " + second, "kept " + third], client.Heard.Where(h => h.StartsWith("kept", StringComparison.Ordinal)).Skip(1));
     }

@@ -4,7 +4,8 @@ namespace Quorate.Runtime.Tests;
 
 public class QuorumChoiceTests
 {
-    private static readonly byte[] s_three = [1, 2, 3], s_six = [1, 2, 3, 4, 5, 6];
+    private static readonly byte[] s_three = [1, 2, 3],
+        s_six = [1, 2, 3, 4, 5, 6];
 
     [Theory]
     [InlineData("majority", 3, "")]
@@ -30,7 +31,11 @@ public class QuorumChoiceTests
     public void It_becomes_part_of_the_list_that_is_formed()
     {
         var choice = QuorumChoice.Parse("zones:1=a,2=a,3=b*2", s_three, out _)!;
-        var list = new BootstrapRecord(1, choice.ApplyTo([.. s_three.Select(id => new ConfiguredMember(new ReplicaId(id), id, true, "h:" + id))]), "multi-paxos");
+        var list = new BootstrapRecord(
+            1,
+            choice.ApplyTo([.. s_three.Select(id => new ConfiguredMember(new ReplicaId(id), id, true, "h:" + id))]),
+            "multi-paxos"
+        );
         var back = BootstrapRecord.Decode(list.Encode())!;
         Assert.Equal(QuorumKind.Zones, back.Configuration.Rule.Kind);
         Assert.Equal([(1, 0), (1, 0), (2, 1)], back.Members.Select(m => ((int)m.Weight, (int)m.Zone)));

@@ -43,5 +43,13 @@ public sealed class RecoveryEpochsTests
     }
 
     private static GroupRow GroupOf(string protocol) =>
-        new() { Name = "orders", State = GroupState.Listed, Protocol = protocol, PartitionCount = 1, Replicas = 3, Epoch = 1 };
+        new()
+        {
+            Name = "orders",
+            State = GroupState.Listed,
+            Protocol = protocol,
+            PartitionCount = 1,
+            Replicas = 3,
+            Epoch = 1,
+        };
 }

@@ -23,7 +23,8 @@ public class RegisterStories
 
     private void StartThree()
     {
-        for (byte id = 1; id <= 3; id++) Start(id, 1, 2, 3);
+        for (byte id = 1; id <= 3; id++)
+            Start(id, 1, 2, 3);
         _street.Until(() => _all.TrueForAll(static m => m.Resident.Member.Serving));
     }
 
@@ -31,8 +32,11 @@ public class RegisterStories
     private string? Ask(int at, ChangeKind kind, string value = "")
     {
         (AnswerKind Kind, RegisterResult? Result)? answer = null;
-        _all[at].Kind.Registers.Change(new RegisterChange(kind, "key", Payload.Of(Encoding.UTF8.GetBytes(value))).Encode(),
-            (answered, result) => answer = (answered, answered == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null));
+        _all[at]
+            .Kind.Registers.Change(
+                new RegisterChange(kind, "key", Payload.Of(Encoding.UTF8.GetBytes(value))).Encode(),
+                (answered, result) => answer = (answered, answered == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)
+            );
         _street.Until(() => answer is not null);
         Assert.Equal(AnswerKind.Value, answer!.Value.Kind);
         return answer.Value.Result is { Outcome: RegisterOutcome.Done } done ? Encoding.UTF8.GetString(done.Value.Span) : null;
@@ -53,7 +57,8 @@ public class RegisterStories
         for (int at = 0; at < 3; at++)
         {
             Ask(at, ChangeKind.Write, $"of {at}");
-            for (int reader = 0; reader < 3; reader++) Assert.Equal($"of {at}", Ask(reader, ChangeKind.Read));
+            for (int reader = 0; reader < 3; reader++)
+                Assert.Equal($"of {at}", Ask(reader, ChangeKind.Read));
         }
     }
 

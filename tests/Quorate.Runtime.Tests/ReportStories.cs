@@ -11,15 +11,20 @@ public class ReportStories
     private sealed class Bare : SessionConnection
     {
         public override void OnHandshake(in AttachResult result) { }
+
         public override void BeforeApply() { }
+
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result) { }
+
         public override void OnSynced(long token) { }
+
         public override void Disconnect(string reason) { }
     }
 
     private static void TouchOften(SessionNode at, SessionClient as_, int count)
     {
-        for (int i = 0; i < count; i++) at.Sessions.Touch(new Bare { Session = as_.Session, Number = as_.Number });
+        for (int i = 0; i < count; i++)
+            at.Sessions.Touch(new Bare { Session = as_.Session, Number = as_.Number });
     }
 
     /// <summary>600,000 touches are 9.6 MB, and a frame holds 8 MiB: one frame of them all broke the member.</summary>
@@ -83,7 +88,8 @@ public class ReportStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var (stayed, _) = Moved(stage, 25_000);
-        foreach (var client in stayed) client.Touch();
+        foreach (var client in stayed)
+            client.Touch();
         stage.Street.Until(() => stayed.TrueForAll(c => c.HungUp is not null), 1000);
         Assert.True(stage[2].Sessions.Serving);
         stage.Street.Until(() => stage[2].Sessions.PendingKeepAlives == 0, 1000);

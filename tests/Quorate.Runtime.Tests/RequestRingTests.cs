@@ -25,7 +25,8 @@ public class RequestRingTests
             else
             {
                 var bytes = new byte[1 + random.Below(random.Chance(0.01) ? 30_000 : 200)];
-                for (int i = 0; i < bytes.Length; i += 7) bytes[i] = (byte)random.Next();
+                for (int i = 0; i < bytes.Length; i += 7)
+                    bytes[i] = (byte)random.Next();
                 int cut = (int)random.Below(bytes.Length + 1);
                 Assert.Equal(first + model.Count, ring.Add(CommandKind.Write, bytes.AsSpan(0, cut), bytes.AsSpan(cut), null));
                 model.Enqueue(bytes);
@@ -34,6 +35,7 @@ public class RequestRingTests
             Assert.Equal(first, ring.FirstNumber);
         }
         Assert.Equal(model.Sum(b => (long)b.Length), ring.Bytes);
-        foreach (var expected in model) Assert.Equal(expected, ring.BytesOf(ring[first++]).ToArray());
+        foreach (var expected in model)
+            Assert.Equal(expected, ring.BytesOf(ring[first++]).ToArray());
     }
 }

@@ -25,12 +25,13 @@ public class RingStories
         public List<string> Heard { get; } = [];
         public string Ring => string.Join(' ', Deliveries.Ring?.Members ?? []);
 
-        public static string Told(RingDelivery d) => d.Kind switch
-        {
-            DeliveryKind.Message => $"{d.From.Value}: {Encoding.UTF8.GetString(d.Message.Span)}",
-            DeliveryKind.Transitional => $"together {string.Join(' ', d.Members.Select(m => m.Value))}",
-            _ => $"ring {string.Join(' ', d.Members.Select(m => m.Value))}",
-        };
+        public static string Told(RingDelivery d) =>
+            d.Kind switch
+            {
+                DeliveryKind.Message => $"{d.From.Value}: {Encoding.UTF8.GetString(d.Message.Span)}",
+                DeliveryKind.Transitional => $"together {string.Join(' ', d.Members.Select(m => m.Value))}",
+                _ => $"ring {string.Join(' ', d.Members.Select(m => m.Value))}",
+            };
     }
 
     private readonly Street _street = new();
@@ -39,7 +40,8 @@ public class RingStories
     {
         Listener[] all = [.. Enumerable.Range(1, members).Select(i => new Listener(_street, (byte)i, members, safe))];
         UntilRing(all);
-        foreach (var one in all) one.Heard.Clear();
+        foreach (var one in all)
+            one.Heard.Clear();
         return all;
     }
 
@@ -66,7 +68,8 @@ public class RingStories
         var all = RingOf(3, safe);
         int answers = 0;
         for (int i = 0; i < 50; i++)
-            foreach (var one in all) one.Deliveries.Send(Encoding.UTF8.GetBytes($"{i}"), d => answers += d ? 1 : 0);
+            foreach (var one in all)
+                one.Deliveries.Send(Encoding.UTF8.GetBytes($"{i}"), d => answers += d ? 1 : 0);
         _street.Until(() => answers == 150 && all.All(o => o.Heard.Count == 150));
         Assert.Equal(all[0].Heard, all[1].Heard);
         Assert.Equal(all[0].Heard, all[2].Heard);
@@ -77,8 +80,10 @@ public class RingStories
     public void Each_side_of_a_partition_has_a_ring_and_they_become_one_again()
     {
         var all = RingOf(5);
-        Listener[] few = all[..2], many = all[2..];
-        foreach (var (a, b) in few.SelectMany(a => many.Select(b => (a, b)))) _street.Hold(a.Door, b.Door);
+        Listener[] few = all[..2],
+            many = all[2..];
+        foreach (var (a, b) in few.SelectMany(a => many.Select(b => (a, b))))
+            _street.Hold(a.Door, b.Door);
         UntilRing(few);
         UntilRing(many);
         Send(few[1], "few");
@@ -87,7 +92,8 @@ public class RingStories
         Assert.Equal(["together 1 2", "ring 1 2", "2: few"], few[0].Heard.TakeLast(3));
         Assert.Equal(["together 3 4 5", "ring 3 4 5", "3: many"], many[2].Heard.TakeLast(3));
 
-        foreach (var (a, b) in few.SelectMany(a => many.Select(b => (a, b)))) _street.Mend(a.Door, b.Door);
+        foreach (var (a, b) in few.SelectMany(a => many.Select(b => (a, b))))
+            _street.Mend(a.Door, b.Door);
         UntilRing(all);
         Send(all[4], "all");
         _street.Until(() => all.All(o => o.Heard.Contains("5: all")));
@@ -118,7 +124,8 @@ public class RingStories
     public void Too_much_at_once_is_refused_and_the_rest_is_delivered()
     {
         var all = RingOf(2);
-        int delivered = 0, refused = 0;
+        int delivered = 0,
+            refused = 0;
         for (int i = 0; i < 200; i++)
             all[0].Deliveries.Send(new byte[1_000_000], d => _ = d ? delivered++ : refused++);
         _street.Until(() => delivered + refused == 200);

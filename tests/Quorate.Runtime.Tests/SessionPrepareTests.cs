@@ -6,7 +6,8 @@ namespace Quorate.Runtime.Tests;
 /// <summary>sessions.md §2 and §4.2: every number becomes exactly one entry that counts, judged over the applied table and what is pending.</summary>
 public class SessionPrepareTests
 {
-    private const ulong Directory = 77, Run = 3;
+    private const ulong Directory = 77,
+        Run = 3;
     private static readonly ClusterConfiguration s_members = new([new ConfiguredMember(new ReplicaId(1), Directory, true, "a:1")]);
     private readonly SessionTable _table = new();
     private readonly EchoMachine _machine = new();
@@ -90,7 +91,7 @@ public class SessionPrepareTests
         var session = _table.Add(1, 4000, 9, new Attachment(1, Run, 10));
         Take(CommandKind.Attach, 1, session.Id, 11, Handshake(9));
         Take(CommandKind.Empty, 2, 0, 0);
-        _prepare.OnApplied();                 // the attach is in the state now
+        _prepare.OnApplied(); // the attach is in the state now
         session.Attached = new Attachment(1, Run, 11);
         Assert.Equal(1, _machine.Released);
         Assert.Equal(CommandKind.Write, Take(CommandKind.Write, 3, session.Id, 11));
@@ -113,10 +114,12 @@ public class SessionPrepareTests
         Take(CommandKind.Write, 5, session.Id, 11);
         Take(CommandKind.Close, 6, session.Id, 11);
         _prepare.PrepareSweep([1], 0, new ByteWriter());
-        const long epoch = 5L << 32, next = 6L << 32;
+        const long epoch = 5L << 32,
+            next = 6L << 32;
         Assert.Equal([epoch + 2, epoch + 4, next + 1, next + 3], _machine.Foreseen);
 
-        for (int i = 0; i < 6; i++) _prepare.OnApplied();
+        for (int i = 0; i < 6; i++)
+            _prepare.OnApplied();
         Assert.Equal(next + 4, Sweep()); // what is prepared counts, not what is applied
         _prepare.Open(6);
         _table.OpenTerm(9, true);
@@ -132,7 +135,8 @@ public class SessionPrepareTests
     [Fact]
     public void The_table_survives_its_own_bytes()
     {
-        for (int i = 0; i < 50; i++) _table.Add((byte)(1 + i % 3), 4000 + i, (UInt128)i << 70, new Attachment(1, Run, i));
+        for (int i = 0; i < 50; i++)
+            _table.Add((byte)(1 + i % 3), 4000 + i, (UInt128)i << 70, new Attachment(1, Run, i));
         _table.Remove(_table.Sessions[7]);
         _table.Attach(_table.Sessions[11], new Attachment(2, Run, 99), 7000);
         _table.Advance(3, new StreamPosition(5, 6, 7));
@@ -150,8 +154,10 @@ public class SessionPrepareTests
 
         // In parts it comes to the same.
         var parts = new SessionTable();
-        int read = 0, steps = 0;
-        for (; read < bytes.Length; steps++) Assert.True(parts.ReadSome(bytes.Written, ref read, 10));
+        int read = 0,
+            steps = 0;
+        for (; read < bytes.Length; steps++)
+            Assert.True(parts.ReadSome(bytes.Written, ref read, 10));
         Assert.Equal(5, steps);
         Assert.Equal(_table.Digest, parts.Digest);
     }
@@ -167,14 +173,28 @@ public class SessionPrepareTests
         return w.Written.ToArray();
     }
 
-    private CommandKind Take(CommandKind kind, long n, long session, long connection, byte[]? body = null) => Entry(kind, n, session, connection, body).Kind;
+    private CommandKind Take(CommandKind kind, long n, long session, long connection, byte[]? body = null) =>
+        Entry(kind, n, session, connection, body).Kind;
 
-    private AttachStatus TakeAttach(long n, long session, ulong password) => (AttachStatus)Entry(CommandKind.Attach, n, session, 50 + n, Handshake(password)).Body[0];
+    private AttachStatus TakeAttach(long n, long session, ulong password) =>
+        (AttachStatus)Entry(CommandKind.Attach, n, session, 50 + n, Handshake(password)).Body[0];
 
     private Command Entry(CommandKind kind, long n, long session, long connection, byte[]? body)
     {
         var w = new ByteWriter();
-        _prepare.Prepare(1, At(n), new StreamRequest { Kind = kind, Session = session, Connection = connection, Body = body }, 1000, w);
+        _prepare.Prepare(
+            1,
+            At(n),
+            new StreamRequest
+            {
+                Kind = kind,
+                Session = session,
+                Connection = connection,
+                Body = body,
+            },
+            1000,
+            w
+        );
         return Command.Read(w.Written.ToArray());
     }
 
@@ -194,15 +214,26 @@ public class SessionPrepareTests
         }
 
         public void PrepareSessionEnd(long sequence, long session) => Ended.Add(session);
+
         public void ReleasePending(long sequence) => Released = sequence;
+
         public void ResetPending() => Released = 0;
-        public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result) => result.Bytes(transaction);
+
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result) =>
+            result.Bytes(transaction);
+
         public void ApplySessionEnd(in ApplyContext context, long session, IApplySink sink) { }
+
         public void BeginSnapshot(ByteWriter firstSlice) { }
+
         public bool WriteSnapshotSlice(int bytes, ByteWriter into) => true;
+
         public void AbandonSnapshot() { }
+
         public void BeginRestore() { }
+
         public bool RestoreSlice(ReadOnlySpan<byte> slice) => true;
+
         public bool EndRestore() => true;
     }
 }

@@ -21,7 +21,8 @@ public class SliceStories
         var leader = stage.Leader;
         var (leaving, staying) = (stage.Welcome(leader), stage.Welcome(leader));
         long session = leaving.Session;
-        foreach (var r in stage.Residents) r.Machine.EndTurns = 20;
+        foreach (var r in stage.Residents)
+            r.Machine.EndTurns = 20;
         ulong term = leader.Member.Status.Term;
         leaving.Close();
         staying.Write("after");
@@ -32,7 +33,8 @@ public class SliceStories
             {
                 applying |= r.Member.Sessions.IsApplying;
                 Assert.Equal(r.Machine.Ended.Count > 0, r.Machine.Ended.Contains(session));
-                if (r.Machine.Ended.Count == 0) Assert.Empty(r.Machine.Written);
+                if (r.Machine.Ended.Count == 0)
+                    Assert.Empty(r.Machine.Written);
             }
             return stage.Residents.TrueForAll(r => r.Machine.Written.Count == 1);
         });

@@ -16,7 +16,8 @@ public class StreamStories
         {
             client.Write($"w{i}");
             stage.Street.Run(i % 3);
-            if (i is 10 or 25 or 40) stage.Lead(stage[i % 2 + 1]);
+            if (i is 10 or 25 or 40)
+                stage.Lead(stage[i % 2 + 1]);
         }
         stage.Street.Until(() => stage[3].Machine.Written.Count >= 50);
         stage.Street.Run(200);
@@ -66,7 +67,8 @@ public class StreamStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
         stage.MayPropose = 0;
-        for (int i = 0; i < 200; i++) client.Write($"w{i}");
+        for (int i = 0; i < 200; i++)
+            client.Write($"w{i}");
         stage.Street.Run(300);
         Assert.Empty(stage[1].Machine.Written);
         stage.MayPropose = 64 * 1024 * 1024;
@@ -85,7 +87,8 @@ public class StreamStories
         {
             client.Write($"w{i}");
             stage.Street.Run(2);
-            if (i % 9 == 0) stage.Street.Cut(stage[1].Door, stage[2].Door);
+            if (i % 9 == 0)
+                stage.Street.Cut(stage[1].Door, stage[2].Door);
         }
         stage.Street.Until(() => stage[2].Machine.Written.Count >= 100);
         stage.Street.Run(200);
@@ -130,7 +133,8 @@ public class StreamStories
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
         stage.Street.Hold(stage[1].Door, stage[2].Door);
-        for (int i = 0; i < 20; i++) client.Write(new string('x', 1_000));
+        for (int i = 0; i < 20; i++)
+            client.Write(new string('x', 1_000));
         Assert.InRange(stage[2].Sessions.WindowBytes, 20_000, 21_000);
         stage[2].MayServeUntil = -10_000_000;
         stage.Street.Run(50);
@@ -283,7 +287,8 @@ public class StreamStories
         var stage = new SessionStage();
         stage.Lead(stage[1]);
         var client = stage.Welcome(stage[2]);
-        for (int i = 0; i < 9; i++) client.Write($"w{i}");
+        for (int i = 0; i < 9; i++)
+            client.Write($"w{i}");
         stage.Street.Until(() => client.Unapplied == 0);
         var all = stage.Configuration;
         stage.Change(all.Without(stage[2].Id));

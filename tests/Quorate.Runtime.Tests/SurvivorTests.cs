@@ -9,7 +9,12 @@ namespace Quorate.Runtime.Tests;
 /// <summary>What of a survivor's log becomes a new cluster's state.</summary>
 public class SurvivorTests : IEventLog
 {
-    private static readonly StorageOptions s_options = new() { DataDirectory = "/data", Self = new ReplicaId(1), EntriesAreVotes = true };
+    private static readonly StorageOptions s_options = new()
+    {
+        DataDirectory = "/data",
+        Self = new ReplicaId(1),
+        EntriesAreVotes = true,
+    };
 
     /// <summary>
     /// Multi-Paxos. 1 The leader of ballot 2 writes "one" into slot 2, and "lost" and "rests on lost" into 3 and 4; this member votes for
@@ -20,8 +25,13 @@ public class SurvivorTests : IEventLog
     public void Votes_of_an_older_ballot_are_taken_as_far_as_they_rest_on_what_is_there()
     {
         var disk = new SimDisk(1);
-        Write(disk, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"), Of(1, "older"),
-            Of(2, "rests on lost"));
+        Write(
+            disk,
+            new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])),
+            Of(2, "one"),
+            Of(1, "older"),
+            Of(2, "rests on lost")
+        );
         var machine = new ListMachine();
         using var held = MemberStore.Hold(disk, s_options);
         using var survivor = Survivor.Read(disk, Survivor.Find(disk, "/data", null), machine, this);
@@ -80,21 +90,26 @@ public class SurvivorTests : IEventLog
     {
         var disk = new SimDisk(1);
         Write(disk, StorageLevel.Mapped, new Entry(EntryKind.TermOpened, Payload.Of([1, 2, 0, 0, 0, 0, 0, 0, 0])), Of(2, "one"));
-        foreach (string path in disk.Paths.ToArray()) disk.Open(path, create: false).Sync(); // the system wrote it all by itself
-        foreach (string directory in new[] { "/", "/data", "/data/mapped" }) disk.SyncDirectory(directory);
+        foreach (string path in disk.Paths.ToArray())
+            disk.Open(path, create: false).Sync(); // the system wrote it all by itself
+        foreach (string directory in new[] { "/", "/data", "/data/mapped" })
+            disk.SyncDirectory(directory);
         disk.Crash();
         var no = Assert.Throws<StorageRefusal>(() => Survivor.Find(disk, "/data", null));
         Assert.Contains("the machine has restarted since", no.Message, StringComparison.Ordinal);
     }
 
-    void IEventLog.Log(LogEvent kind, int level, string text)
-    {
-    }
+    void IEventLog.Log(LogEvent kind, int level, string text) { }
 
     private static Entry Of(ulong term, string text)
     {
         var w = new ByteWriter();
-        new Command { Kind = CommandKind.Sweep, Term = term, Stamp = 1 }.WriteHeader(w);
+        new Command
+        {
+            Kind = CommandKind.Sweep,
+            Term = term,
+            Stamp = 1,
+        }.WriteHeader(w);
         w.Bytes(System.Text.Encoding.UTF8.GetBytes(text));
         return new Entry(EntryKind.Command, Payload.Of(w.Written.ToArray()));
     }
@@ -104,8 +119,9 @@ public class SurvivorTests : IEventLog
     private void Write(SimDisk disk, StorageLevel level, params Entry[] entries)
     {
         using var store = MemberStore.Open(disk, s_options with { Level = level }, new SimSeed(1), this);
-        var members = Enumerable.Range(1, 3).Select(i =>
-            new ConfiguredMember(new ReplicaId((byte)i), i == 1 ? store.Identity.Directory : (ulong)i, true, $"m{i}:1"));
+        var members = Enumerable
+            .Range(1, 3)
+            .Select(i => new ConfiguredMember(new ReplicaId((byte)i), i == 1 ? store.Identity.Directory : (ulong)i, true, $"m{i}:1"));
         var formed = new BootstrapRecord(1, new ClusterConfiguration(members), "multi-paxos");
         store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         var box = new Outbox();

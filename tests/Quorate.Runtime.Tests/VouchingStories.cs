@@ -33,7 +33,12 @@ public class VouchingStories
         stage[Liar].Door.Die(); // the test speaks in its place
         ulong directory = stage[Liar].Directory;
         var attach = new ByteWriter();
-        new Command { Kind = CommandKind.Request, Member = Liar, Position = new StreamPosition(directory, 1, 1) }.WriteHeader(attach);
+        new Command
+        {
+            Kind = CommandKind.Request,
+            Member = Liar,
+            Position = new StreamPosition(directory, 1, 1),
+        }.WriteHeader(attach);
         StreamRequest.WriteHeader(attach.Take(StreamRequest.HeaderBytes), CommandKind.Attach, client.Session, 9);
         attach.Int32(30_000);
         attach.Bytes(Hash([.. client.Password, Liar]));
@@ -41,7 +46,14 @@ public class VouchingStories
         for (int i = 0; i < 2; i++)
         {
             var vouch = new ByteWriter();
-            new Command { Kind = CommandKind.Vouch, Member = Liar, Session = client.Session, Connection = 9, Position = new StreamPosition(directory, 1, 0) }.WriteHeader(vouch);
+            new Command
+            {
+                Kind = CommandKind.Vouch,
+                Member = Liar,
+                Session = client.Session,
+                Connection = 9,
+                Position = new StreamPosition(directory, 1, 0),
+            }.WriteHeader(vouch);
             vouch.Byte(Liar);
             stage.Append(EntryKind.Command, vouch.Written.ToArray());
         }

@@ -16,7 +16,8 @@ public class BackgroundThrottleTests
     [InlineData(BackgroundPace.Backup, 0, 45)] // only until the journal counts as idle
     public void A_segment_is_delayed_only_while_the_journal_is_busy_and_far_behind(object pace, int bytesPerStep, int expectedMillis)
     {
-        long slept = 0, written = 0;
+        long slept = 0,
+            written = 0;
         BackgroundThrottle throttle = null!;
         throttle = new BackgroundThrottle(millis =>
         {
@@ -24,7 +25,8 @@ public class BackgroundThrottleTests
             throttle.Update((BackgroundPace)pace, written += bytesPerStep);
         });
         throttle.Update((BackgroundPace)pace, 0);
-        for (int i = 0; i < 64; i++) throttle.Pause(Mebibyte);
+        for (int i = 0; i < 64; i++)
+            throttle.Pause(Mebibyte);
         Assert.Equal(expectedMillis, slept);
     }
 

@@ -9,12 +9,18 @@ public class FileDiskTests
     [Fact]
     public void A_first_start_with_full_segments_is_quick_and_serves_before_the_spare_ones_are_made()
     {
-        using var g = new Ground(StorageLevel.Disk, simulated: false, segmentBytes: Limits.SegmentBytes, maxEntryBytes: Limits.MaxEntryBytes);
+        using var g = new Ground(
+            StorageLevel.Disk,
+            simulated: false,
+            segmentBytes: Limits.SegmentBytes,
+            maxEntryBytes: Limits.MaxEntryBytes
+        );
         var watch = Stopwatch.StartNew();
         g.Open();
         long opened = watch.ElapsedMilliseconds;
         var ticket = g.Append(1, 1, "a");
-        while (g.Log.Durable < ticket && watch.ElapsedMilliseconds < 10_000) g.Pump(100);
+        while (g.Log.Durable < ticket && watch.ElapsedMilliseconds < 10_000)
+            g.Pump(100);
         Assert.Equal(ticket, g.Log.Durable);
         Assert.True(opened < 5_000, $"{opened} ms");
         Console.WriteLine($"first start: opened after {opened} ms, first write durable after {watch.ElapsedMilliseconds} ms");
@@ -58,14 +64,18 @@ public class FileDiskTests
             disk.SyncDirectory(directory);
             Assert.Equal(["a"], disk.List(directory));
             Assert.Equal(["b"], disk.ListDirectories(directory));
-            using (disk.Lock(directory)) Assert.Equal(DiskFailure.Locked, Assert.Throws<DiskException>(() => disk.Lock(directory)).Failure);
+            using (disk.Lock(directory))
+                Assert.Equal(DiskFailure.Locked, Assert.Throws<DiskException>(() => disk.Lock(directory)).Failure);
             disk.Lock(directory).Dispose();
-            for (int i = 0; i < 3; i++) disk.Submit(i % 2 == 0 ? DiskQueue.Journal : DiskQueue.Background, new Failing(i == 1));
+            for (int i = 0; i < 3; i++)
+                disk.Submit(i % 2 == 0 ? DiskQueue.Journal : DiskQueue.Background, new Failing(i == 1));
             var done = new List<DiskWork>();
             for (int i = 0; i < 2_000 && done.Count < 3; i++)
             {
-                if (disk.TryComplete(out var work)) done.Add(work);
-                else Thread.Sleep(1);
+                if (disk.TryComplete(out var work))
+                    done.Add(work);
+                else
+                    Thread.Sleep(1);
             }
             Assert.Equal(1, done.Count(w => w.Failure is not null));
             // A work is there to be taken before its bell rings.
@@ -94,7 +104,8 @@ public class FileDiskTests
                     random.NextBytes(bytes);
                     expected.AddRange(bytes);
                     bytes.CopyTo(file.Take(length));
-                    if (length == 70) continue; // goes with the next ones
+                    if (length == 70)
+                        continue; // goes with the next ones
                     file.Write();
                     byte[] now = File.ReadAllBytes(path);
                     Assert.Equal(expected, now.Take(expected.Count));
@@ -152,7 +163,8 @@ public class FileDiskTests
     {
         public override void Run(IDisk disk)
         {
-            if (fail) throw new DiskException(DiskFailure.Broken, "told to");
+            if (fail)
+                throw new DiskException(DiskFailure.Broken, "told to");
         }
     }
 }

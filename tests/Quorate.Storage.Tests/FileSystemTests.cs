@@ -15,7 +15,9 @@ public sealed class FileSystemTests : IDisposable
     public void New_directories_and_files_are_private(bool portable)
     {
         using var disk = new FileDisk(static () => { }, portable);
-        string data = Path.Join(_directory, "data"), root = Path.Join(data, "disk"), file = Path.Join(root, "segment");
+        string data = Path.Join(_directory, "data"),
+            root = Path.Join(data, "disk"),
+            file = Path.Join(root, "segment");
         disk.CreateDirectory(root);
         disk.Open(file, create: true).Dispose();
         Assert.Equal(("700", "700", "600"), (ModeOf(data), ModeOf(root), ModeOf(file)));

@@ -16,7 +16,8 @@ public class FootprintTests
         Assert.True(g.Log.SnapshotDue(stateBytes: 0));
 
         before = table.ScannedEntries;
-        for (int turn = 0; turn < 100; turn++) Assert.False(g.Log.SnapshotDue(stateBytes: 1024 * 1024));
+        for (int turn = 0; turn < 100; turn++)
+            Assert.False(g.Log.SnapshotDue(stateBytes: 1024 * 1024));
         Assert.Equal(before, table.ScannedEntries);
     }
 
@@ -53,7 +54,8 @@ public class FootprintTests
         g.Open();
         for (int batch = 0; batch < 2; batch++)
         {
-            for (int i = 0; i < 400; i++) g.Append(g.Log.Map.Last + 1, 1, new string('e', 3_000));
+            for (int i = 0; i < 400; i++)
+                g.Append(g.Log.Map.Last + 1, 1, new string('e', 3_000));
             g.Settle();
         }
         Assert.True(g.Log.HasInMemory(1, 800));
@@ -80,7 +82,8 @@ public class FootprintTests
         var entries = Enumerable.Repeat(new Entry(EntryKind.Command, Payload.Of(new byte[8])), 1_000).ToArray();
         Append(38);
         var timing = new SnapshotTiming();
-        const long Short = SnapshotTiming.ShortReplay, Few = SnapshotTiming.QuietEntries;
+        const long Short = SnapshotTiming.ShortReplay,
+            Few = SnapshotTiming.QuietEntries;
         Assert.False(IsDue(0, Short));
         Assert.False(IsDue(1_000_000, Short));
         timing = new SnapshotTiming();
@@ -132,7 +135,8 @@ public class FootprintTests
         {
             using var g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: segmentBytes, maxEntryBytes: EntryBytes);
             var journal = g.Open().Journal;
-            for (int partition = 1; partition <= 256; partition++) journal.Partition(partition);
+            for (int partition = 1; partition <= 256; partition++)
+                journal.Partition(partition);
             return journal.Partitions.Count;
         }
     }
@@ -151,13 +155,15 @@ public class FootprintTests
         }
         journal.ReleasesSurplus = true;
         g.LogBegin(last, 1, g.Snapshot(last, 1, "s").Identity);
-        for (int i = 0; i < 20; i++) g.Pump(100_000);
+        for (int i = 0; i < 20; i++)
+            g.Pump(100_000);
         Assert.Equal((1, Journal.MinSpares), journal.Segments);
         Assert.Equal(EntryRead.Here, journal.Partition(1).Read(1, out var moved));
         Assert.Equal("idle"u8, moved.Payload);
 
         long written = journal.BytesWritten;
-        for (int i = 0; i < 20; i++) g.Pump(100_000);
+        for (int i = 0; i < 20; i++)
+            g.Pump(100_000);
         Assert.Equal(written, journal.BytesWritten);
     }
 

@@ -18,7 +18,8 @@ public sealed class TestSeed(ulong seed) : IRandomSource
 
     public void Fill(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_prng.Next();
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)_prng.Next();
     }
 }
 
@@ -29,7 +30,16 @@ internal sealed class Ground : IDisposable
     private readonly FileDisk? _fileDisk;
     private readonly Dictionary<int, Outbox> _outboxes = [];
 
-    public Ground(StorageLevel level, bool simulated, ulong seed = 1, int segmentBytes = 128 * 1024, int maxEntryBytes = 8 * 1024, bool portable = false, string? directory = null, long recentBytes = 256 * 1024)
+    public Ground(
+        StorageLevel level,
+        bool simulated,
+        ulong seed = 1,
+        int segmentBytes = 128 * 1024,
+        int maxEntryBytes = 8 * 1024,
+        bool portable = false,
+        string? directory = null,
+        long recentBytes = 256 * 1024
+    )
     {
         Seed = new TestSeed(seed);
         if (simulated)
@@ -79,7 +89,8 @@ internal sealed class Ground : IDisposable
 
     public void Kill()
     {
-        if (Sim is not null) Sim.Kill();
+        if (Sim is not null)
+            Sim.Kill();
         else
         {
             Settle();
@@ -101,26 +112,37 @@ internal sealed class Ground : IDisposable
         while (Now < until && Store.Failed is null)
         {
             Pump(Sim is not null ? 500 : 200);
-            if (Sim is null) Thread.Sleep(1);
-            if (Store.Journal.IsQuiet && !Store.Snapshots.IsBusy && Store.Journal.Segments.Spare >= 2 && (Sim?.NextDue ?? Instant.Never) == Instant.Never) return;
-            if (Store.Journal.LowSpace && Store.Journal.IsQuiet && !Store.Snapshots.IsBusy) return;
+            if (Sim is null)
+                Thread.Sleep(1);
+            if (
+                Store.Journal.IsQuiet
+                && !Store.Snapshots.IsBusy
+                && Store.Journal.Segments.Spare >= 2
+                && (Sim?.NextDue ?? Instant.Never) == Instant.Never
+            )
+                return;
+            if (Store.Journal.LowSpace && Store.Journal.IsQuiet && !Store.Snapshots.IsBusy)
+                return;
         }
     }
 
     public Outbox Box(int partition = 0)
     {
-        if (!_outboxes.TryGetValue(partition, out var box)) _outboxes.Add(partition, box = new Outbox());
+        if (!_outboxes.TryGetValue(partition, out var box))
+            _outboxes.Add(partition, box = new Outbox());
         return box;
     }
 
     public void Hand(int partition = 0)
     {
         var box = Box(partition);
-        foreach (ref readonly var v in box.Actions) Store.Journal.Partition(partition).Gather(v, box.EntriesOf(v));
+        foreach (ref readonly var v in box.Actions)
+            Store.Journal.Partition(partition).Gather(v, box.EntriesOf(v));
         box.Clear();
     }
 
-    public Ticket Append(long first, ulong term, params string[] texts) => AppendTo(0, first, term, [.. texts.Select(t => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(t))))]);
+    public Ticket Append(long first, ulong term, params string[] texts) =>
+        AppendTo(0, first, term, [.. texts.Select(t => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(t))))]);
 
     public Ticket AppendTo(int partition, long first, ulong term, params Entry[] entries)
     {
@@ -143,7 +165,8 @@ internal sealed class Ground : IDisposable
     public SnapshotEvent Snapshot(long index, ulong term, params string[] slices)
     {
         var writer = Store.Snapshots.BeginWrite(0, new SnapshotIdentity(index, term, (ulong)index * 31));
-        foreach (string s in slices) writer.Append(System.Text.Encoding.UTF8.GetBytes(s));
+        foreach (string s in slices)
+            writer.Append(System.Text.Encoding.UTF8.GetBytes(s));
         writer.Finish(slices.Length);
         return NextEvent();
     }
@@ -152,9 +175,11 @@ internal sealed class Ground : IDisposable
     {
         for (int i = 0; i < 20_000; i++)
         {
-            if (Store.Snapshots.TryTakeEvent(out var e)) return e;
+            if (Store.Snapshots.TryTakeEvent(out var e))
+                return e;
             Pump(500);
-            if (Sim is null) Thread.Sleep(1);
+            if (Sim is null)
+                Thread.Sleep(1);
         }
         throw new InvalidOperationException("no event");
     }
@@ -166,7 +191,8 @@ internal sealed class Ground : IDisposable
         var raw = ReadAll(stream, () =>
         {
             Pump(500);
-            if (Sim is null) Thread.Sleep(1);
+            if (Sim is null)
+                Thread.Sleep(1);
         });
         stream.End();
         return raw;
@@ -178,8 +204,10 @@ internal sealed class Ground : IDisposable
         for (int at = 0, rounds = 0; at < raw.Length && rounds < 20_000; rounds++)
         {
             int count = stream.Read(at, raw.AsSpan(at, Math.Min(1000, raw.Length - at)));
-            if (count == BodyStream.Gone) throw new InvalidOperationException($"the body ends at {at}");
-            if (count == BodyStream.Later) pump();
+            if (count == BodyStream.Gone)
+                throw new InvalidOperationException($"the body ends at {at}");
+            if (count == BodyStream.Later)
+                pump();
             at += count;
         }
         return raw;
@@ -195,8 +223,10 @@ internal sealed class Ground : IDisposable
 
     public void Dispose()
     {
-        if (Sim is null) Store?.Dispose();
+        if (Sim is null)
+            Store?.Dispose();
         _fileDisk?.Dispose();
-        if (_temp is not null) Directory.Delete(_temp, recursive: true);
+        if (_temp is not null)
+            Directory.Delete(_temp, recursive: true);
     }
 }

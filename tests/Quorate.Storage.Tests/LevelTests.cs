@@ -3,15 +3,16 @@ namespace Quorate.Storage.Tests;
 /// <summary>One suite, run at three levels and over both disks (DESIGN §2): behind one contract.</summary>
 public class LevelTests
 {
-    public static TheoryData<object, bool, bool> Grounds => new()
-    {
-        { StorageLevel.Memory, true, false },
-        { StorageLevel.Mapped, true, false },
-        { StorageLevel.Disk, true, false },
-        { StorageLevel.Mapped, false, false },
-        { StorageLevel.Disk, false, false },
-        { StorageLevel.Disk, false, true },
-    };
+    public static TheoryData<object, bool, bool> Grounds =>
+        new()
+        {
+            { StorageLevel.Memory, true, false },
+            { StorageLevel.Mapped, true, false },
+            { StorageLevel.Disk, true, false },
+            { StorageLevel.Mapped, false, false },
+            { StorageLevel.Disk, false, false },
+            { StorageLevel.Disk, false, true },
+        };
 
     [Theory, MemberData(nameof(Grounds))]
     public void Entries_are_readable_at_once_and_durable_after_a_later_pump(object level, bool simulated, bool portable)
@@ -49,14 +50,16 @@ public class LevelTests
     [Theory, MemberData(nameof(Grounds))]
     public void A_kill_forgets_nothing_that_was_durable(object level, bool simulated, bool portable)
     {
-        if ((StorageLevel)level == StorageLevel.Memory) return; // holds only what the process holds
+        if ((StorageLevel)level == StorageLevel.Memory)
+            return; // holds only what the process holds
         using var g = new Ground((StorageLevel)level, simulated, portable: portable);
         g.Open();
         g.Vote(7, 2);
         for (int i = 1; i <= 300; i++)
         {
             g.Append(i, 7, $"entry {i}");
-            if (i % 7 == 0) g.Pump(200);
+            if (i % 7 == 0)
+                g.Pump(200);
         }
         g.Settle();
         g.KillAndOpen();
@@ -64,7 +67,8 @@ public class LevelTests
         Assert.Equal(new Promise(7, 2, 14), r.Promise);
         Assert.Equal(300, r.Log.Last);
         Assert.Equal(7ul, r.Log.LastTerm);
-        for (int i = 1; i <= 300; i++) Assert.Equal($"entry {i}", g.Read(i));
+        for (int i = 1; i <= 300; i++)
+            Assert.Equal($"entry {i}", g.Read(i));
         g.Append(301, 8, "next");
         g.Settle();
         g.KillAndOpen();
@@ -79,7 +83,8 @@ public class LevelTests
         g.Open();
         var c = new ClusterConfiguration([new(new ReplicaId(1), 5, true, "h:1")]);
         g.AppendTo(0, 1, 1, new Entry(EntryKind.Configuration, Payload.Of(c.Encode())));
-        for (int i = 2; i <= 100; i++) g.Append(i, 1, new string('x', 3000));
+        for (int i = 2; i <= 100; i++)
+            g.Append(i, 1, new string('x', 3000));
         g.Settle();
         string big = new('s', 3_000_000);
         var e = g.Snapshot(90, 1, "first", big, "", "last");
@@ -91,15 +96,18 @@ public class LevelTests
             g.Pump(100);
         }
         g.Settle();
-        if ((StorageLevel)level != StorageLevel.Memory) g.KillAndOpen();
+        if ((StorageLevel)level != StorageLevel.Memory)
+            g.KillAndOpen();
         var r = g.Log.Recover(new ReplicaId(1), 1);
         Assert.Equal(80, r.Log.BeginIndex);
         Assert.Equal(300, r.Log.Last);
-        if ((StorageLevel)level != StorageLevel.Memory) Assert.Equal(90, r.Snapshot.Index);
+        if ((StorageLevel)level != StorageLevel.Memory)
+            Assert.Equal(90, r.Snapshot.Index);
         Assert.Equal(1, Assert.Single(r.Configurations).Index);
         var reader = g.Store.Snapshots.OpenForRestore(g.Store.Snapshots.Newest(0));
         var slices = new List<string>();
-        while (reader.ReadSlice(out var s)) slices.Add(System.Text.Encoding.UTF8.GetString(s));
+        while (reader.ReadSlice(out var s))
+            slices.Add(System.Text.Encoding.UTF8.GetString(s));
         Assert.False(reader.Failed);
         Assert.Equal(["first", big, "", "last"], slices);
         Assert.Equal(c.ToString(), reader.Configuration!.Configuration.ToString());
@@ -110,7 +118,8 @@ public class LevelTests
     {
         using var from = new Ground((StorageLevel)level, simulated, seed: 3, portable: portable);
         from.Open();
-        for (int i = 1; i <= 50; i++) from.Append(i, 2, "e" + i);
+        for (int i = 1; i <= 50; i++)
+            from.Append(i, 2, "e" + i);
         from.Settle();
         from.Snapshot(40, 2, "state");
         var body = from.Store.Snapshots.Newest(0);
@@ -120,7 +129,8 @@ public class LevelTests
         g.Open();
         g.Append(1, 1, "stale");
         var receiver = g.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length);
-        for (int at = 0; at < raw.Length; at += 1000) receiver.Append(raw.AsSpan(at, Math.Min(1000, raw.Length - at)));
+        for (int at = 0; at < raw.Length; at += 1000)
+            receiver.Append(raw.AsSpan(at, Math.Min(1000, raw.Length - at)));
         receiver.Finish();
         var e = g.NextEvent();
         Assert.Equal(SnapshotEventKind.Received, e.Kind);
@@ -128,7 +138,8 @@ public class LevelTests
         g.Hand();
         g.Append(41, 3, "new");
         g.Settle();
-        if ((StorageLevel)level != StorageLevel.Memory) g.KillAndOpen();
+        if ((StorageLevel)level != StorageLevel.Memory)
+            g.KillAndOpen();
         Assert.Equal(40, g.Log.Map.BeginIndex);
         Assert.Equal("new", g.Read(41));
         var reader = g.Store.Snapshots.OpenForRestore(g.Store.Snapshots.Newest(0));

@@ -21,7 +21,8 @@ public sealed class LogLimitTests
         var log = g.Store.Journal.Partition(partition);
         g.AppendTo(partition, log.Map.Last + 1, 1, EntryOf(bytes));
         g.Pump(10);
-        if (!shortens || log.WantedFirst <= log.Map.First) return;
+        if (!shortens || log.WantedFirst <= log.Map.First)
+            return;
         g.Box(partition).PersistLogBegin(log.WantedFirst - 1, 1, new SnapshotIdentity(log.Map.Last, 1, 0));
         g.Hand(partition);
     }
@@ -48,7 +49,8 @@ public sealed class LogLimitTests
     public void A_log_in_memory_that_is_not_shortened_counts_from_twice_the_limit_until_it_is()
     {
         using var g = OpenInMemory();
-        for (int i = 0; i < 1_000; i++) Write(g, 0, 4_000, shortens: false);
+        for (int i = 0; i < 1_000; i++)
+            Write(g, 0, 4_000, shortens: false);
         Assert.InRange(g.Store.Journal.ExcessBytes, Limit, 6 * Limit);
         Write(g, 0, 4_000);
         g.Pump(10);
@@ -61,7 +63,8 @@ public sealed class LogLimitTests
         using var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Options = g.Options with { MaxEntries = 100 };
         g.Open();
-        for (int i = 0; i < 100; i++) Write(g, i < 10 ? 1 : 0, 8, shortens: false);
+        for (int i = 0; i < 100; i++)
+            Write(g, i < 10 ? 1 : 0, 8, shortens: false);
         g.Pump(200_000);
         Assert.Equal(0, g.Log.WantedFirst);
         Write(g, 0, 8, shortens: false);
@@ -86,7 +89,8 @@ public sealed class LogLimitTests
         {
             g.KillAndOpen();
             Assert.Equal(40UL, g.Log.Promise.Term);
-            for (int index = 1; index <= 40; index++) Assert.Equal($"entry {index}", g.Read(index));
+            for (int index = 1; index <= 40; index++)
+                Assert.Equal($"entry {index}", g.Read(index));
         }
     }
 }

@@ -43,8 +43,11 @@ public static class Arrows
                 continue;
             }
             var document = XDocument.Parse(xml);
-            foreach (string name in Includes(document, "ProjectReference").Select(r => Path.GetFileNameWithoutExtension(r.Replace('\\', '/'))))
-                if (!allowed.Contains(name)) breaches.Add(new Breach(project, "may not know " + name));
+            foreach (
+                string name in Includes(document, "ProjectReference").Select(r => Path.GetFileNameWithoutExtension(r.Replace('\\', '/')))
+            )
+                if (!allowed.Contains(name))
+                    breaches.Add(new Breach(project, "may not know " + name));
             document.Descendants("ItemGroup").Where(g => (string?)g.Attribute("Condition") == "'$(TargetFramework)' == 'net8.0'").Remove();
             if (!s_mayUsePackages.Contains(project))
                 foreach (string name in Includes(document, "PackageReference").Where(name => (project, name) != s_decompressor))
@@ -55,7 +58,8 @@ public static class Arrows
 
     /// <summary>All the projects of src/.</summary>
     public static IEnumerable<(string Project, string Xml)> Projects() =>
-        Directory.EnumerateFiles(House.PathOf("src"), "*.csproj", SearchOption.AllDirectories)
+        Directory
+            .EnumerateFiles(House.PathOf("src"), "*.csproj", SearchOption.AllDirectories)
             .Select(p => (Path.GetFileNameWithoutExtension(p), File.ReadAllText(p)))
             .OrderBy(p => p.Item1, StringComparer.Ordinal);
 
@@ -71,16 +75,27 @@ public class ArrowTests
     [Fact]
     public void A_protocol_that_knows_the_storage_is_seen()
     {
-        var breach = Assert.Single(Arrows.Judge([("Quorate.Protocols", """
-            <Project><ItemGroup><ProjectReference Include="../Quorate.Kernel/Quorate.Kernel.csproj" />
-            <ProjectReference Include="..\Quorate.Storage\Quorate.Storage.csproj" /></ItemGroup></Project>
-            """)]));
+        var breach = Assert.Single(
+            Arrows.Judge([
+                (
+                    "Quorate.Protocols",
+                    """
+                    <Project><ItemGroup><ProjectReference Include="../Quorate.Kernel/Quorate.Kernel.csproj" />
+                    <ProjectReference Include="..\Quorate.Storage\Quorate.Storage.csproj" /></ItemGroup></Project>
+                    """
+                ),
+            ])
+        );
         Assert.Equal("Quorate.Protocols: may not know Quorate.Storage", breach.ToString());
     }
 
     [Fact]
     public void A_package_in_the_kernel_is_seen() =>
-        Assert.Single(Arrows.Judge([("Quorate.Kernel", """<Project><ItemGroup><PackageReference Include="Newtonsoft.Json" /></ItemGroup></Project>""")]));
+        Assert.Single(
+            Arrows.Judge([
+                ("Quorate.Kernel", """<Project><ItemGroup><PackageReference Include="Newtonsoft.Json" /></ItemGroup></Project>"""),
+            ])
+        );
 
     [Fact]
     public void A_room_that_the_design_does_not_name_is_seen() => Assert.Single(Arrows.Judge([("Quorate.Utilities", "<Project />")]));

@@ -18,7 +18,8 @@ public sealed partial class Chapters
         foreach (var page in House.Files("docs", ".md"))
         {
             string name = page.Name == "docs/design/README.md" ? Design : Path.GetFileName(page.Name);
-            if (page.IsIn("docs/design/") || page.IsIn("docs/protocols/")) chapters.Add(name, page.Text);
+            if (page.IsIn("docs/design/") || page.IsIn("docs/protocols/"))
+                chapters.Add(name, page.Text);
         }
         return chapters;
     }
@@ -33,7 +34,8 @@ public sealed partial class Chapters
     public void Add(string page, string text)
     {
         var places = new HashSet<string>(StringComparer.Ordinal);
-        string section = "", rows = "";
+        string section = "",
+            rows = "";
         foreach (string line in text.Split('\n'))
         {
             if (Heading().Match(line) is { Success: true } heading)
@@ -42,23 +44,32 @@ public sealed partial class Chapters
                 places.Add(Key(section, ""));
                 Label(places, section, heading.Groups["label"].Value);
             }
-            else if (line.StartsWith('#')) section = "";
+            else if (line.StartsWith('#'))
+                section = "";
             if (Marked().Match(line) is { Success: true } marked)
-                foreach (Capture label in marked.Groups["label"].Captures) Label(places, section, label.Value);
-            if (!line.StartsWith('|')) rows = "";
-            else if (line.StartsWith("| bug |", StringComparison.Ordinal)) rows = "bug ";
-            else if (line.StartsWith("| race |", StringComparison.Ordinal)) rows = "race ";
+                foreach (Capture label in marked.Groups["label"].Captures)
+                    Label(places, section, label.Value);
+            if (!line.StartsWith('|'))
+                rows = "";
+            else if (line.StartsWith("| bug |", StringComparison.Ordinal))
+                rows = "bug ";
+            else if (line.StartsWith("| race |", StringComparison.Ordinal))
+                rows = "race ";
             if (rows.Length > 0 && Row().Match(line) is { Success: true } row)
-                foreach (Capture number in row.Groups["number"].Captures) places.Add(Key("", rows + number.Value));
+                foreach (Capture number in row.Groups["number"].Captures)
+                    places.Add(Key("", rows + number.Value));
         }
-        if (places.Count > 0) _places[page] = places;
+        if (places.Count > 0)
+            _places[page] = places;
     }
 
     /// <summary>"§17 H4" is found whether H4 has a heading of its own or stands in a list of §17 or of a section below it.</summary>
     private static void Label(HashSet<string> places, string section, string label)
     {
-        if (label.Length == 0) return;
-        for (string at = section; at.Length > 0; at = at[..Math.Max(0, at.LastIndexOf('.'))]) places.Add(Key(at, label));
+        if (label.Length == 0)
+            return;
+        for (string at = section; at.Length > 0; at = at[..Math.Max(0, at.LastIndexOf('.'))])
+            places.Add(Key(at, label));
     }
 
     private static string Key(string section, string label) => section + " " + label;

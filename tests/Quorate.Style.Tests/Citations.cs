@@ -15,12 +15,16 @@ public static partial class Citations
         string[] lines = source.Text.Split('\n');
         for (int i = 0; i < lines.Length; i++)
         {
-            string line = lines[i], where = $"{source.Name}:{i + 1}";
-            foreach (Match match in Cited().Matches(line)) JudgeOne(where, match, chapters, breaches);
-            if (Context(line, i > 0 ? lines[i - 1] : "") is { } named) context = [.. named.Where(chapters.Knows)];
+            string line = lines[i],
+                where = $"{source.Name}:{i + 1}";
+            foreach (Match match in Cited().Matches(line))
+                JudgeOne(where, match, chapters, breaches);
+            if (Context(line, i > 0 ? lines[i - 1] : "") is { } named)
+                context = [.. named.Where(chapters.Knows)];
             foreach (Match match in Bare().Matches(line))
             {
-                string section = match.Groups["section"].Value, label = match.Groups["label"].Value;
+                string section = match.Groups["section"].Value,
+                    label = match.Groups["label"].Value;
                 if (context.Length > 0 && !context.Any(page => chapters.Has(page, section, label)))
                     breaches.Add(new Breach(where, $"{string.Join(" or ", context)} has no {match.Value}"));
             }
@@ -30,7 +34,8 @@ public static partial class Citations
 
     private static void JudgeOne(string where, Match match, Chapters chapters, List<Breach> breaches)
     {
-        string page = match.Groups["page"].Value, section = "";
+        string page = match.Groups["page"].Value,
+            section = "";
         if (!chapters.Knows(page))
         {
             breaches.Add(new Breach(where, page + " is no page below docs/ with numbered sections"));
@@ -38,14 +43,17 @@ public static partial class Citations
         }
         foreach (Match part in Part().Matches(match.Groups["list"].Value))
         {
-            if (part.Groups["section"].Success) section = part.Groups["section"].Value;
+            if (part.Groups["section"].Success)
+                section = part.Groups["section"].Value;
             string label = part.Groups["label"].Value;
-            if (!chapters.Has(page, section, label)) breaches.Add(new Breach(where, $"{page} has no §{section} {label}".TrimEnd()));
+            if (!chapters.Has(page, section, label))
+                breaches.Add(new Breach(where, $"{page} has no §{section} {label}".TrimEnd()));
         }
         foreach (Capture number in match.Groups["number"].Captures)
         {
             string row = match.Groups["what"].Value + " " + number.Value;
-            if (!chapters.Has(page, "", row)) breaches.Add(new Breach(where, $"{page} has no {row}"));
+            if (!chapters.Has(page, "", row))
+                breaches.Add(new Breach(where, $"{page} has no {row}"));
         }
     }
 
@@ -56,25 +64,43 @@ public static partial class Citations
     private static string[]? Context(string line, string before)
     {
         bool head = line.StartsWith('#') || (line.StartsWith('|') && !before.StartsWith('|'));
-        if (head) return [.. Page().Matches(line).Select(m => m.Value)];
+        if (head)
+            return [.. Page().Matches(line).Select(m => m.Value)];
         return line.Length == 0 && before.StartsWith('|') ? [] : null;
     }
 
     /// <summary>What may cite: sources, scripts, pages. This file's own examples are none.</summary>
     public static IEnumerable<Source> Citing() =>
-        new[] { "src", "tests", "bench", "docs", "samples" }.SelectMany(folder => House.Files(folder, ".cs", ".md", ".txt", ".csproj"))
-            .Concat(House.Files("", ".md", ".props")).Where(s => s.Name != "tests/Quorate.Style.Tests/Citations.cs");
+        new[] { "src", "tests", "bench", "docs", "samples" }
+            .SelectMany(folder => House.Files(folder, ".cs", ".md", ".txt", ".csproj"))
+            .Concat(House.Files("", ".md", ".props"))
+            .Where(s => s.Name != "tests/Quorate.Style.Tests/Citations.cs");
 
-    private const string Name = @"(?:[A-Za-z][\w-]*\.md|\bDESIGN)", Number = @"(?<number>\d+[a-z]?'?)";
-    private const string Section = @"§ ?(?<section>\d+(?:\.\d+)*)", Label = @"(?<label>[A-Z]\d+'?)(?!\w)";
+    private const string Name = @"(?:[A-Za-z][\w-]*\.md|\bDESIGN)",
+        Number = @"(?<number>\d+[a-z]?'?)";
+    private const string Section = @"§ ?(?<section>\d+(?:\.\d+)*)",
+        Label = @"(?<label>[A-Z]\d+'?)(?!\w)";
     private const string Begin = @"[`)]?,? ?(?=§ ?\d|(?:bug|race)s? \d)";
     private const string More = "(?:(?:,|;| and| to| or)? (?:" + Section + "|" + Label + "))*";
 
     [GeneratedRegex(Name)]
     private static partial Regex Page();
 
-    [GeneratedRegex("(?<page>" + Name + ")" + Begin + "(?<list>" + Section + More + ")?" +
-        "(?:,? ?(?<what>bug|race)s? " + Number + "(?:(?:,| and| to) " + Number + ")*)?")]
+    [GeneratedRegex(
+        "(?<page>"
+            + Name
+            + ")"
+            + Begin
+            + "(?<list>"
+            + Section
+            + More
+            + ")?"
+            + "(?:,? ?(?<what>bug|race)s? "
+            + Number
+            + "(?:(?:,| and| to) "
+            + Number
+            + ")*)?"
+    )]
     private static partial Regex Cited();
 
     [GeneratedRegex(Section + "|" + Label)]

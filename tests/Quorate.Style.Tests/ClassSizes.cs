@@ -21,7 +21,8 @@ public static class ClassSizes
             var root = CSharpSyntaxTree.ParseText(source.Text).GetRoot();
             foreach (var type in root.DescendantNodes(node => node is not TypeDeclarationSyntax).OfType<TypeDeclarationSyntax>())
             {
-                if (source.IsIn("src/Quorate.Protocols/") && IsProtocolCore(type.Identifier.Text)) continue;
+                if (source.IsIn("src/Quorate.Protocols/") && IsProtocolCore(type.Identifier.Text))
+                    continue;
                 string name = $"{(type.Parent as BaseNamespaceDeclarationSyntax)?.Name}.{type.Identifier.Text}";
                 sizes[name] = sizes.GetValueOrDefault(name) + type.DescendantTokens().Select(LineOf).Distinct().Count();
             }
@@ -41,10 +42,14 @@ public class ClassSizeTests
     {
         string list = House.PathOf("tests", "Quorate.Style.Tests", "large-classes.txt");
         var large = ClassSizes.FindLarge(House.Sources("src"));
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllLines(list, large.Select(c => $"{c.Value} {c.Key}"));
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllLines(list, large.Select(c => $"{c.Value} {c.Key}"));
         var allowed = LongLines.Read(File.ReadAllText(list));
-        Verdict.None([.. large.Where(c => c.Value > allowed.GetValueOrDefault(c.Key))
-            .Select(c => new Breach(c.Key, $"has {c.Value} lines of code; move one of its jobs into a class of its own"))]);
+        Verdict.None([
+            .. large
+                .Where(c => c.Value > allowed.GetValueOrDefault(c.Key))
+                .Select(c => new Breach(c.Key, $"has {c.Value} lines of code; move one of its jobs into a class of its own")),
+        ]);
     }
 
     [Theory]
@@ -54,8 +59,11 @@ public class ClassSizeTests
     [InlineData("src/Quorate.Protocols", "RaftCore", ClassSizes.MaxLines + 1, false)]
     public void Partial_files_are_added_up(string folder, string name, int lines, bool isLarge)
     {
-        Source Part(int size) => new($"{folder}/{name}.{size}.cs",
-            $"partial class {name} {{\n{string.Concat(Enumerable.Repeat("// comment\n\nint x;\n", size - 2))}}}");
+        Source Part(int size) =>
+            new(
+                $"{folder}/{name}.{size}.cs",
+                $"partial class {name} {{\n{string.Concat(Enumerable.Repeat("// comment\n\nint x;\n", size - 2))}}}"
+            );
 
         Assert.Equal(isLarge, ClassSizes.FindLarge([Part(100), Part(lines - 100)]).Count > 0);
     }

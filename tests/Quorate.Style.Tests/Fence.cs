@@ -14,45 +14,95 @@ public sealed class Fence
     /// <summary>Whole namespaces whose every member is a door to the world or to chance.</summary>
     private static readonly string[] s_namespaces =
     [
-        "System.Threading", "System.Threading.Tasks", "System.Threading.Channels", "System.Threading.Tasks.Sources", "System.Timers", "System.Collections.Concurrent",
-        "System.Net.Sockets", "System.Net.Http", "System.Net.Security", "System.IO.Pipes", "System.IO.Pipelines",
+        "System.Threading",
+        "System.Threading.Tasks",
+        "System.Threading.Channels",
+        "System.Threading.Tasks.Sources",
+        "System.Timers",
+        "System.Collections.Concurrent",
+        "System.Net.Sockets",
+        "System.Net.Http",
+        "System.Net.Security",
+        "System.IO.Pipes",
+        "System.IO.Pipelines",
     ];
 
     private static readonly string[] s_types =
     [
-        "System.DateTime", "System.DateTimeOffset", "System.TimeZoneInfo", "System.TimeProvider", "System.Diagnostics.Stopwatch", "System.Diagnostics.Process", "System.Random", "System.HashCode",
-        "System.Security.Cryptography.RandomNumberGenerator", "System.IO.File", "System.IO.FileStream", "System.IO.FileInfo", "System.IO.Directory", "System.IO.DirectoryInfo", "System.IO.RandomAccess",
-        "System.Net.Dns", "System.Console", "System.Runtime.CompilerServices.RuntimeHelpers",
+        "System.DateTime",
+        "System.DateTimeOffset",
+        "System.TimeZoneInfo",
+        "System.TimeProvider",
+        "System.Diagnostics.Stopwatch",
+        "System.Diagnostics.Process",
+        "System.Random",
+        "System.HashCode",
+        "System.Security.Cryptography.RandomNumberGenerator",
+        "System.IO.File",
+        "System.IO.FileStream",
+        "System.IO.FileInfo",
+        "System.IO.Directory",
+        "System.IO.DirectoryInfo",
+        "System.IO.RandomAccess",
+        "System.Net.Dns",
+        "System.Console",
+        "System.Runtime.CompilerServices.RuntimeHelpers",
     ];
 
     private static readonly string[] s_members =
     [
-        "System.Environment.TickCount", "System.Environment.TickCount64", "System.Environment.ProcessId", "System.Environment.MachineName", "System.Environment.GetEnvironmentVariable",
-        "System.Environment.CurrentManagedThreadId", "System.Guid.NewGuid", "System.Guid.CreateVersion7", "System.Buffers.ArrayPool.Shared", "System.Buffers.MemoryPool.Shared", "string.GetHashCode",
+        "System.Environment.TickCount",
+        "System.Environment.TickCount64",
+        "System.Environment.ProcessId",
+        "System.Environment.MachineName",
+        "System.Environment.GetEnvironmentVariable",
+        "System.Environment.CurrentManagedThreadId",
+        "System.Guid.NewGuid",
+        "System.Guid.CreateVersion7",
+        "System.Buffers.ArrayPool.Shared",
+        "System.Buffers.MemoryPool.Shared",
+        "string.GetHashCode",
         "System.GC.AllocateUninitializedArray", // what the heap held before; a flight recorder copies buffers whole
     ];
 
     private static readonly string[] s_hashContainers =
     [
-        "System.Collections.Generic.Dictionary", "System.Collections.Generic.HashSet", "System.Collections.Generic.Dictionary.KeyCollection", "System.Collections.Generic.Dictionary.ValueCollection",
-        "System.Collections.Generic.IDictionary", "System.Collections.Generic.IReadOnlyDictionary", "System.Collections.Generic.ISet", "System.Collections.Generic.IReadOnlySet",
-        "System.Collections.Frozen.FrozenDictionary", "System.Collections.Frozen.FrozenSet", "System.Collections.Immutable.ImmutableDictionary", "System.Collections.Immutable.ImmutableHashSet", "System.Collections.Hashtable",
+        "System.Collections.Generic.Dictionary",
+        "System.Collections.Generic.HashSet",
+        "System.Collections.Generic.Dictionary.KeyCollection",
+        "System.Collections.Generic.Dictionary.ValueCollection",
+        "System.Collections.Generic.IDictionary",
+        "System.Collections.Generic.IReadOnlyDictionary",
+        "System.Collections.Generic.ISet",
+        "System.Collections.Generic.IReadOnlySet",
+        "System.Collections.Frozen.FrozenDictionary",
+        "System.Collections.Frozen.FrozenSet",
+        "System.Collections.Immutable.ImmutableDictionary",
+        "System.Collections.Immutable.ImmutableHashSet",
+        "System.Collections.Hashtable",
     ];
 
     private static readonly string[] s_mutable =
     [
-        "System.Collections.Generic.List", "System.Collections.Generic.Dictionary", "System.Collections.Generic.HashSet", "System.Collections.Generic.Queue", "System.Collections.Generic.Stack",
-        "System.Collections.Generic.SortedDictionary", "System.Collections.Generic.SortedSet", "System.Text.StringBuilder", "Quorate.Kernel.ByteWriter", "Quorate.Kernel.PayloadChunks",
+        "System.Collections.Generic.List",
+        "System.Collections.Generic.Dictionary",
+        "System.Collections.Generic.HashSet",
+        "System.Collections.Generic.Queue",
+        "System.Collections.Generic.Stack",
+        "System.Collections.Generic.SortedDictionary",
+        "System.Collections.Generic.SortedSet",
+        "System.Text.StringBuilder",
+        "Quorate.Kernel.ByteWriter",
+        "Quorate.Kernel.PayloadChunks",
     ];
 
     /// <summary>Who may stand outside, and why. A file's name and the words of the breach that it is excused for.</summary>
-    private static readonly (string File, string What, string Why)[] s_excused =
-    [
-    ];
+    private static readonly (string File, string What, string Why)[] s_excused = [];
 
     private static readonly MetadataReference[] s_references =
     [
-        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+            .Split(Path.PathSeparator)
             .Where(p => !Path.GetFileName(p).StartsWith("Quorate", StringComparison.Ordinal))
             .Select(p => MetadataReference.CreateFromFile(p)),
     ];
@@ -73,24 +123,55 @@ public sealed class Fence
     /// <summary>The places that may use clocks, threads, files, sockets and randomness. The client's Core/ folder is not exempt.</summary>
     private static readonly string[] s_exempt =
     [
-        "Quorate/", "Quorate.Client/", "Quorate.AspNetCore/", "Quorate.DistributedLock/", "Quorate.Cli/", "Quorate.Commands/",
-        "Quorate.Lab/", "Quorate.Kernel/TurnParts.cs", "Quorate.Wire/Tls/", "Quorate.Storage/FileSystem/", "Quorate.Transport/Sockets/",
-        "Quorate.Transport/Tls/", "Quorate.Runtime/Recorder/Capture/", "Quorate.Runtime/Signatures/Cryptography/",
+        "Quorate/",
+        "Quorate.Client/",
+        "Quorate.AspNetCore/",
+        "Quorate.DistributedLock/",
+        "Quorate.Cli/",
+        "Quorate.Commands/",
+        "Quorate.Lab/",
+        "Quorate.Kernel/TurnParts.cs",
+        "Quorate.Wire/Tls/",
+        "Quorate.Storage/FileSystem/",
+        "Quorate.Transport/Sockets/",
+        "Quorate.Transport/Tls/",
+        "Quorate.Runtime/Recorder/Capture/",
+        "Quorate.Runtime/Signatures/Cryptography/",
     ];
 
     /// <summary>Judges every fenced file among these sources; the others are only seen.</summary>
     public static IReadOnlyList<Breach> Judge(IEnumerable<Source> sources)
     {
         // No rule here asks what may be null, and the compiler would bind every method once more for it.
-        var options = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None)
-            .WithFeatures([new("run-nullable-analysis", "never")]);
+        var options = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None).WithFeatures([
+            new("run-nullable-analysis", "never"),
+        ]);
         var trees = sources.Select(s => CSharpSyntaxTree.ParseText(s.Text, options, s.Name)).ToList();
         trees.Add(CSharpSyntaxTree.ParseText(GlobalUsings, options, "GlobalUsings.cs"));
-        var compilation = CSharpCompilation.Create("house", trees, s_references, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
+        var compilation = CSharpCompilation.Create(
+            "house",
+            trees,
+            s_references,
+            new CSharpCompilationOptions(
+                OutputKind.DynamicallyLinkedLibrary,
+                allowUnsafe: true,
+                nullableContextOptions: NullableContextOptions.Enable
+            )
+        );
         var fence = new Fence(compilation);
         foreach (var tree in trees)
-            if (tree.FilePath != "GlobalUsings.cs" && IsFenced(tree.FilePath)) fence.JudgeTree(tree);
-        return [.. fence._breaches.Where(b => !s_excused.Any(e => b.Where.StartsWith(e.File, StringComparison.Ordinal) && b.What.Contains(e.What, StringComparison.Ordinal))).Distinct()];
+            if (tree.FilePath != "GlobalUsings.cs" && IsFenced(tree.FilePath))
+                fence.JudgeTree(tree);
+        return
+        [
+            .. fence
+                ._breaches.Where(b =>
+                    !s_excused.Any(e =>
+                        b.Where.StartsWith(e.File, StringComparison.Ordinal) && b.What.Contains(e.What, StringComparison.Ordinal)
+                    )
+                )
+                .Distinct(),
+        ];
     }
 
     private const string GlobalUsings = """
@@ -109,7 +190,8 @@ public sealed class Fence
     private void JudgeName(SimpleNameSyntax name, SemanticModel model)
     {
         var info = model.GetSymbolInfo(name);
-        if (info.Symbol is not null) JudgeSymbol(name, info.Symbol, model);
+        if (info.Symbol is not null)
+            JudgeSymbol(name, info.Symbol, model);
         else if (info.CandidateSymbols.IsEmpty && name.Identifier.Text is not ("var" or "nameof" or "notnull"))
             SayWhatCannotBeSeen(name, model);
     }
@@ -122,12 +204,21 @@ public sealed class Fence
             JudgeKeyword(node, model);
             switch (node)
             {
-                case SimpleNameSyntax name: JudgeName(name, model); break;
-                case ImplicitObjectCreationExpressionSyntax created: JudgeSymbol(created, model.GetSymbolInfo(created).Symbol, model); break;
-                case CommonForEachStatementSyntax loop: JudgeOrder(loop.Expression, model.GetTypeInfo(loop.Expression).Type); break;
-                case SpreadElementSyntax spread: JudgeOrder(spread, model.GetTypeInfo(spread.Expression).Type); break;
+                case SimpleNameSyntax name:
+                    JudgeName(name, model);
+                    break;
+                case ImplicitObjectCreationExpressionSyntax created:
+                    JudgeSymbol(created, model.GetSymbolInfo(created).Symbol, model);
+                    break;
+                case CommonForEachStatementSyntax loop:
+                    JudgeOrder(loop.Expression, model.GetTypeInfo(loop.Expression).Type);
+                    break;
+                case SpreadElementSyntax spread:
+                    JudgeOrder(spread, model.GetTypeInfo(spread.Expression).Type);
+                    break;
             }
-            if (node is ExpressionSyntax expression && MayBeConverted(expression)) JudgeConversion(expression, model);
+            if (node is ExpressionSyntax expression && MayBeConverted(expression))
+                JudgeConversion(expression, model);
         }
     }
 
@@ -135,14 +226,22 @@ public sealed class Fence
     {
         switch (node)
         {
-            case AwaitExpressionSyntax or LockStatementSyntax: Say(node.GetLocation(), node is LockStatementSyntax ? "lock" : "await"); break;
-            case FieldDeclarationSyntax field when field.Modifiers.Any(SyntaxKind.VolatileKeyword): Say(node.GetLocation(), "volatile"); break;
-            case MethodDeclarationSyntax { Modifiers: var m } when m.Any(SyntaxKind.AsyncKeyword): Say(node.GetLocation(), "async"); break;
+            case AwaitExpressionSyntax or LockStatementSyntax:
+                Say(node.GetLocation(), node is LockStatementSyntax ? "lock" : "await");
+                break;
+            case FieldDeclarationSyntax field when field.Modifiers.Any(SyntaxKind.VolatileKeyword):
+                Say(node.GetLocation(), "volatile");
+                break;
+            case MethodDeclarationSyntax { Modifiers: var m } when m.Any(SyntaxKind.AsyncKeyword):
+                Say(node.GetLocation(), "async");
+                break;
             case FieldDeclarationSyntax field when field.Modifiers.Any(SyntaxKind.StaticKeyword):
-                if (!field.Modifiers.Any(SyntaxKind.ConstKeyword)) JudgeStatic(field, model);
+                if (!field.Modifiers.Any(SyntaxKind.ConstKeyword))
+                    JudgeStatic(field, model);
                 break;
             case PropertyDeclarationSyntax { AccessorList: { } accessors } property when property.Modifiers.Any(SyntaxKind.StaticKeyword):
-                if (accessors.Accessors.Any(a => a is { Body: null, ExpressionBody: null } && a.Keyword.IsKind(SyntaxKind.SetKeyword))) Say(node.GetLocation(), "static mutable state: " + property.Identifier.Text);
+                if (accessors.Accessors.Any(a => a is { Body: null, ExpressionBody: null } && a.Keyword.IsKind(SyntaxKind.SetKeyword)))
+                    Say(node.GetLocation(), "static mutable state: " + property.Identifier.Text);
                 break;
         }
     }
@@ -150,13 +249,16 @@ public sealed class Fence
     private void JudgeStatic(FieldDeclarationSyntax field, SemanticModel model)
     {
         string names = string.Join(", ", field.Declaration.Variables.Select(v => v.Identifier.Text));
-        if (!field.Modifiers.Any(SyntaxKind.ReadOnlyKeyword) || s_mutable.Contains(NameOf(model.GetTypeInfo(field.Declaration.Type).Type))) Say(field.GetLocation(), "static mutable state: " + names);
+        if (!field.Modifiers.Any(SyntaxKind.ReadOnlyKeyword) || s_mutable.Contains(NameOf(model.GetTypeInfo(field.Declaration.Type).Type)))
+            Say(field.GetLocation(), "static mutable state: " + names);
     }
 
     private void JudgeSymbol(SyntaxNode node, ISymbol? symbol, SemanticModel model)
     {
-        if (symbol is null or INamespaceSymbol) return;
-        if (node.FirstAncestorOrSelf<UsingDirectiveSyntax>() is not null) return;
+        if (symbol is null or INamespaceSymbol)
+            return;
+        if (node.FirstAncestorOrSelf<UsingDirectiveSyntax>() is not null)
+            return;
         var type = symbol as ITypeSymbol ?? symbol.ContainingType;
         for (var outer = type; outer is not null; outer = outer.ContainingType)
             if (IsOutside(outer))
@@ -167,16 +269,23 @@ public sealed class Fence
         if (symbol is not ITypeSymbol && type is not null)
         {
             string member = (type.SpecialType == SpecialType.System_String ? "string" : NameOf(type)) + "." + symbol.Name;
-            if (s_members.Contains(member)) Say(node.GetLocation(), member);
-            if (symbol.Name == "GetEnumerator") JudgeOrder(node, type);
-            if (symbol is IMethodSymbol { ReducedFrom: not null } && node.Parent is MemberAccessExpressionSyntax access && type.Name == "Enumerable")
+            if (s_members.Contains(member))
+                Say(node.GetLocation(), member);
+            if (symbol.Name == "GetEnumerator")
+                JudgeOrder(node, type);
+            if (
+                symbol is IMethodSymbol { ReducedFrom: not null }
+                && node.Parent is MemberAccessExpressionSyntax access
+                && type.Name == "Enumerable"
+            )
                 JudgeOrder(node, model.GetTypeInfo(access.Expression).Type);
         }
     }
 
     private bool IsOutside(ITypeSymbol type)
     {
-        if (_outside.TryGetValue(type, out bool outside)) return outside;
+        if (_outside.TryGetValue(type, out bool outside))
+            return outside;
         string space = type.ContainingNamespace?.ToDisplayString() ?? "";
         return _outside[type] = s_types.Contains(NameOf(type)) || s_namespaces.Contains(space);
     }
@@ -193,22 +302,41 @@ public sealed class Fence
     private void JudgeConversion(ExpressionSyntax expression, SemanticModel model)
     {
         var info = model.GetTypeInfo(expression);
-        if (info.Type is null || info.ConvertedType is not { TypeKind: TypeKind.Interface } || SymbolEqualityComparer.Default.Equals(info.Type, info.ConvertedType)) return;
-        if (NameOf(info.ConvertedType) is "System.Collections.Generic.IEnumerable" or "System.Collections.IEnumerable" or "System.Collections.Generic.ICollection" or "System.Collections.Generic.IReadOnlyCollection") JudgeOrder(expression, info.Type);
+        if (
+            info.Type is null
+            || info.ConvertedType is not { TypeKind: TypeKind.Interface }
+            || SymbolEqualityComparer.Default.Equals(info.Type, info.ConvertedType)
+        )
+            return;
+        if (
+            NameOf(info.ConvertedType)
+            is "System.Collections.Generic.IEnumerable"
+                or "System.Collections.IEnumerable"
+                or "System.Collections.Generic.ICollection"
+                or "System.Collections.Generic.IReadOnlyCollection"
+        )
+            JudgeOrder(expression, info.Type);
     }
 
     private void JudgeOrder(SyntaxNode node, ITypeSymbol? type)
     {
-        if (type is not null && s_hashContainers.Contains(NameOf(type))) Say(node.GetLocation(), "walks a hash container in its own order: " + type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat));
+        if (type is not null && s_hashContainers.Contains(NameOf(type)))
+            Say(
+                node.GetLocation(),
+                "walks a hash container in its own order: " + type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)
+            );
     }
 
     /// <summary>Namespace and type without type arguments.</summary>
     private string NameOf(ITypeSymbol? type)
     {
-        if (type is null) return "";
-        if (_names.TryGetValue(type, out string? name)) return name;
+        if (type is null)
+            return "";
+        if (_names.TryGetValue(type, out string? name))
+            return name;
         name = type.Name;
-        for (var outer = type.ContainingType; outer is not null; outer = outer.ContainingType) name = outer.Name + "." + name;
+        for (var outer = type.ContainingType; outer is not null; outer = outer.ContainingType)
+            name = outer.Name + "." + name;
         return _names[type] = type.ContainingNamespace is { IsGlobalNamespace: false } space ? space.ToDisplayString() + "." + name : name;
     }
 

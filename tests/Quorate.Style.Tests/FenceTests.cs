@@ -35,7 +35,12 @@ public class FenceTests
     [InlineData("int X() => NoSuchThing.Value;", "the fence cannot see")]
     public void Each_way_over_the_fence_is_seen(string member, string what)
     {
-        var breaches = Fence.Judge([new Source("src/Quorate.Protocols/Raft/Snippet.cs", "namespace Quorate.Protocols.Raft;\npublic class Snippet\n{\n    " + member + "\n}\n")]);
+        var breaches = Fence.Judge([
+            new Source(
+                "src/Quorate.Protocols/Raft/Snippet.cs",
+                "namespace Quorate.Protocols.Raft;\npublic class Snippet\n{\n    " + member + "\n}\n"
+            ),
+        ]);
         Assert.Contains(breaches, b => b.What.Contains(what, StringComparison.Ordinal));
         Assert.All(breaches, b => Assert.StartsWith("src/Quorate.Protocols/Raft/Snippet.cs:4", b.Where));
     }
@@ -55,16 +60,23 @@ public class FenceTests
 
     [Fact]
     public void Lookups_and_sorted_walks_pass() =>
-        Assert.Empty(Fence.Judge([new Source("src/Quorate.Kernel/Snippet.cs", """
-            namespace Quorate.Kernel;
-            class Snippet
-            {
-                private static readonly int[] s_table = [1, 2];
-                private const int Size = 3;
-                private readonly Dictionary<string, int> _rows = [];
-                int X(string key) => _rows.TryGetValue(key, out int row) ? row + _rows.Count + Size + s_table[0] : 0;
-                int Z(string key) => _rows.GetValueOrDefault(key);
-                int Y(SortedDictionary<int, int> rows) { int n = 0; foreach (var row in rows) n += row.Value; return n; }
-            }
-            """)]));
+        Assert.Empty(
+            Fence.Judge([
+                new Source(
+                    "src/Quorate.Kernel/Snippet.cs",
+                    """
+                    namespace Quorate.Kernel;
+                    class Snippet
+                    {
+                        private static readonly int[] s_table = [1, 2];
+                        private const int Size = 3;
+                        private readonly Dictionary<string, int> _rows = [];
+                        int X(string key) => _rows.TryGetValue(key, out int row) ? row + _rows.Count + Size + s_table[0] : 0;
+                        int Z(string key) => _rows.GetValueOrDefault(key);
+                        int Y(SortedDictionary<int, int> rows) { int n = 0; foreach (var row in rows) n += row.Value; return n; }
+                    }
+                    """
+                ),
+            ])
+        );
 }

@@ -11,11 +11,13 @@ public static class House
     public static IReadOnlyList<Source> Sources(string folder)
     {
         var found = new List<Source>();
-        if (!Directory.Exists(PathOf(folder))) return found;
+        if (!Directory.Exists(PathOf(folder)))
+            return found;
         foreach (string path in Directory.EnumerateFiles(PathOf(folder), "*.cs", SearchOption.AllDirectories))
         {
             string name = Path.GetRelativePath(Root, path).Replace('\\', '/');
-            if (IsBuilt(name)) continue;
+            if (IsBuilt(name))
+                continue;
             found.Add(new Source(name, File.ReadAllText(path)));
         }
         found.Sort((a, b) => string.CompareOrdinal(a.Name, b.Name));
@@ -25,12 +27,14 @@ public static class House
     /// <summary>The files with one of these endings below a folder of the checkout; "" for the root alone, without its folders.</summary>
     public static IEnumerable<Source> Files(string folder, params string[] endings)
     {
-        if (!Directory.Exists(PathOf(folder))) yield break;
+        if (!Directory.Exists(PathOf(folder)))
+            yield break;
         var option = folder.Length == 0 ? SearchOption.TopDirectoryOnly : SearchOption.AllDirectories;
         foreach (string path in Directory.EnumerateFiles(PathOf(folder), "*", option).Order(StringComparer.Ordinal))
         {
             string name = Path.GetRelativePath(Root, path).Replace('\\', '/');
-            if (!endings.Contains(Path.GetExtension(name)) || IsBuilt(name)) continue;
+            if (!endings.Contains(Path.GetExtension(name)) || IsBuilt(name))
+                continue;
             yield return new Source(name, File.ReadAllText(path));
         }
     }
@@ -39,7 +43,9 @@ public static class House
     public static string? Read(string name)
     {
         string path = PathOf(name.Split('/'));
-        return File.Exists(path) ? File.ReadAllText(path) : Directory.Exists(path) ? "" : null;
+        return File.Exists(path) ? File.ReadAllText(path)
+            : Directory.Exists(path) ? ""
+            : null;
     }
 
     private static bool IsBuilt(string name) =>
@@ -48,7 +54,8 @@ public static class House
     private static string FindRoot()
     {
         for (string? at = AppContext.BaseDirectory; at is not null; at = Path.GetDirectoryName(at))
-            if (File.Exists(Path.Combine(at, "Quorate.slnx"))) return at;
+            if (File.Exists(Path.Combine(at, "Quorate.slnx")))
+                return at;
         throw new InvalidOperationException("The tests do not stand in a checkout: no Quorate.slnx above " + AppContext.BaseDirectory);
     }
 }

@@ -24,9 +24,16 @@ public static partial class LimitsPage
         foreach (Match match in Constant().Matches(source))
         {
             string name = match.Groups["name"].Value;
-            var field = typeof(Limits).GetField(name, BindingFlags.Public | BindingFlags.Static) ?? throw new InvalidOperationException("Limits." + name + " is not there");
+            var field = typeof(Limits).GetField(name, BindingFlags.Public | BindingFlags.Static)
+                ?? throw new InvalidOperationException("Limits." + name + " is not there");
             long value = Convert.ToInt64(field.GetRawConstantValue(), CultureInfo.InvariantCulture);
-            page.Append("| ").Append(name).Append(" | ").Append(value.ToString("#,0", CultureInfo.InvariantCulture)).Append(" | ").Append(match.Groups["why"].Value.Trim()).Append(" |\n");
+            page.Append("| ")
+                .Append(name)
+                .Append(" | ")
+                .Append(value.ToString("#,0", CultureInfo.InvariantCulture))
+                .Append(" | ")
+                .Append(match.Groups["why"].Value.Trim())
+                .Append(" |\n");
         }
         return page.ToString();
     }
@@ -42,8 +49,10 @@ public class LimitsPageTests
     [Fact]
     public void The_page_of_limits_is_what_the_source_says()
     {
-        string path = House.PathOf("docs", "reference", "limits.md"), page = LimitsPage.Make(Source);
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(path, page);
+        string path = House.PathOf("docs", "reference", "limits.md"),
+            page = LimitsPage.Make(Source);
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(path, page);
         Assert.Equal(page, File.Exists(path) ? File.ReadAllText(path) : "");
     }
 
@@ -51,9 +60,11 @@ public class LimitsPageTests
     public void Every_limit_is_named_with_its_reason()
     {
         string page = LimitsPage.Make(Source);
-        foreach (var field in typeof(Limits).GetFields(BindingFlags.Public | BindingFlags.Static)) Assert.Contains("| " + field.Name + " |", page, StringComparison.Ordinal);
+        foreach (var field in typeof(Limits).GetFields(BindingFlags.Public | BindingFlags.Static))
+            Assert.Contains("| " + field.Name + " |", page, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_changed_number_is_seen() => Assert.NotEqual(LimitsPage.Make(Source), LimitsPage.Make(Source).Replace("4,194,304", "4,194,305", StringComparison.Ordinal));
+    public void A_changed_number_is_seen() =>
+        Assert.NotEqual(LimitsPage.Make(Source), LimitsPage.Make(Source).Replace("4,194,304", "4,194,305", StringComparison.Ordinal));
 }

@@ -12,11 +12,13 @@ public static partial class Links
         foreach (Match match in Link().Matches(page.Text))
         {
             string target = match.Groups["to"].Value;
-            if (target.Contains("://", StringComparison.Ordinal) || target.StartsWith("mailto:", StringComparison.Ordinal)) continue;
+            if (target.Contains("://", StringComparison.Ordinal) || target.StartsWith("mailto:", StringComparison.Ordinal))
+                continue;
             string[] parts = target.Split('#', 2);
             string path = parts[0].Length == 0 ? page.Name : Resolve(folder, parts[0]);
             string? text = path == page.Name ? page.Text : read(path);
-            if (text is null) breaches.Add(new Breach(page.Name, "links to " + target + ", which is not there"));
+            if (text is null)
+                breaches.Add(new Breach(page.Name, "links to " + target + ", which is not there"));
             else if (parts.Length == 2 && !Anchors(text).Contains(parts[1]))
                 breaches.Add(new Breach(page.Name, "links to " + target + ", and no heading is called so"));
         }
@@ -25,16 +27,22 @@ public static partial class Links
 
     /// <summary>What a link may name behind '#': the headings, as GitHub writes them.</summary>
     private static HashSet<string> Anchors(string text) =>
-        [.. Heading().Matches(text).Select(m => m.Groups["text"].Value.Trim().ToLowerInvariant())
-            .Select(title => Dropped().Replace(title, "").Replace(' ', '-'))];
+        [
+            .. Heading()
+                .Matches(text)
+                .Select(m => m.Groups["text"].Value.Trim().ToLowerInvariant())
+                .Select(title => Dropped().Replace(title, "").Replace(' ', '-')),
+        ];
 
     private static string Resolve(string folder, string target)
     {
         var parts = folder.Length == 0 ? [] : folder.Split('/').ToList();
         foreach (string part in target.Split('/'))
         {
-            if (part == ".." && parts.Count > 0) parts.RemoveAt(parts.Count - 1);
-            else if (part is not ("." or "")) parts.Add(part);
+            if (part == ".." && parts.Count > 0)
+                parts.RemoveAt(parts.Count - 1);
+            else if (part is not ("." or ""))
+                parts.Add(part);
         }
         return string.Join('/', parts);
     }

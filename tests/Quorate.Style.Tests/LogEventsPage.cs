@@ -12,20 +12,27 @@ public partial class LogEventsPageTests
     [Fact]
     public void The_page_lists_every_log_event()
     {
-        string path = House.PathOf("docs", "reference", "log-events.md"), page = File.ReadAllText(path), table = CreateTable();
+        string path = House.PathOf("docs", "reference", "log-events.md"),
+            page = File.ReadAllText(path),
+            table = CreateTable();
         int begin = page.IndexOf(Header, StringComparison.Ordinal);
         Assert.True(begin >= 0, "docs/reference/log-events.md has no table of events");
         string expected = page[..begin] + table; // The table ends the page.
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(path, expected);
-        Assert.True(File.ReadAllText(path) == expected, "docs/reference/log-events.md is out of date. To regenerate it: "
-            + "QUORATE_REWRITE=1 dotnet test tests/Quorate.Style.Tests --filter LogEvents");
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(path, expected);
+        Assert.True(
+            File.ReadAllText(path) == expected,
+            "docs/reference/log-events.md is out of date. To regenerate it: "
+                + "QUORATE_REWRITE=1 dotnet test tests/Quorate.Style.Tests --filter LogEvents"
+        );
     }
 
     private static string CreateTable()
     {
         var declaration = new Regex($@"\benum {nameof(LogEvent)}\b(?<body>.*?)\n\}}", RegexOptions.Singleline);
         var source = Assert.Single(House.Files("src", ".cs").Select(file => declaration.Match(file.Text)), match => match.Success);
-        var summaries = Member().Matches(source.Groups["body"].Value)
+        var summaries = Member()
+            .Matches(source.Groups["body"].Value)
             .ToDictionary(m => m.Groups["name"].Value, m => m.Groups["text"].Value);
         var table = new StringBuilder(Header + "|---:|---|---|\n");
         foreach (var kind in Enum.GetValues<LogEvent>())

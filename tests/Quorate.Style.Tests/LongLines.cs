@@ -19,8 +19,10 @@ public static class LongLines
         {
             int count = 0;
             foreach (var line in source.Text.AsSpan().EnumerateLines())
-                if (line.Length > Most) count++;
-            if (count > 0) counts[source.Name] = count;
+                if (line.Length > Most)
+                    count++;
+            if (count > 0)
+                counts[source.Name] = count;
         }
         return counts;
     }
@@ -30,7 +32,8 @@ public static class LongLines
         var breaches = new List<Breach>();
         foreach (var folder in now.GroupBy(file => FolderOf(file.Key)))
         {
-            if (folder.Sum(file => file.Value) <= allowed.Where(file => FolderOf(file.Key) == folder.Key).Sum(file => file.Value)) continue;
+            if (folder.Sum(file => file.Value) <= allowed.Where(file => FolderOf(file.Key) == folder.Key).Sum(file => file.Value))
+                continue;
             foreach (var (name, count) in folder)
                 if (allowed.GetValueOrDefault(name) is var most && count > most)
                     breaches.Add(new Breach(name, $"has {count} lines over {Most} characters, {most} are allowed"));
@@ -41,7 +44,8 @@ public static class LongLines
     public static string Write(SortedDictionary<string, int> counts)
     {
         var text = new StringBuilder("# Lines that are too long, a file: see LongLines.cs. Written by QUORATE_REWRITE=1.\n");
-        foreach (var (name, count) in counts) text.Append(CultureInfo.InvariantCulture, $"{count} {name}\n");
+        foreach (var (name, count) in counts)
+            text.Append(CultureInfo.InvariantCulture, $"{count} {name}\n");
         return text.ToString();
     }
 
@@ -65,7 +69,8 @@ public class LongLinesTests
     public void No_file_has_more_long_lines_than_it_had()
     {
         var now = LongLines.Count(new[] { "src", "tests", "bench", "samples" }.SelectMany(House.Sources));
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(s_list, LongLines.Write(now));
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(s_list, LongLines.Write(now));
         Verdict.None(LongLines.Judge(now, LongLines.Read(File.ReadAllText(s_list))));
     }
 

@@ -13,7 +13,8 @@ public static partial class Tour
             string file = stop.Groups["file"].Value;
             string? text = read(file);
             foreach (string method in stop.Groups["method"].Captures.Select(c => c.Value))
-                if (text is null || !Declares(text, method)) breaches.Add(new Breach("docs/tour.md", $"{file} has no method {method}"));
+                if (text is null || !Declares(text, method))
+                    breaches.Add(new Breach("docs/tour.md", $"{file} has no method {method}"));
         }
         return breaches;
     }

@@ -16,8 +16,10 @@ public static partial class Words
         bool fenced = false;
         for (int i = 0; i < lines.Length; i++)
         {
-            if (lines[i].TrimStart().StartsWith("```", StringComparison.Ordinal)) fenced = !fenced;
-            if (fenced || lines[i].StartsWith("    ", StringComparison.Ordinal)) continue;
+            if (lines[i].TrimStart().StartsWith("```", StringComparison.Ordinal))
+                fenced = !fenced;
+            if (fenced || lines[i].StartsWith("    ", StringComparison.Ordinal))
+                continue;
             if (Avoided().Match(Quoted().Replace(lines[i], "")) is { Success: true } word)
                 breaches.Add(new Breach($"{page.Name}:{i + 1}", $"says \"{word.Value}\"; name the subject, or use the field's term"));
         }
@@ -25,16 +27,25 @@ public static partial class Words
     }
 
     /// <summary>Counts, per project, the lines with such wording in a comment or a string.</summary>
-    public static SortedDictionary<string, int> Count(IEnumerable<Source> sources) => new(
-        sources.SelectMany(source => CommentOrString().Matches(source.Text).Where(text => Avoided().IsMatch(text.Value))
-            .Select(_ => source.Folders[1])).CountBy(project => project).ToDictionary(),
-        StringComparer.Ordinal);
+    public static SortedDictionary<string, int> Count(IEnumerable<Source> sources) =>
+        new(
+            sources
+                .SelectMany(source =>
+                    CommentOrString().Matches(source.Text).Where(text => Avoided().IsMatch(text.Value)).Select(_ => source.Folders[1])
+                )
+                .CountBy(project => project)
+                .ToDictionary(),
+            StringComparer.Ordinal
+        );
 
     public static IEnumerable<Source> Pages() =>
         House.Files("", ".md").Concat(House.Files("docs", ".md")).Concat(House.Files("src", ".md")).Where(p => !p.IsIn("docs/evidence/"));
 
-    [GeneratedRegex(@"\b(he|his|him|whoever|nobody|somebody|liars?|beats?|strands?|pumped|doors?|patience|chores|believ(e|es|ed)"
-        + @"|hangs? up|stands? still|no room|\d a second)\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"\b(he|his|him|whoever|nobody|somebody|liars?|beats?|strands?|pumped|doors?|patience|chores|believ(e|es|ed)"
+            + @"|hangs? up|stands? still|no room|\d a second)\b",
+        RegexOptions.IgnoreCase
+    )]
     private static partial Regex Avoided();
 
     [GeneratedRegex("//.*|\"[^\"\n]* [^\"\n]*\"")]
@@ -54,10 +65,13 @@ public class WordsTests
     {
         string list = House.PathOf("tests", "Quorate.Style.Tests", "wording.txt");
         var now = Words.Count(House.Sources("src"));
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllLines(list, now.Select(p => $"{p.Value} {p.Key}"));
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllLines(list, now.Select(p => $"{p.Value} {p.Key}"));
         var allowed = LongLines.Read(File.ReadAllText(list));
-        Verdict.None([.. now.Where(p => p.Value > allowed.GetValueOrDefault(p.Key))
-            .Select(p => new Breach(p.Key, $"has {p.Value} comments or strings with wording that CONTRIBUTING.md rules out"))]);
+        Verdict.None([
+            .. now.Where(p => p.Value > allowed.GetValueOrDefault(p.Key))
+                .Select(p => new Breach(p.Key, $"has {p.Value} comments or strings with wording that CONTRIBUTING.md rules out")),
+        ]);
     }
 
     [Fact]

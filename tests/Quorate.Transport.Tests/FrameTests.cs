@@ -17,7 +17,8 @@ public sealed class FrameTests
     public void A_frame_reads_back_and_waits_for_its_last_byte()
     {
         var bytes = Whole("hello").Written;
-        for (int n = 0; n < bytes.Length; n++) Assert.Equal(FrameReadResult.Incomplete, Frame.Read(bytes[..n], 100, out _, out _, out _));
+        for (int n = 0; n < bytes.Length; n++)
+            Assert.Equal(FrameReadResult.Incomplete, Frame.Read(bytes[..n], 100, out _, out _, out _));
         Assert.Equal(FrameReadResult.Complete, Frame.Read(bytes, 100, out var kind, out var body, out int size));
         Assert.Equal(FrameKind.Session, kind);
         Assert.True(body.SequenceEqual("hello"u8));
@@ -58,7 +59,8 @@ public sealed class FrameTests
         Frame.Read(writer.Written, 1024, out _, out var body, out _);
         Assert.True(HandshakeMessage.TryRead(body, 1, out var read));
         Assert.Equal(mine, read);
-        for (int n = 0; n < body.Length; n++) Assert.False(HandshakeMessage.TryRead(body[..n], 1, out _));
+        for (int n = 0; n < body.Length; n++)
+            Assert.False(HandshakeMessage.TryRead(body[..n], 1, out _));
 
         writer.Clear();
         (mine with { Format = 2 }).Write(writer, FrameKind.Hello);

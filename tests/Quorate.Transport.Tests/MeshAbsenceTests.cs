@@ -73,7 +73,8 @@ public class MeshAbsenceTests
     {
         var world = new MemoryWorld(5);
         MemoryMember[] members = [world.Add(1, 101, cluster: 0), world.Add(2, 102, cluster: 0), world.Add(3, 103, cluster: 0)];
-        foreach (var member in members) member.Know(members);
+        foreach (var member in members)
+            member.Know(members);
         members[2].Kill();
         world.Run(10 * Second);
         Assert.Empty(members[0].Absences);
@@ -87,7 +88,8 @@ public class MeshAbsenceTests
     {
         var (world, members) = MemoryWorld.Three(6);
         world.Run(Second);
-        foreach (var member in members[..2]) member.Know(members[0], members[1]);
+        foreach (var member in members[..2])
+            member.Know(members[0], members[1]);
         members[2].Kill();
         world.Run(10 * Second);
         Assert.Empty(members[0].Absences);

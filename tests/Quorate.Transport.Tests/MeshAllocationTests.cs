@@ -34,10 +34,12 @@ public sealed class MeshAllocationTests
             Frame.End(bytes, start);
         }
 
-        long allocated = 0, consumed = 0;
+        long allocated = 0,
+            consumed = 0;
         for (int round = 0; round < 200; round++)
         {
-            if (round == 100) allocated = GC.GetAllocatedBytesForCurrentThread();
+            if (round == 100)
+                allocated = GC.GetAllocatedBytesForCurrentThread();
             consumed += incoming.Owner.OnBytes(incoming, bytes.Written);
             for (int i = 0; i < 100; i++)
             {
@@ -57,12 +59,19 @@ public sealed class MeshAllocationTests
         public int Frames { get; private set; }
         public Bare? Dialled { get; private set; }
         public Func<Connection, IConnectionOwner?>? Accept { get; private set; }
+
         public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
+
         public void OnLinkDown(ReplicaId peer) { }
+
         public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body) => ++Frames > 0;
+
         public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
+
         public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) { }
+
         public void OnBulkEnd(Sender from, bool whole) { }
+
         public Connection Connect(string address, IConnectionOwner owner) => Dialled = new Bare { Owner = owner };
 
         public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
@@ -75,9 +84,13 @@ public sealed class MeshAllocationTests
     private sealed class Bare : Connection
     {
         public override bool Reading { get; set; } = true;
+
         public override void Flush() { }
+
         public override void Again() { }
+
         public override void Close() { }
+
         public override void Abort() { }
     }
 }

@@ -20,10 +20,13 @@ public class MeshBulkTests
         public int Read(long offset, Span<byte> into)
         {
             Assert.Null(Delivered);
-            if (offset >= failsAt) return -1;
-            if (laterEach > 0 && ++_asked % laterEach != 0) return 0;
+            if (offset >= failsAt)
+                return -1;
+            if (laterEach > 0 && ++_asked % laterEach != 0)
+                return 0;
             Furthest = Math.Max(Furthest, offset + into.Length);
-            for (int i = 0; i < into.Length; i++) into[i] = At(offset + i);
+            for (int i = 0; i < into.Length; i++)
+                into[i] = At(offset + i);
             return into.Length;
         }
 
@@ -39,7 +42,8 @@ public class MeshBulkTests
     private static void CheckBytes(ReadOnlySpan<byte> bytes)
     {
         for (int i = 0; i < bytes.Length; i++)
-            if (bytes[i] != Body.At(i)) Assert.Fail($"byte {i} differs");
+            if (bytes[i] != Body.At(i))
+                Assert.Fail($"byte {i} differs");
     }
 
     [Fact]
@@ -52,11 +56,18 @@ public class MeshBulkTests
             var first = new Body(3_000_001, "first");
             var second = new Body(0, "empty");
             var third = new Body(300_000, "third");
-            foreach (var body in new[] { first, second, third }) members[0].Mesh.QueueBulk(new ReplicaId(2), body);
+            foreach (var body in new[] { first, second, third })
+                members[0].Mesh.QueueBulk(new ReplicaId(2), body);
             world.Run(5 * Second);
             Assert.Equal([true, true, true], new[] { first, second, third }.Select(body => body.Delivered));
-            Assert.Equal(["body n1 first 3000001", "body n1 empty 0", "body n1 third 300000"], members[1].Heard.Where(word => word.StartsWith("body", StringComparison.Ordinal)));
-            Assert.Equal([(1, true, 3_000_001L), (1, true, 0L), (1, true, 300_000L)], members[1].BodyEnds.Select(end => ((int)end.From, end.Whole, end.Length)));
+            Assert.Equal(
+                ["body n1 first 3000001", "body n1 empty 0", "body n1 third 300000"],
+                members[1].Heard.Where(word => word.StartsWith("body", StringComparison.Ordinal))
+            );
+            Assert.Equal(
+                [(1, true, 3_000_001L), (1, true, 0L), (1, true, 300_000L)],
+                members[1].BodyEnds.Select(end => ((int)end.From, end.Whole, end.Length))
+            );
             CheckBytes(members[1].Bodies[1].Written);
         }
     }
@@ -79,7 +90,7 @@ public class MeshBulkTests
     {
         var (world, members) = MemoryWorld.Three(3, WithKeys);
         world.Run(Second);
-        world.BytesAMilli = 12_500;                                     // 100 Mbit/s: a chunk takes 21 ms
+        world.BytesAMilli = 12_500; // 100 Mbit/s: a chunk takes 21 ms
         var body = new Body(20_000_000, "snapshot");
         members[0].Mesh.QueueBulk(new ReplicaId(2), body);
         var sent = new List<long>();
@@ -92,7 +103,7 @@ public class MeshBulkTests
         Assert.True(body.Delivered);
         var late = members[1].Frames.Zip(sent, (frame, at) => frame.At - at).ToArray();
         Assert.True(late.Max() < 60_000, $"a beat came {late.Max()} us late");
-        Assert.InRange((world.Now - sent[0]) / 1000, 1600, 2600);        // and the link was used: 1.6 s is what it carries
+        Assert.InRange((world.Now - sent[0]) / 1000, 1600, 2600); // and the link was used: 1.6 s is what it carries
     }
 
     [Fact]

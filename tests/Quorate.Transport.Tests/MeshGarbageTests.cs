@@ -10,8 +10,11 @@ public sealed class MeshGarbageTests
     private sealed class Silent : IConnectionOwner
     {
         public bool Closed { get; private set; }
+
         public void OnConnected(Connection connection) { }
+
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => bytes.Length;
+
         public void OnClosed(Connection connection, string reason) => Closed = true;
     }
 
@@ -32,21 +35,23 @@ public sealed class MeshGarbageTests
         return owner;
     }
 
-    public static TheoryData<byte[]> Garbage => new()
-    {
-        "GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray(),
-        new byte[] { 0, 0, 0, 0, 0, 0, 0, 0 },
-        new byte[] { 255, 255, 255, 255 },
-        new byte[] { 5, 0, 0, 0, 1, 2, 3, 4, 8, 1, 2, 3, 4 },
-        new byte[] { 0, 0, 0, 45, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0 },
-    };
+    public static TheoryData<byte[]> Garbage =>
+        new()
+        {
+            "GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray(),
+            new byte[] { 0, 0, 0, 0, 0, 0, 0, 0 },
+            new byte[] { 255, 255, 255, 255 },
+            new byte[] { 5, 0, 0, 0, 1, 2, 3, 4, 8, 1, 2, 3, 4 },
+            new byte[] { 0, 0, 0, 45, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0 },
+        };
 
     [Theory]
     [MemberData(nameof(Garbage))]
     public void A_stranger_is_closed_with_one_note(byte[] bytes)
     {
         var (world, target, stranger) = Stage();
-        for (int i = 0; i < 5; i++) Assert.True(Throw(world, stranger, bytes).Closed);
+        for (int i = 0; i < 5; i++)
+            Assert.True(Throw(world, stranger, bytes).Closed);
         Assert.Contains("sent unrecognized data", Assert.Single(target.Notes));
         Assert.Equal(5, target.Mesh.Refusals);
     }
@@ -69,7 +74,8 @@ public sealed class MeshGarbageTests
     {
         var (world, _, stranger) = Stage();
         var owners = Enumerable.Range(0, LinkLimits.MaxPendingHandshakes + 10).Select(_ => new Silent()).ToArray();
-        foreach (var owner in owners) stranger.Connect("m1:1", owner);
+        foreach (var owner in owners)
+            stranger.Connect("m1:1", owner);
         world.Run(Second);
         Assert.Equal(10, owners.Count(owner => owner.Closed));
     }
@@ -85,7 +91,8 @@ public sealed class MeshGarbageTests
         members[1].Mesh.Begin(new ReplicaId(1), FrameKind.Protocol)!.Bytes("damaged"u8);
         members[1].Mesh.End(new ReplicaId(1));
         foreach (var connection in world.Connections)
-            if (connection.Member == members[1] && connection.Output.Length > 0) connection.Output.WrittenMutable[^1] ^= 4;
+            if (connection.Member == members[1] && connection.Output.Length > 0)
+                connection.Output.WrittenMutable[^1] ^= 4;
         members[1].Touch();
         world.Run(Second);
         Assert.Single(members[0].Frames);

@@ -36,7 +36,7 @@ public class MeshLinkTests
         world.Run(Second);
         int before = members[0].Pumps;
         world.Run(10 * Second);
-        Assert.InRange(members[0].Pumps - before, 1, 120);      // pings and pongs of two links, once a second
+        Assert.InRange(members[0].Pumps - before, 1, 120); // pings and pongs of two links, once a second
     }
 
     /// <summary>Whatever is cut, killed and stopped: what arrives on a link is a gap-free beginning of what was sent on it, and afterwards everybody is reached again.</summary>
@@ -47,7 +47,8 @@ public class MeshLinkTests
         {
             var (world, members) = Three(seed);
             var counters = new Dictionary<(byte From, byte To), long>();
-            foreach (var member in members) member.BeforePump = () => Chatter(world, member, counters);
+            foreach (var member in members)
+                member.BeforePump = () => Chatter(world, member, counters);
             for (int step = 0; step < 30; step++)
             {
                 Disturb(world, members);
@@ -55,22 +56,34 @@ public class MeshLinkTests
             }
             foreach (var member in members)
             {
-                if (member.Paused) member.Resume();
-                if (!member.Alive) Revive(member, members);
-                foreach (var other in members) world.Part(member, other, false);
+                if (member.Paused)
+                    member.Resume();
+                if (!member.Alive)
+                    Revive(member, members);
+                foreach (var other in members)
+                    world.Part(member, other, false);
             }
             world.Run(12 * Second);
             Assert.True(AllUp(members), $"seed {seed}: {string.Join(" / ", members.SelectMany(m => m.Notes))}");
-            foreach (var member in members) CheckOrder(seed, member);
+            foreach (var member in members)
+                CheckOrder(seed, member);
         }
     }
 
     private static void Chatter(MemoryWorld world, MemoryMember member, Dictionary<(byte, byte), long> counters)
     {
-        byte to = (byte)world.Prng.Between(1, 4), from = member.Mesh.Identity.Self.Value;
-        if (to == from || !world.Prng.Chance(0.5)) return;
+        byte to = (byte)world.Prng.Between(1, 4),
+            from = member.Mesh.Identity.Self.Value;
+        if (to == from || !world.Prng.Chance(0.5))
+            return;
         counters.TryGetValue((from, to), out long count);
-        if (member.Send(to, $"{member.Mesh.Identity.Run} {count} {new string('x', (int)world.Prng.Below(world.Prng.Chance(0.05) ? 100_000 : 100))}")) counters[(from, to)] = count + 1;
+        if (
+            member.Send(
+                to,
+                $"{member.Mesh.Identity.Run} {count} {new string('x', (int)world.Prng.Below(world.Prng.Chance(0.05) ? 100_000 : 100))}"
+            )
+        )
+            counters[(from, to)] = count + 1;
     }
 
     private static void Disturb(MemoryWorld world, MemoryMember[] members)
@@ -79,14 +92,29 @@ public class MeshLinkTests
         var b = members[world.Prng.Below(3)];
         switch (world.Prng.Below(8))
         {
-            case 0 when a.Alive: a.Kill(); break;
-            case 1 when !a.Alive: Revive(a, members); break;
-            case 2 or 3 when world.Connections.Count > 0: world.Connections[(int)world.Prng.Below(world.Connections.Count)].Cut(); break;
-            case 4 when a != b: world.Part(a, b, true); break;
-            case 5: world.Part(a, b, false); break;
-            case 6 when a.Alive: a.Pause(); break;
-            case 7 when a.Paused: a.Resume(); break;
-            default: break;
+            case 0 when a.Alive:
+                a.Kill();
+                break;
+            case 1 when !a.Alive:
+                Revive(a, members);
+                break;
+            case 2 or 3 when world.Connections.Count > 0:
+                world.Connections[(int)world.Prng.Below(world.Connections.Count)].Cut();
+                break;
+            case 4 when a != b:
+                world.Part(a, b, true);
+                break;
+            case 5:
+                world.Part(a, b, false);
+                break;
+            case 6 when a.Alive:
+                a.Pause();
+                break;
+            case 7 when a.Paused:
+                a.Resume();
+                break;
+            default:
+                break;
         }
     }
 
@@ -104,7 +132,8 @@ public class MeshLinkTests
             var words = Encoding.UTF8.GetString(frame.Body).Split(' ');
             long number = long.Parse(words[1], CultureInfo.InvariantCulture);
             var key = (frame.From.Id.Value, words[0], frame.From.Link);
-            if (last.TryGetValue(key, out long before)) Assert.True(number == before + 1, $"seed {seed}: {key} jumps from {before} to {number}");
+            if (last.TryGetValue(key, out long before))
+                Assert.True(number == before + 1, $"seed {seed}: {key} jumps from {before} to {number}");
             last[key] = number;
         }
     }
@@ -164,7 +193,7 @@ public class MeshLinkTests
     {
         var (world, members) = Three(5);
         world.Run(Second);
-        members[1].Mesh.SetPeers([(new ReplicaId(3), "m3:1")]);           // n2 forgets n1: its outgoing half closes, and ours is refused nothing
+        members[1].Mesh.SetPeers([(new ReplicaId(3), "m3:1")]); // n2 forgets n1: its outgoing half closes, and ours is refused nothing
         members[1].Touch();
         world.Run(Second);
         Assert.Contains("down n2", members[0].Heard);
@@ -221,7 +250,7 @@ public class MeshLinkTests
         members[0].Know(members[0], members[1]);
         world.Run(Second);
         Assert.True(members[0].Mesh.IsUp(new ReplicaId(3)));
-        members[0].Know(members[0], members[1]);            // a later list that does not name it either leaves it alone
+        members[0].Know(members[0], members[1]); // a later list that does not name it either leaves it alone
         members[0].Touch();
         world.Run(Second);
         Assert.DoesNotContain("down n3", members[0].Heard);
@@ -239,7 +268,7 @@ public class MeshLinkTests
         members[0].Mesh.SetPeers([(new ReplicaId(2), "old:1"), (new ReplicaId(2), "m2:1"), (new ReplicaId(3), "old:2")]);
         members[0].Touch();
         world.Run(3 * Second);
-        Assert.True(AllUp(members));        // n2 was at its second place; n3 at neither, but it dials us and says where it is
+        Assert.True(AllUp(members)); // n2 was at its second place; n3 at neither, but it dials us and says where it is
     }
 
     [Fact]
@@ -284,7 +313,8 @@ public class MeshLinkTests
         Assert.True(AllUp(members));
         string big = new('x', 1_000_000);
         int sent = 0;
-        while (members[0].Send(2, big)) sent++;
+        while (members[0].Send(2, big))
+            sent++;
         Assert.InRange(sent, 33, 35);
         Assert.True(members[0].Send(3, "the others are not touched"));
     }
@@ -308,7 +338,8 @@ public class MeshLinkTests
         {
             var (world, members) = Three(77);
             var counters = new Dictionary<(byte, byte), long>();
-            foreach (var member in members) member.BeforePump = () => Chatter(world, member, counters);
+            foreach (var member in members)
+                member.BeforePump = () => Chatter(world, member, counters);
             for (int step = 0; step < 40; step++)
             {
                 Disturb(world, members);

@@ -17,18 +17,20 @@ public class MeshPaceTests
     }
 
     [Theory]
-    [InlineData(12_500, 20_000_000)]    // 100 Mbit/s
-    [InlineData(125_000, 200_000_000)]  // 1 Gbit/s
+    [InlineData(12_500, 20_000_000)] // 100 Mbit/s
+    [InlineData(125_000, 200_000_000)] // 1 Gbit/s
     public void Heartbeats_pass_what_is_large_and_the_link_is_used(int bytesAMilli, long toSend)
     {
         var (world, members) = MemoryWorld.Three(3);
         world.Run(Second);
         world.BytesAMilli = bytesAMilli;
-        long began = world.Now, sent = 0;
+        long began = world.Now,
+            sent = 0;
         var beats = new List<long>();
         while (sent < toSend)
         {
-            for (; sent < toSend && !members[0].Mesh.IsBusy(s_peer); sent += Large) SendLarge(members[0]);
+            for (; sent < toSend && !members[0].Mesh.IsBusy(s_peer); sent += Large)
+                SendLarge(members[0]);
             if (beats.Count == 0 || world.Now - beats[^1] >= 25_000)
             {
                 beats.Add(world.Now);

@@ -25,8 +25,12 @@ public sealed class MeshSealedTests
     public void A_member_of_another_group()
     {
         var world = new MemoryWorld(1);
-        Refuses(world, world.Add(1, 101, keys: world.NewGroup()), world.Add(2, 102, keys: world.NewGroup()),
-            "its key does not match the key that this cluster lists for member 2");
+        Refuses(
+            world,
+            world.Add(1, 101, keys: world.NewGroup()),
+            world.Add(2, 102, keys: world.NewGroup()),
+            "its key does not match the key that this cluster lists for member 2"
+        );
     }
 
     [Fact]
@@ -48,7 +52,14 @@ public sealed class MeshSealedTests
         var honest = world.Add(1, 101, keys: Own);
         var victim = world.Add(2, 102, keys: Own);
         victim.Kill();
-        Refuses(world, honest, world.Add(2, 102, address: "thief:1", keys: (member, identity) => new MemoryKeys(world, book, identity, member.Touch, stolen: victim.Keys!.Card)), "cannot prove that it holds the key");
+        Refuses(
+            world,
+            honest,
+            world.Add(2, 102, address: "thief:1", keys: (member, identity) =>
+                new MemoryKeys(world, book, identity, member.Touch, stolen: victim.Keys!.Card)
+            ),
+            "cannot prove that it holds the key"
+        );
         Assert.Empty(honest.Heard);
     }
 
@@ -68,7 +79,9 @@ public sealed class MeshSealedTests
     {
         var world = new MemoryWorld(8);
         var keys = world.NewGroup();
-        MemoryMember honest = world.Add(1, 101, keys: keys), former = world.Add(2, 102, keys: keys), successor = world.Add(2, 202, address: "new:1", keys: keys);
+        MemoryMember honest = world.Add(1, 101, keys: keys),
+            former = world.Add(2, 102, keys: keys),
+            successor = world.Add(2, 202, address: "new:1", keys: keys);
         honest.Know(former);
         former.Know(honest);
         former.BeforePump = () => former.Send(1, "old");
@@ -94,16 +107,25 @@ public sealed class MeshSealedTests
     private static void Bend(MemoryConnection connection, ulong how)
     {
         var output = connection.Output;
-        if (output.Length == 0) return;
+        if (output.Length == 0)
+            return;
         connection.Wire = null;
         int size = Frame.HeaderBytes + BitConverter.ToInt32(output.Written);
         byte[] first = output.Written[..size].ToArray();
         switch (how % 4)
         {
-            case 0: first[size - 1 - (int)(how / 4 % (ulong)(size - Frame.HeaderBytes - 1))] ^= 1; break; // another body
-            case 1: first[Frame.HeaderBytes] = (byte)FrameKind.Session; break; // another kind
-            case 2: output.Bytes(first); return; // twice
-            case 3: output.Consume(size); return; // never
+            case 0:
+                first[size - 1 - (int)(how / 4 % (ulong)(size - Frame.HeaderBytes - 1))] ^= 1;
+                break; // another body
+            case 1:
+                first[Frame.HeaderBytes] = (byte)FrameKind.Session;
+                break; // another kind
+            case 2:
+                output.Bytes(first);
+                return; // twice
+            case 3:
+                output.Consume(size);
+                return; // never
         }
         BitConverter.TryWriteBytes(first.AsSpan(4), Crc32C.Of(first.AsSpan(Frame.HeaderBytes)));
         first.CopyTo(output.WrittenMutable);
@@ -119,7 +141,8 @@ public sealed class MeshSealedTests
         for (int round = 0; round < 50; round++)
         {
             ulong how = (ulong)round;
-            foreach (var connection in world.Connections.Where(c => c.Member == members[0] && c.Open)) connection.Wire = c => Bend(c, how);
+            foreach (var connection in world.Connections.Where(c => c.Member == members[0] && c.Open))
+                connection.Wire = c => Bend(c, how);
             members[0].Touch();
             world.Run(Second / 2);
         }
@@ -142,7 +165,8 @@ public sealed class MeshSealedTests
         int asked = members.Sum(m => m.Keys!.Asked);
         for (int round = 0; round < 10; round++)
         {
-            foreach (var connection in world.Connections.ToArray()) connection.Cut();
+            foreach (var connection in world.Connections.ToArray())
+                connection.Cut();
             world.Run(2 * Second);
             Assert.True(MeshLinkTests.AllUp(members));
         }
@@ -155,7 +179,8 @@ public sealed class MeshSealedTests
         var (world, members) = MemoryWorld.Three(7, withKeys: true);
         world.Run(Second);
         var seen = new List<byte[]>();
-        foreach (var connection in world.Connections) connection.Wire = c => seen.Add(c.Output.Written.ToArray());
+        foreach (var connection in world.Connections)
+            connection.Wire = c => seen.Add(c.Output.Written.ToArray());
         members[0].Send(2, "the password");
         world.Run(Second);
         Assert.Contains(members[1].Frames, f => f.Body.AsSpan().SequenceEqual("the password"u8));

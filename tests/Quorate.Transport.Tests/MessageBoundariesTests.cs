@@ -11,7 +11,8 @@ public sealed class MessageBoundariesTests
         for (int cut = 1; cut < stream.Length; cut++)
         {
             var (boundaries, ends) = (new MessageBoundaries(), new SortedSet<int>());
-            for (int at = 0; at < stream.Length; ends.Add(at)) at += boundaries.Take(stream.AsSpan(at..(at < cut ? cut : stream.Length)));
+            for (int at = 0; at < stream.Length; ends.Add(at))
+                at += boundaries.Take(stream.AsSpan(at..(at < cut ? cut : stream.Length)));
             Assert.Equal(new SortedSet<int> { 6, 10, 270, 275, cut }, ends);
         }
     }

@@ -24,7 +24,8 @@ public class CatalogueTests
         Assert.Equal(GroupState.Leaving, view.Groups.Single().State);
         Assert.True(view.Version > before);
         for (int p = 1; p <= 2; p++)
-            for (byte m = 1; m <= 2; m++) ground.Over(p, m, 5);
+        for (byte m = 1; m <= 2; m++)
+            ground.Over(p, m, 5);
         Assert.False(view.IsGone(1));
         ground.Forget("orders");
         Assert.Equal((0, true, true, false), (view.Groups.Count, view.IsGone(1), view.IsGone(2), view.IsGone(3)));
@@ -35,11 +36,12 @@ public class CatalogueTests
     public void While_a_state_is_restored_the_view_says_what_it_knew()
     {
         var ground = new CatalogueGround();
-        for (int i = 0; i < 20; i++) ground.Create("group" + i);
+        for (int i = 0; i < 20; i++)
+            ground.Create("group" + i);
         var slices = new List<byte[]>();
         var w = new ByteWriter();
         ground.Root.Leader.BeginSnapshot(w);
-        for (bool whole = false; !whole;)
+        for (bool whole = false; !whole; )
         {
             slices.Add(w.Written.ToArray());
             w.Clear();
@@ -105,7 +107,8 @@ public class CatalogueTests
         client.Command(number, 0, PrimitiveKind.Groups, GroupRow.CatalogName, (byte)operation, w =>
         {
             w.Text(group);
-            if (operation != GroupOperation.Create) return;
+            if (operation != GroupOperation.Create)
+                return;
             w.Text("raft");
             w.Int32(1);
             w.Int32(1);

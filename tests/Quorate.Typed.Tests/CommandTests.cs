@@ -23,7 +23,8 @@ public class CommandTests
             var (token, key) = client.AwaitJoined(n);
             Assert.Equal(0, token);
             client.Watch(n, key);
-            if (n == 2) second = key;
+            if (n == 2)
+                second = key;
         }
         Assert.Equal(0, client.AwaitToken(2));
         client.Ping(1);
@@ -48,7 +49,8 @@ public class CommandTests
             var stage = new TypedStage(3);
             var first = stage.Follower;
             var client = stage.Connect(first);
-            for (int n = 1; n <= 3; n++) client.Join(n, "L" + n);
+            for (int n = 1; n <= 3; n++)
+                client.Join(n, "L" + n);
             stage.Street.Run(turns);
             first.Die();
             stage.Street.Until(() => client.Ended is not null);
@@ -84,16 +86,20 @@ public class CommandTests
         {
             var stage = new TypedStage(3);
             var client = stage.Connect(stage.Follower);
-            for (int n = 1; n <= 3; n++) client.Join(n, "L" + n);
+            for (int n = 1; n <= 3; n++)
+                client.Join(n, "L" + n);
             stage.Street.Run(turns);
             client.Break();
             var again = stage.Dial(stage.Follower);
             again.Hello(client);
             Assert.Equal(HandshakeResult.Welcome, again.AwaitWelcome());
             long done = again.LastNumber;
-            for (long n = done + 1; n <= 3; n++) again.Join(n, "L" + n);
-            for (long n = done + 1; n <= 3; n++) Assert.True(again.AwaitJoined(n).Token > 0);
-            for (int n = 1; n <= 3; n++) Assert.Single(Tokens(again, "L" + n, n));
+            for (long n = done + 1; n <= 3; n++)
+                again.Join(n, "L" + n);
+            for (long n = done + 1; n <= 3; n++)
+                Assert.True(again.AwaitJoined(n).Token > 0);
+            for (int n = 1; n <= 3; n++)
+                Assert.Single(Tokens(again, "L" + n, n));
         }
     }
 
@@ -168,7 +174,8 @@ public class CommandTests
         r.Int64();
         Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
         var tokens = new List<long>();
-        for (int left = r.Int32(); left > 0; left--) tokens.Add(WaiterEntry.Read(ref r).Token);
+        for (int left = r.Int32(); left > 0; left--)
+            tokens.Add(WaiterEntry.Read(ref r).Token);
         Assert.True(r.Ok && r.AtEnd);
         return tokens;
     }

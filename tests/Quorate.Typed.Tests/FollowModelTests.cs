@@ -16,7 +16,8 @@ public class FollowModelTests
     [Fact]
     public void Whatever_happens_a_follower_sees_the_states_that_there_were()
     {
-        int cuts = 0, lists = 0;
+        int cuts = 0,
+            lists = 0;
         for (ulong seed = 1; seed <= 30; seed++)
         {
             var (cut, listed) = Run(seed);
@@ -37,8 +38,10 @@ public class FollowModelTests
         HeardFollow[] follows = [new("", ""), new("k03", "k08"), new("k05", "k05\0")];
         var writers = stage.Members.Select(m => stage.Connect(m)).ToArray();
         long[] numbers = new long[writers.Length];
-        for (int i = 0; i < Keys; i += 2) writers[0].Changed(++numbers[0], "M", ($"k{i:D2}", "old"));
-        foreach (var follow in follows) client.Core.Follows.Begin(follow);
+        for (int i = 0; i < Keys; i += 2)
+            writers[0].Changed(++numbers[0], "M", ($"k{i:D2}", "old"));
+        foreach (var follow in follows)
+            client.Core.Follows.Begin(follow);
 
         for (int step = 0; step < 150; step++)
         {
@@ -47,17 +50,23 @@ public class FollowModelTests
             for (long left = 1 + chance.Below(chance.Chance(0.2) ? Keys : 2); left > 0; left--)
                 changes[$"k{chance.Below(Keys):D2}"] = chance.Chance(0.3) ? null : $"{step}";
             writers[writer].Change(++numbers[writer], "M", [.. changes.Select(c => (c.Key, c.Value))]);
-            if (chance.Chance(0.2)) client.Core.Queries.Submit(new Idle());
+            if (chance.Chance(0.2))
+                client.Core.Queries.Submit(new Idle());
             var other = follows[chance.Below(follows.Length)];
-            if (chance.Chance(0.1)) client.Core.Follows.Pause(other);
-            else if (chance.Chance(0.3)) client.Core.Follows.Resume(other);
-            if (chance.Chance(0.1)) Lag(stage, ref chance);
+            if (chance.Chance(0.1))
+                client.Core.Follows.Pause(other);
+            else if (chance.Chance(0.3))
+                client.Core.Follows.Resume(other);
+            if (chance.Chance(0.1))
+                Lag(stage, ref chance);
             stage.Street.Run(chance.Below(12));
         }
         client.Cuts = 0;
-        foreach (var follow in follows) client.Core.Follows.Resume(follow);
+        foreach (var follow in follows)
+            client.Core.Follows.Resume(follow);
         stage.Street.Run(2_000);
-        foreach (var follow in follows) Judge(seed, follow, truth);
+        foreach (var follow in follows)
+            Judge(seed, follow, truth);
         return (client.CutCount, follows.Sum(f => f.ListNumber));
     }
 
@@ -65,7 +74,8 @@ public class FollowModelTests
     private static void Lag(TypedStage stage, ref Prng chance)
     {
         var follower = stage.Members[(int)chance.Below(stage.Members.Count)];
-        if (follower == stage.Leader) return;
+        if (follower == stage.Leader)
+            return;
         stage.Street.Hold(stage.Leader.Peers, follower.Peers);
         stage.Street.Run(chance.Below(60));
         stage.Street.Mend(stage.Leader.Peers, follower.Peers);
@@ -77,8 +87,10 @@ public class FollowModelTests
         string who = $"seed {seed}, {from}..{to}: ";
         Assert.True(follow.Wrong.Count == 0, who + string.Join("; ", follow.Wrong));
         foreach (var (version, rows) in follow.Wholes)
-            Assert.True(rows == truth.At(version, from, to),
-                $"{who}at {version} told [{rows}], and there was [{truth.At(version, from, to)}]");
+            Assert.True(
+                rows == truth.At(version, from, to),
+                $"{who}at {version} told [{rows}], and there was [{truth.At(version, from, to)}]"
+            );
         Assert.Equal(truth.At(long.MaxValue, from, to), follow.Wholes[^1].Rows);
     }
 

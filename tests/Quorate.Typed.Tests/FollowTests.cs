@@ -160,8 +160,10 @@ public class FollowTests
                 var r = came.Read();
                 r.Int64();
                 long version = r.Int64();
-                if (came.Kind == MemberFrame.Reply) shown = version;
-                else Assert.True(version > shown, $"a change at {version} behind a reply at {shown}");
+                if (came.Kind == MemberFrame.Reply)
+                    shown = version;
+                else
+                    Assert.True(version > shown, $"a change at {version} behind a reply at {shown}");
             }
         }
     }
@@ -184,18 +186,22 @@ public class FollowTests
         {
             foreach (var other in stage.Members)
             {
-                if (other == away) continue;
+                if (other == away)
+                    continue;
                 stage.Street.Hold(away.Peers, other.Peers);
                 stage.Street.Cut(away.Peers, other.Peers);
             }
             stage.Street.Until(() => !away.Member.Sessions.Serving);
-            for (; writes > 0; writes--) writer.Changed(++number, "M", ("b", new string('x', 200_000)));
-            foreach (var other in stage.Members) stage.Street.Mend(away.Peers, other.Peers);
+            for (; writes > 0; writes--)
+                writer.Changed(++number, "M", ("b", new string('x', 200_000)));
+            foreach (var other in stage.Members)
+                stage.Street.Mend(away.Peers, other.Peers);
             stage.Street.Until(() => away.Member.Sessions.Serving);
             var client = stage.Connect(away);
             client.Follow(1, "a", "a\0", version: seen);
             bool goesOn = client.AwaitFollowing(1).GoesOn;
-            if (goesOn) Assert.Equal($"{next} a=2.", client.AwaitEvent(1));
+            if (goesOn)
+                Assert.Equal($"{next} a=2.", client.AwaitEvent(1));
             return goesOn;
         }
         Assert.True(Pause(1));
@@ -212,9 +218,11 @@ public class FollowTests
         var writer = stage.Connect();
         var followers = Enumerable.Range(0, Followers / 10).Select(_ => stage.Connect()).ToArray();
         foreach (var follower in followers)
-            for (int id = 0; id < 10; id++) follower.Follow(id, "a", "a\0");
+            for (int id = 0; id < 10; id++)
+                follower.Follow(id, "a", "a\0");
         stage.Street.Until(() => followers.All(f => f.Heard.Count == 10));
-        foreach (var follower in followers) follower.Heard.Clear();
+        foreach (var follower in followers)
+            follower.Heard.Clear();
         long version = writer.Changed(1, "M", ("a", "1"), ("b", "2"));
         stage.Street.Run(5);
         Assert.All(followers, f => Assert.Equal(10, f.Heard.Count));

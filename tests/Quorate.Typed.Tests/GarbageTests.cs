@@ -28,7 +28,8 @@ public class GarbageTests
         var stage = new TypedStage();
         var honest = stage.Connect();
         var chance = new Prng(7);
-        int ended = 0, answered = 0;
+        int ended = 0,
+            answered = 0;
         for (int i = 1; i <= 400; i++)
         {
             var client = stage.Connect();
@@ -40,11 +41,13 @@ public class GarbageTests
                 client.Send(kind, w =>
                 {
                     w.Int64(frames + 1); // a number or an id, so that some get farther
-                    for (int b = 0; b < length; b++) w.Byte((byte)(chance.Below(3) == 0 ? chance.Below(256) : chance.Below(4)));
+                    for (int b = 0; b < length; b++)
+                        w.Byte((byte)(chance.Below(3) == 0 ? chance.Below(256) : chance.Below(4)));
                 });
                 stage.Street.Run(3);
             }
-            if (client.Ended is not null) ended++;
+            if (client.Ended is not null)
+                ended++;
             else
             {
                 client.Break();

@@ -12,7 +12,12 @@ public class LifeTests
         {
             new FenceMark().Write(w);
             w.Int32(1);
-            new DataChange { Action = DataAction.Set, Key = [key], TtlMillis = lifeMillis }.Write(w);
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Key = [key],
+                TtlMillis = lifeMillis,
+            }.Write(w);
         });
         Assert.Equal(AnswerCode.Done, client.AwaitAnswer(number));
     }

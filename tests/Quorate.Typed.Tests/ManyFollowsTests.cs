@@ -43,8 +43,10 @@ public class ManyFollowsTests
     public void A_change_visits_few_of_many_ranges_that_were_added_in_order()
     {
         var (tree, found) = (new RangeTree(), new List<FollowedRange>());
-        for (int i = 0; i < 65_536; i++) tree.Add(new FollowedRange([], KeyOf(4 * i), KeyOf(4 * i + 2)));
-        for (int i = 0; i < 1_000; i++) tree.FindContaining(KeyOf(261 * i), found);
+        for (int i = 0; i < 65_536; i++)
+            tree.Add(new FollowedRange([], KeyOf(4 * i), KeyOf(4 * i + 2)));
+        for (int i = 0; i < 1_000; i++)
+            tree.FindContaining(KeyOf(261 * i), found);
         Assert.Equal(500, found.Count);
         Assert.InRange(tree.Visited, 1_000, 1_000 * 24);
     }
@@ -69,13 +71,16 @@ public class ManyFollowsTests
         const int Follows = 600;
         var stage = new TypedStage();
         var (writer, follower) = (stage.Connect(), stage.Connect());
-        for (int id = 1; id <= Follows; id++) follower.Follow(id);
-        for (int id = 1; id <= Follows; id++) follower.AwaitFollowing(id);
+        for (int id = 1; id <= Follows; id++)
+            follower.Follow(id);
+        for (int id = 1; id <= Follows; id++)
+            follower.AwaitFollowing(id);
         string value = new('x', 5_000); // more than one turn writes, so that most follows become late
         for (int number = 1; number <= 3; number++)
         {
             long version = writer.Changed(number, "M", ("a", value));
-            for (int id = 1; id <= Follows; id++) Assert.Equal($"{version} a={value}.", follower.AwaitEvent(id));
+            for (int id = 1; id <= Follows; id++)
+                Assert.Equal($"{version} a={value}.", follower.AwaitEvent(id));
         }
         stage.Street.Run(20);
         Assert.Empty(follower.Heard);
@@ -97,5 +102,13 @@ public class ManyFollowsTests
     }
 
     private static RowChange Change(long version, int valueBytes) =>
-        new() { Kind = PrimitiveKind.Map, Name = "M"u8, Key = "k"u8, Value = new byte[valueBytes], Version = version, Exists = true };
+        new()
+        {
+            Kind = PrimitiveKind.Map,
+            Name = "M"u8,
+            Key = "k"u8,
+            Value = new byte[valueBytes],
+            Version = version,
+            Exists = true,
+        };
 }

@@ -49,7 +49,8 @@ public class MemberMetricsTests
     {
         var (loads, peer, body) = (new FuzzStage(3).Members[0].Member.Loads, new ReplicaId(2), new ByteWriter());
         body.Int32(5);
-        for (int number = 1; number <= 5; number++) body.Int64(number);
+        for (int number = 1; number <= 5; number++)
+            body.Int64(number);
         body.Text("");
         Assert.True(loads.OnFrame(new Sender(peer), body.Written, 0));
         Assert.Equal(s_load, loads.Of(peer)?.Measured);

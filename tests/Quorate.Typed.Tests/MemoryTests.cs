@@ -48,12 +48,12 @@ public class MemoryTests
 
     /// <summary>Decides a transaction that removes one entry of the root.</summary>
     private string? Decide(TypedStage stage, RawClient client, bool hasId) => Transact(stage, client, TransactionOperation.Decide, w =>
-    {
-        new TransactionId(client.Session, _number).Write(w);
-        w.Bool(hasId);
-        w.Int32(0);
-        WritePart(w, DataAction.Remove, first: 0, count: 1);
-    });
+        {
+            new TransactionId(client.Session, _number).Write(w);
+            w.Bool(hasId);
+            w.Int32(0);
+            WritePart(w, DataAction.Remove, first: 0, count: 1);
+        });
 
     private string? Reserve(TypedStage stage, RawClient client, TransactionOperation operation, int round) =>
         Transact(stage, client, operation, w =>
@@ -67,17 +67,24 @@ public class MemoryTests
         var changes = new ByteWriter();
         default(FenceMark).Write(changes);
         changes.Int32(count);
-        for (int i = 0; i < count; i++) new DataChange { Action = action, Key = BitConverter.GetBytes(first + i) }.Write(changes);
+        for (int i = 0; i < count; i++)
+            new DataChange { Action = action, Key = BitConverter.GetBytes(first + i) }.Write(changes);
         into.Int32(1);
-        new TransactionPart { Kind = PrimitiveKind.Map, Name = "M"u8, Operation = (byte)DataOperation.Change, Arguments = changes.Written }
-            .Write(into);
+        new TransactionPart
+        {
+            Kind = PrimitiveKind.Map,
+            Name = "M"u8,
+            Operation = (byte)DataOperation.Change,
+            Arguments = changes.Written,
+        }.Write(into);
     }
 
     /// <summary>Writes until a write is refused. Returns how many were accepted.</summary>
     private int Fill(TypedStage stage, RawClient client, int size = 20_000)
     {
         for (int key = 0; key < 2_000; key++)
-            if (Change(stage, client, key, new string('x', size)) is not null) return key;
+            if (Change(stage, client, key, new string('x', size)) is not null)
+                return key;
         throw new Xunit.Sdk.XunitException("no write was refused");
     }
 
@@ -97,7 +104,8 @@ public class MemoryTests
         Assert.Null(Join(stage, newcomer, "L"));
         newcomer.Ask(1);
         newcomer.Await(MemberFrame.Reply, 1);
-        for (int key = 0; key < 3; key++) Assert.Null(Change(stage, client, key, null));
+        for (int key = 0; key < 3; key++)
+            Assert.Null(Change(stage, client, key, null));
         Assert.Null(Change(stage, client, count, "x"));
     }
 
@@ -116,7 +124,8 @@ public class MemoryTests
         Assert.StartsWith("the memory budget of member 3", Change(stage, client, 0, "x"), StringComparison.Ordinal);
         stage.Street.Until(() => stage[3].Machine.Digest == stage[1].Machine.Digest);
 
-        for (int key = 0; key < 10; key++) Assert.Null(Change(stage, client, key, null));
+        for (int key = 0; key < 10; key++)
+            Assert.Null(Change(stage, client, key, null));
         stage.Street.Until(() => stage[1].Member.Memory.LevelOf(new ReplicaId(3)) < MemoryLevel.Full);
         Assert.InRange(Fill(stage, client), 1, count + 1);
 
@@ -132,7 +141,8 @@ public class MemoryTests
         var client = stage.Connect();
         Fill(stage, client);
         int locks = 0;
-        while (Join(stage, client, new string('l', 400) + locks) is null) Assert.True(++locks < 1_000, "no lock was refused");
+        while (Join(stage, client, new string('l', 400) + locks) is null)
+            Assert.True(++locks < 1_000, "no lock was refused");
         Assert.True(locks > 50, $"{locks} locks");
         Assert.Equal(MemoryLevel.Exhausted, stage[1].Member.Memory.Level);
         var other = stage.Connect();
@@ -163,7 +173,8 @@ public class MemoryTests
         var client = stage.Connect();
         Fill(stage, client);
         int rounds = 0;
-        while (Reserve(stage, client, TransactionOperation.Reserve, rounds) is null) Assert.True(++rounds < 10, "none was refused");
+        while (Reserve(stage, client, TransactionOperation.Reserve, rounds) is null)
+            Assert.True(++rounds < 10, "none was refused");
         Assert.Equal(MemoryLevel.Exhausted, stage[1].Member.Memory.Level);
         Assert.Null(Transact(stage, client, TransactionOperation.Begin, static _ => { }));
         Assert.Contains("and its reserve are used up", Decide(stage, client, hasId: false), StringComparison.Ordinal);
@@ -171,12 +182,13 @@ public class MemoryTests
         Assert.Null(Transact(stage, client, TransactionOperation.Run, static w => WritePart(w, DataAction.Remove, first: -1, count: 1)));
         Assert.Null(Transact(stage, client, TransactionOperation.Settle, static w => w.Int32(0)));
         Assert.Null(Transact(stage, client, TransactionOperation.Finish, w =>
-        {
-            new TransactionId(client.Session, 1).Write(w);
-            w.Bool(true);
-        }));
+            {
+                new TransactionId(client.Session, 1).Write(w);
+                w.Bool(true);
+            }));
         Assert.Equal(MemoryLevel.Exhausted, stage[1].Member.Memory.Level);
-        for (int round = 0; round < rounds; round++) Assert.Null(Reserve(stage, client, TransactionOperation.Release, round));
+        for (int round = 0; round < rounds; round++)
+            Assert.Null(Reserve(stage, client, TransactionOperation.Release, round));
         Assert.Null(Decide(stage, client, hasId: false));
     }
 
@@ -188,10 +200,16 @@ public class MemoryTests
         client.Join(++_number);
         long token = client.AwaitJoined(_number).Token;
         Fill(stage, client);
-        for (int locks = 0; Join(stage, client, new string('l', 400) + locks) is null; locks++) Assert.True(locks < 1_000);
+        for (int locks = 0; Join(stage, client, new string('l', 400) + locks) is null; locks++)
+            Assert.True(locks < 1_000);
         client.Command(++_number, _number - 1, PrimitiveKind.Set, "S", (byte)DataOperation.Change, w =>
         {
-            new FenceMark { Kind = PrimitiveKind.Lock, Name = "L"u8, Token = token }.Write(w);
+            new FenceMark
+            {
+                Kind = PrimitiveKind.Lock,
+                Name = "L"u8,
+                Token = token,
+            }.Write(w);
             w.Int32(1);
             new DataChange { Action = DataAction.Remove, Key = "absent"u8 }.Write(w);
         });
@@ -204,9 +222,11 @@ public class MemoryTests
         const int Batches = 50; // their slots take 2.1 MiB
         var stage = new TypedStage(limits: Budget(16 * Mebibyte));
         var client = stage.Connect();
-        for (int batch = 0; batch < Batches; batch++) Assert.Null(Batch(batch, "x"));
+        for (int batch = 0; batch < Batches; batch++)
+            Assert.Null(Batch(batch, "x"));
         Fill(stage, client);
-        for (int batch = 0; batch < Batches; batch++) Assert.Null(Batch(batch, null));
+        for (int batch = 0; batch < Batches; batch++)
+            Assert.Null(Batch(batch, null));
         stage.Street.Run(1_000);
         var use = stage[1].Machine.Memory;
         Assert.InRange(use.Held - use.Live, 0, Mebibyte);
@@ -228,7 +248,8 @@ public class MemoryTests
         {
             int count = Fill(stage, client, size);
             Assert.True(count * (long)size > 3 * Mebibyte, $"only {count} values of {size} bytes fit");
-            for (int key = 0; key < count; key++) Assert.Null(Change(stage, client, key, null));
+            for (int key = 0; key < count; key++)
+                Assert.Null(Change(stage, client, key, null));
             stage.Street.Run(100);
         }
     }
@@ -238,9 +259,11 @@ public class MemoryTests
     {
         var stage = new TypedStage(limits: Budget(clients: 4 * Mebibyte));
         var (greedy, modest, memory) = (stage.Connect(), stage.Connect(), stage[1].ZooKeeper.Shares.Memory);
-        const int Each = 4_096, Fitting = 768 * 1024 / Each;
+        const int Each = 4_096,
+            Fitting = 768 * 1024 / Each;
         string from = new('f', Each - ClientMemory.FollowBytes - 2);
-        for (int id = 1; id <= Fitting + 1; id++) greedy.Follow(id, from);
+        for (int id = 1; id <= Fitting + 1; id++)
+            greedy.Follow(id, from);
         Assert.Equal((ClientFrame.Follow, Fitting + 1L, AnswerCode.Invalid, ClientMemory.WatchesFull), greedy.AwaitRefused());
 
         greedy.Watch(1_000, "waiter"u8);
@@ -272,7 +295,8 @@ public class MemoryTests
         }
         Assert.Same(clients[^1], Assert.Single(clients, static c => c.Ended is not null));
         Assert.Contains(stage[1].Closings, static line => line.Contains(ClientMemory.InputFull, StringComparison.Ordinal));
-        foreach (var client in clients) client.Break();
+        foreach (var client in clients)
+            client.Break();
         stage.Street.Until(() => stage[1].ZooKeeper.Shares.Memory.Input == 0);
     }
 
@@ -283,9 +307,11 @@ public class MemoryTests
         var (writer, follower) = (stage.Connect(), stage.Connect());
         follower.Follow(1, name: "other");
         long began = follower.AwaitFollowing(1).Version;
-        for (int key = 0; key < 10; key++) Change(stage, writer, key, new string('x', 20_000));
+        for (int key = 0; key < 10; key++)
+            Change(stage, writer, key, new string('x', 20_000));
         Assert.Equal(began, stage[1].Recent.Since);
-        for (int key = 0; key < 10; key++) Change(stage, writer, key, new string('x', 20_000));
+        for (int key = 0; key < 10; key++)
+            Change(stage, writer, key, new string('x', 20_000));
         Assert.True(stage[1].Recent.Since > began);
     }
 }

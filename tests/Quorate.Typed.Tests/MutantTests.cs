@@ -13,10 +13,10 @@ public class MutantTests
     private static readonly Dictionary<Mutant, Action> s_stories = new()
     {
         [Mutant.QueueGivesBackWithRoomOnly] = () => new RoomTests().What_gives_something_back_needs_no_room(),
-        [Mutant.OldBackupLeavesFirst] =
-            () => new PrimaryCatalogueTests().Who_comes_learns_first_and_whoever_goes_leaves_when_it_is_in_sync(),
-        [Mutant.LossAcceptedBesidePrimary] =
-            () => new PrimaryCatalogueTests().An_operator_names_a_member_that_lacks_something_when_nobody_else_is_there(),
+        [Mutant.OldBackupLeavesFirst] = () =>
+            new PrimaryCatalogueTests().Who_comes_learns_first_and_whoever_goes_leaves_when_it_is_in_sync(),
+        [Mutant.LossAcceptedBesidePrimary] = () =>
+            new PrimaryCatalogueTests().An_operator_names_a_member_that_lacks_something_when_nobody_else_is_there(),
         [Mutant.LastInSyncForgotten] = () => new PrimaryCatalogueTests().The_last_replica_in_sync_must_end_a_deleted_partition(),
         [Mutant.AsyncLossUntold] = () => new PrimaryCatalogueTests().Where_answers_do_not_wait_a_new_primary_says_that_some_may_be_lost(),
         [Mutant.TypedTimeoutOfMember] = () => new SessionTests().A_session_that_moves_keeps_its_time_out_and_its_older_connection_ends(),
@@ -36,16 +36,19 @@ public class MutantTests
         [Mutant.CertificateIsAnyUser] = () => new GateTests().A_certificate_logs_in_only_as_a_certificate_user(),
         [Mutant.RevocationSkipsConnections] = () => new GateTests().Revoking_ends_the_watches_of_open_connections("removed"),
         [Mutant.WriterManagesGroups] = () => Matrix("writer"),
-        [Mutant.FenceNeedsNoPermission] =
-            () => new PermissionMatrixTests().Each_operation_that_carries_a_fence_needs_the_permission_to_hold_its_lock("b/lock", false),
+        [Mutant.FenceNeedsNoPermission] = () =>
+            new PermissionMatrixTests().Each_operation_that_carries_a_fence_needs_the_permission_to_hold_its_lock("b/lock", false),
         [Mutant.GossipSkipsGate] = () => Matrix("reader"),
         [Mutant.MessagesSkipGate] = () => Matrix("reader"),
         [Mutant.WriterSeesStoredValue] = () => new GateTests().A_user_who_may_only_write_gets_no_stored_value(),
         [Mutant.FenceAuditedEarly] = () => new GateTests().A_command_that_waits_for_its_fence_is_audited_with_its_final_outcome(),
     };
 
-    private static void Matrix(string user) => new PermissionMatrixTests()
-        .Each_operation_is_allowed_exactly_with_its_permission_and_each_write_is_audited(user, nameof(Proof.Password));
+    private static void Matrix(string user) =>
+        new PermissionMatrixTests().Each_operation_is_allowed_exactly_with_its_permission_and_each_write_is_audited(
+            user,
+            nameof(Proof.Password)
+        );
 
     public static TheoryData<Mutant> Planted => [.. s_stories.Keys];
 

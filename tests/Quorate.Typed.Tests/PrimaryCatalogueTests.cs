@@ -17,7 +17,8 @@ public sealed class PrimaryCatalogueTests
     public PrimaryCatalogueTests()
     {
         _ground.Begin("cache", protocol: GroupRow.PrimaryBackup);
-        for (byte m = 1; m <= 3; m++) Register(m, m);
+        for (byte m = 1; m <= 3; m++)
+            Register(m, m);
         Elect(1);
     }
 
@@ -30,14 +31,24 @@ public sealed class PrimaryCatalogueTests
     private static ReplicaIncarnation Seat(int member, int directory = 0) =>
         new(new ReplicaId((byte)member), (ulong)(directory == 0 ? member : directory), 1);
 
-    private AnswerCode Ask(ViewRequest request) => _ground.Say(GroupOperation.View, w =>
-    {
-        w.Int32(1);
-        w.Sized(request.Encode().Span);
-    }).Code;
+    private AnswerCode Ask(ViewRequest request) =>
+        _ground
+            .Say(GroupOperation.View, w =>
+            {
+                w.Int32(1);
+                w.Sized(request.Encode().Span);
+            })
+            .Code;
 
     private AnswerCode Change(ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of, params ReplicaIncarnation[] silent) =>
-        Ask(new ViewRequest(kind, by, of) { Term = Row.Term, Version = Row.Version, Silent = silent });
+        Ask(
+            new ViewRequest(kind, by, of)
+            {
+                Term = Row.Term,
+                Version = Row.Version,
+                Silent = silent,
+            }
+        );
 
     private void Register(int member, int directory) =>
         Ask(new ViewRequest(ViewRequestKind.Register, Seat(member, directory)) { Version = Row?.Version ?? 1, Well = true });
@@ -45,13 +56,13 @@ public sealed class PrimaryCatalogueTests
     private void Elect(int member) => Change(ViewRequestKind.Elect, default, Seat(member), Row.Primary);
 
     private Answer Move(int coming, int going) => _ground.Say(GroupOperation.Move, w =>
-    {
-        var newcomer = new ConfiguredMember(new ReplicaId((byte)coming), (ulong)coming, true, $"host{coming}:1");
-        w.Int32(1);
-        w.Int64(_ground.Group("cache").Version);
-        w.Sized((coming == 0 ? ClusterConfiguration.None : new ClusterConfiguration([newcomer])).Encode());
-        w.Byte((byte)going);
-    });
+        {
+            var newcomer = new ConfiguredMember(new ReplicaId((byte)coming), (ulong)coming, true, $"host{coming}:1");
+            w.Int32(1);
+            w.Int64(_ground.Group("cache").Version);
+            w.Sized((coming == 0 ? ClusterConfiguration.None : new ClusterConfiguration([newcomer])).Encode());
+            w.Byte((byte)going);
+        });
 
     [Fact]
     public void Who_comes_learns_first_and_whoever_goes_leaves_when_it_is_in_sync()
@@ -135,7 +146,12 @@ public sealed class PrimaryCatalogueTests
         ulong Next(ViewRequestKind kind, ReplicaIncarnation by, ReplicaIncarnation of, params ReplicaIncarnation[] silent)
         {
             var now = View.Decode(row)!;
-            var word = new ViewRequest(kind, by, of) { Term = now.Term, Version = now.Version, Silent = silent };
+            var word = new ViewRequest(kind, by, of)
+            {
+                Term = now.Term,
+                Version = now.Version,
+                Silent = silent,
+            };
             row = CatalogedViews.Instance.Decide(row, word.Encode().Span)!;
             return View.Decode(row)!.LossTerm;
         }
@@ -146,11 +162,11 @@ public sealed class PrimaryCatalogueTests
     }
 
     private Answer Promote(int member) => _ground.Say(GroupOperation.Promote, w =>
-    {
-        w.Text("cache");
-        w.Int32(1);
-        w.Byte((byte)member);
-    });
+        {
+            w.Text("cache");
+            w.Int32(1);
+            w.Byte((byte)member);
+        });
 
     [Fact]
     public void No_replica_gives_itself_or_another_one_a_seat()

@@ -73,12 +73,13 @@ public class RevocationTests
             admin.Ask(PrimitiveKind.Sessions, new SessionId(from, 0).ToString(), (byte)SessionOperation.List, w => w.Int32(max));
 
         var listed = new List<long> { 0 };
-        for (bool hasMore = true; hasMore;)
+        for (bool hasMore = true; hasMore; )
         {
             byte[] page = List(listed[^1] + 1, SessionLimits.SessionsPerPage).Rest;
             Assert.Equal(-1, page.AsSpan().IndexOf("ZZZZ"u8));
             var r = new ByteReader(page);
-            while (r.Bool()) listed.Add(SessionRecord.Read(ref r).Id);
+            while (r.Bool())
+                listed.Add(SessionRecord.Read(ref r).Id);
             hasMore = r.Bool();
         }
         Assert.Empty(added.Except(listed));
@@ -94,7 +95,8 @@ public class RevocationTests
     public void Ephemeral_nodes_are_listed_once_in_bounded_pages(int nodes, int padding, int pages)
     {
         var machine = new PartitionStateMachine();
-        for (int i = 1; i <= nodes; i++) CreateEphemeral(machine, i, $"/{i}{new string('x', padding)}");
+        for (int i = 1; i <= nodes; i++)
+            CreateEphemeral(machine, i, $"/{i}{new string('x', padding)}");
         var paths = new HashSet<string>();
         var page = new ResourcePage([], []);
         for (int i = 1; i <= pages; i++)
@@ -109,7 +111,8 @@ public class RevocationTests
     /// <summary>Seven nodes share each zxid, as those of one multi do.</summary>
     private static void CreateEphemeral(PartitionStateMachine machine, int sequence, string path)
     {
-        ByteWriter request = new(128), transaction = new(128);
+        ByteWriter request = new(128),
+            transaction = new(128);
         TreeRequests.Begin(request, []);
         TreeRequests.Create(request, TreeOp.Create, Encoding.UTF8.GetBytes(path), [], dataIsNull: false);
         TreeRequests.Acls(request, 1);
@@ -122,8 +125,6 @@ public class RevocationTests
 
     private sealed class NoEvents : IApplySink
     {
-        public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-        {
-        }
+        public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
     }
 }

@@ -10,7 +10,8 @@ public class RoomTests
         var arguments = new ByteWriter();
         default(FenceMark).Write(arguments);
         arguments.Int32(changes.Length);
-        foreach (var action in changes) new DataChange { Action = action, Key = [1] }.Write(arguments);
+        foreach (var action in changes)
+            new DataChange { Action = action, Key = [1] }.Write(arguments);
         return CapacityRules.NeedsDiskSpace(new ClientRequest(RequestPath.Command, kind, "a"u8, operation, arguments.Written));
     }
 

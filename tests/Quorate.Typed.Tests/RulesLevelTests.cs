@@ -78,10 +78,10 @@ public class RulesLevelTests
     }
 
     private static void AssertLevel(TypedStage stage, RulesLevel level) => Assert.All(stage.Members.Where(m => m.Alive), m =>
-    {
-        Assert.Equal(level, m.Machine.Store.Level);
-        Assert.Equal(level, m.Member.Store.Identity.Rules);
-    });
+        {
+            Assert.Equal(level, m.Machine.Store.Level);
+            Assert.Equal(level, m.Member.Store.Identity.Rules);
+        });
 
     [Theory]
     [InlineData(1, 32)]

@@ -62,7 +62,8 @@ public class SessionTests
         var stage = new TypedStage(3);
         var left = stage.Follower;
         var client = stage.Connect(left);
-        foreach (var other in stage.Members.Where(m => m != left)) other.Die();
+        foreach (var other in stage.Members.Where(m => m != left))
+            other.Die();
         Assert.Equal("this member is not serving", client.Await(MemberFrame.Closing).Read().Text());
         var again = stage.Dial(left);
         again.Hello(client);
@@ -77,7 +78,8 @@ public class SessionTests
         var client = stage.Connect(stage.Follower);
         client.Ping(1);
         client.Await(MemberFrame.Pong, 1);
-        foreach (var other in stage.Members.Where(m => m != stage.Follower).ToArray()) other.Die();
+        foreach (var other in stage.Members.Where(m => m != stage.Follower).ToArray())
+            other.Die();
         client.Ping(2);
         stage.Street.Until(() => client.Ended is not null);
         Assert.DoesNotContain(client.Heard, f => f.Kind == MemberFrame.Pong);

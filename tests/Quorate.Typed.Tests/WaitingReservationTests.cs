@@ -16,7 +16,8 @@ public class WaitingReservationTests
         Reserve(client, number: 2, ticket: 2);
         Assert.Equal((AnswerCode.Done, AnswerCode.No), (client.AwaitAnswer(1), client.AwaitAnswer(2)));
         Reserve(client, Waiting, ticket: 2);
-        for (long number = Waiting + 1; number < Waiting + 768; number++) client.Change(number, "other", ("k", "v"));
+        for (long number = Waiting + 1; number < Waiting + 768; number++)
+            client.Change(number, "other", ("k", "v"));
         client.AwaitAnswer(Waiting + 767);
         Assert.DoesNotContain(client.Heard, IsRefusal);
 
@@ -37,7 +38,10 @@ public class WaitingReservationTests
             w.Int32(1);
             new TransactionPart
             {
-                Kind = PrimitiveKind.Map, Name = "M"u8, Operation = (byte)DataOperation.Change, Arguments = check.Written,
+                Kind = PrimitiveKind.Map,
+                Name = "M"u8,
+                Operation = (byte)DataOperation.Change,
+                Arguments = check.Written,
             }.Write(w);
             w.Int64(ticket);
         });

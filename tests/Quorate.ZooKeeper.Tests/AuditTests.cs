@@ -26,7 +26,9 @@ public sealed class AuditTests : IAudit
         Assert.Equal(("/a", "done"), (_lines[0].Name, _lines[0].Outcome));
         (string, string, string)[] expected =
         [
-            ("setData", "/a", full), ("multi", "", full), ("delete", "", "refused: the request is malformed or too large"),
+            ("setData", "/a", full),
+            ("multi", "", full),
+            ("delete", "", "refused: the request is malformed or too large"),
             ("delete", "/b", "error -101"),
         ];
         Assert.Equal(expected, _lines.Skip(1));

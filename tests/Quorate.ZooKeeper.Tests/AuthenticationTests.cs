@@ -10,9 +10,15 @@ namespace Quorate.ZooKeeper.Tests;
 /// <summary>SASL logins, certificate identities and enforced authentication (access.md §6).</summary>
 public sealed class AuthenticationTests : ICredentials, IAudit
 {
-    private readonly Dictionary<string, string> _passwords = new() { ["bob"] = "secret", ["root"] = "secret", ["super"] = "secret" };
+    private readonly Dictionary<string, string> _passwords = new()
+    {
+        ["bob"] = "secret",
+        ["root"] = "secret",
+        ["super"] = "secret",
+    };
     private readonly List<string> _audited = [];
-    private string _subject = "", _nonce = "";
+    private string _subject = "",
+        _nonce = "";
 
     string ICredentials.SubjectOf(Connection connection) => _subject;
 
@@ -26,7 +32,9 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     public void A_login_gives_the_identity_of_the_user_and_never_the_authzid()
     {
         var world = World(new() { SaslSuperUsers = ["root"] });
-        RawClient bob = world.Connect(), super = world.Connect(), root = world.Connect();
+        RawClient bob = world.Connect(),
+            super = world.Connect(),
+            root = world.Connect();
         Assert.StartsWith("rspauth=", LogIn(bob, "bob").Text, StringComparison.Ordinal);
         bob.Create("/own", acls: [new(31, "auth", "")]);
         Assert.Equal("sasl:bob create done", Assert.Single(_audited));
@@ -54,7 +62,8 @@ public sealed class AuthenticationTests : ICredentials, IAudit
         var reply = LogIn(client, user, password);
         Assert.Equal((error, "FFFFFFFF", error != 0), (reply.Error, Convert.ToHexString(reply.Body), client.Over));
         Assert.Matches("^[^\n]* login refused: its SASL login failed: the user [^\n]*$", Assert.Single(_audited));
-        if (client.Over) return;
+        if (client.Over)
+            return;
         Send(client, Response("bob"));
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/own", acls: [new(31, "auth", "")]).Error);
     }
@@ -63,7 +72,8 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     public void A_response_is_valid_only_on_its_own_connection()
     {
         var world = World(new());
-        RawClient first = world.Connect(), second = world.Connect();
+        RawClient first = world.Connect(),
+            second = world.Connect();
         Assert.Equal(0, LogIn(first, "bob").Error);
         string captured = Response("bob");
         Assert.StartsWith("realm=", Send(second, captured).Text, StringComparison.Ordinal);
@@ -81,7 +91,8 @@ public sealed class AuthenticationTests : ICredentials, IAudit
         for (int i = 0; i < valid.Length; i++)
         {
             Assert.False(IsAccepted(valid[..i]));
-            foreach (char c in "!\0\u00ff") Assert.False(IsAccepted(valid[..i] + c + valid[(i + 1)..]));
+            foreach (char c in "!\0\u00ff")
+                Assert.False(IsAccepted(valid[..i] + c + valid[(i + 1)..]));
         }
 
         bool IsAccepted(string response) => DigestMd5.Verify(_nonce, Encoding.Latin1.GetBytes(response), _passwords).IsAccepted;
@@ -109,8 +120,12 @@ public sealed class AuthenticationTests : ICredentials, IAudit
     public void A_certificate_is_an_identity_for_requests_and_watches()
     {
         var world = World(new() { X509SuperUser = "CN=root" });
-        RawClient owner = Connect("CN=a"), other = Connect("CN=b"), root = Connect("CN=root"), plain = Connect("");
-        foreach (var client in (RawClient[])[other, root, plain]) client.Exists("/a", watch: true);
+        RawClient owner = Connect("CN=a"),
+            other = Connect("CN=b"),
+            root = Connect("CN=root"),
+            plain = Connect("");
+        foreach (var client in (RawClient[])[other, root, plain])
+            client.Exists("/a", watch: true);
         Assert.Equal(0, owner.Create("/a", acls: [new(31, "auth", "")]).Error);
         Assert.Equal((0, 1, 0), (other.TakeFrames().Count, root.TakeFrames().Count, plain.TakeFrames().Count));
         Assert.Equal((0, -102, 0), (owner.SetData("/a", "x").Error, other.SetData("/a", "x").Error, root.SetData("/a", "x").Error));

@@ -25,17 +25,21 @@ public sealed class BackPressureTests
     {
         var world = WorldWithLarge();
         var client = world.Connect();
-        for (int i = 0; i < 1500; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/large"));
+        for (int i = 0; i < 1500; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/large"));
         world.Sessions.Touched.Clear();
-        int most = 0, touched = 0;
-        long received = 0, all = 1500L * (4 + 16 + 4 + Large + 68);
+        int most = 0,
+            touched = 0;
+        long received = 0,
+            all = 1500L * (4 + 16 + 4 + Large + 68);
         for (int turn = 0; turn < 10_000 && received < all; turn++)
         {
             world.Pass(1);
             world.Turn();
             most = Math.Max(most, client.Connection.Output.Length);
             received += client.Connection.Read(40_000).Length;
-            if (turn % 1000 != 999) continue;
+            if (turn % 1000 != 999)
+                continue;
             Assert.True(world.Sessions.Touched.Count > touched, "its session is not kept");
             touched = world.Sessions.Touched.Count;
         }
@@ -51,7 +55,8 @@ public sealed class BackPressureTests
     {
         var world = WorldWithLarge();
         var client = world.Connect();
-        for (int i = 0; i < 1500; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/large"));
+        for (int i = 0; i < 1500; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/large"));
         for (int second = 0; second < 10; second++)
         {
             world.Turn();
@@ -103,8 +108,10 @@ public sealed class BackPressureTests
         {
             if (turn % 10 == 0)
                 foreach (var c in deaf)
-                    if (!c.Over && c.Connection.Unconsumed < 1000) c.Post(OpCode.GetData, RawClient.PathFlag("/large"));
-            if (reader.Connection.Unconsumed == 0) reader.Post(OpCode.GetData, RawClient.PathFlag("/large"));
+                    if (!c.Over && c.Connection.Unconsumed < 1000)
+                        c.Post(OpCode.GetData, RawClient.PathFlag("/large"));
+            if (reader.Connection.Unconsumed == 0)
+                reader.Post(OpCode.GetData, RawClient.PathFlag("/large"));
             world.Pass(1);
             world.Turn();
             answered += reader.TakeBytes().Length;
@@ -122,7 +129,8 @@ public sealed class BackPressureTests
     {
         var world = new FaceWorld();
         var clients = Enumerable.Range(0, 3000).Select(i => world.Connect($"127.0.0.1:{10_000 + i}")).ToList();
-        foreach (var c in clients) world.Face.Watches.Add(((ZooKeeperConnection)c.Connection.Owner!).Slot, "/v"u8, WatchModes.Data);
+        foreach (var c in clients)
+            world.Face.Watches.Add(((ZooKeeperConnection)c.Connection.Owner!).Slot, "/v"u8, WatchModes.Data);
         world.Turn();
         world.Plant("/v");
         int turns = 0;
@@ -130,7 +138,8 @@ public sealed class BackPressureTests
         {
             var now = clients.Where(c => c.Connection.Flushed).ToList();
             Assert.InRange(now.Count, 0, TurnBudget.MaxSends);
-            foreach (var c in now) Assert.Equal("1(/v)", c.Heard());
+            foreach (var c in now)
+                Assert.Equal("1(/v)", c.Heard());
             heard += now.Count;
             world.Turn();
         }
@@ -150,7 +159,8 @@ public sealed class BackPressureTests
         for (int turn = 0; turn < 100; turn++)
         {
             foreach (var c in clients)
-                if (c.Connection.Unconsumed == 0) c.Post(OpCode.GetData, RawClient.PathFlag("/large"));
+                if (c.Connection.Unconsumed == 0)
+                    c.Post(OpCode.GetData, RawClient.PathFlag("/large"));
             world.Turn();
             int given = 0;
             for (int i = 0; i < clients.Count; i++)

@@ -22,18 +22,27 @@ public sealed class ChildWindowTests
     public void A_scan_in_slices_misses_nothing_while_children_change(string from, string contains, bool compacts)
     {
         string[] created = [.. Enumerable.Range(0, 40_000).Select(static i => $"{i * 7919 % 40_000}")];
-        foreach (string name in created) Create(name);
+        foreach (string name in created)
+            Create(name);
         Assert.Null(TryRead(from, contains));
         // The first range includes the position of the scan. The second makes compaction move it.
-        foreach (string name in created[1_000..25_000]) Delete(name);
-        if (compacts) foreach (string name in created[..1_000]) Delete(name);
-        while (compacts && _world.Tree.Compact()) _world.Pass(1);
+        foreach (string name in created[1_000..25_000])
+            Delete(name);
+        if (compacts)
+            foreach (string name in created[..1_000])
+                Delete(name);
+        while (compacts && _world.Tree.Compact())
+            _world.Pass(1);
         Create("577-new");
         ChildWindow? window;
-        while ((window = TryRead(from, contains)) is null) Create($"77-{_names.Count}");
+        while ((window = TryRead(from, contains)) is null)
+            Create($"77-{_names.Count}");
 
-        var expected = _names.Where(name => string.CompareOrdinal(name, from) >= 0 && name.Contains(contains, StringComparison.Ordinal)
-            && (window.Bound is null || Encoding.UTF8.GetBytes(name).AsSpan().SequenceCompareTo(window.Bound) < 0));
+        var expected = _names.Where(name =>
+            string.CompareOrdinal(name, from) >= 0
+            && name.Contains(contains, StringComparison.Ordinal)
+            && (window.Bound is null || Encoding.UTF8.GetBytes(name).AsSpan().SequenceCompareTo(window.Bound) < 0)
+        );
         Assert.True(window.Names.Count > 100);
         Assert.Equal(expected, window.Names.Select(Encoding.UTF8.GetString));
     }
@@ -41,7 +50,8 @@ public sealed class ChildWindowTests
     [Fact]
     public void Polls_share_one_scan_until_deletions_leave_less_than_a_page()
     {
-        for (int i = 0; i < ChildWindow.MaxNames; i++) Create($"{i:d5}");
+        for (int i = 0; i < ChildWindow.MaxNames; i++)
+            Create($"{i:d5}");
         var window = TryRead() ?? TryRead()!;
         Assert.Null(window.Bound);
         Create("z");
@@ -58,9 +68,11 @@ public sealed class ChildWindowTests
     [Fact]
     public void Windows_are_limited_in_bytes_number_and_age()
     {
-        foreach (char letter in "cba") Create(new string(letter, ChildWindow.MaxBytes / 2));
+        foreach (char letter in "cba")
+            Create(new string(letter, ChildWindow.MaxBytes / 2));
         Assert.Equal(2, TryRead()!.Names.Count);
-        for (int i = 0; i < ChildWindows.MaxWindows; i++) TryRead($"{i}");
+        for (int i = 0; i < ChildWindows.MaxWindows; i++)
+            TryRead($"{i}");
         Assert.Equal(ChildWindows.MaxWindows, _world.Face.Pages.Count);
         _world.Pass((int)(ChildWindows.IdleMicros / 1000));
         _world.Turn();

@@ -23,13 +23,16 @@ public sealed class ClientTests : IClientListener
 
     void IClientListener.OnReply(ZooKeeperClient client, in ClientReply reply)
     {
-        _heard.Add($"{reply.Tag}:{reply.Error}" + (reply is { Op: OpCode.GetData, Ok: true } ? "=" + Encoding.UTF8.GetString(reply.Data) : ""));
+        _heard.Add(
+            $"{reply.Tag}:{reply.Error}" + (reply is { Op: OpCode.GetData, Ok: true } ? "=" + Encoding.UTF8.GetString(reply.Data) : "")
+        );
         var then = _onReply;
         _onReply = null;
         then?.Invoke(client);
     }
 
-    void IClientListener.OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid) => _heard.Add($"{type}({Encoding.UTF8.GetString(path)})");
+    void IClientListener.OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid) =>
+        _heard.Add($"{type}({Encoding.UTF8.GetString(path)})");
 
     private string Heard()
     {
@@ -100,7 +103,8 @@ public sealed class ClientTests : IClientListener
     }
 
     /// <summary>setWatches is sent before anything else, but its events come a turn after the state.</summary>
-    private static string Sorted(string heard) => heard.Replace("Disconnected Connected 3(/n) 1(/later)", "Disconnected 3(/n) 1(/later) Connected");
+    private static string Sorted(string heard) =>
+        heard.Replace("Disconnected Connected 3(/n) 1(/later)", "Disconnected 3(/n) 1(/later) Connected");
 
     [Fact]
     public void What_was_sent_is_lost_and_what_was_not_sent_waits_in_order()
@@ -147,7 +151,14 @@ public sealed class ClientTests : IClientListener
     [Fact]
     public void It_pings_when_it_is_idle_and_leaves_a_server_that_is_silent()
     {
-        var client = Start(new ClientOptions { Servers = ["a:1", "b:1"], KeepOrder = true, SessionTimeoutMillis = 6000 });
+        var client = Start(
+            new ClientOptions
+            {
+                Servers = ["a:1", "b:1"],
+                KeepOrder = true,
+                SessionTimeoutMillis = 6000,
+            }
+        );
         Run(client);
         _world.Sessions.Touched.Clear();
         Run(client, 100, 100);
@@ -173,7 +184,8 @@ public sealed class ClientTests : IClientListener
         _network.Down.Add("a:1");
         _network.Down.Add("b:1");
         var client = Start();
-        for (int i = 0; i < 3000; i++) Run(client, 1, 1);
+        for (int i = 0; i < 3000; i++)
+            Run(client, 1, 1);
         Assert.InRange(_network.Dialled.Count, 8, 20);
         Assert.True(client.NextWake > _world.Sessions.Now.Micros - 1000);
         _network.Down.Clear();
@@ -187,7 +199,8 @@ public sealed class ClientTests : IClientListener
         string[] Order(ulong seed)
         {
             var network = new FakeNetwork();
-            foreach (string s in new[] { "a:1", "b:1", "c:1", "d:1" }) network.Down.Add(s);
+            foreach (string s in new[] { "a:1", "b:1", "c:1", "d:1" })
+                network.Down.Add(s);
             var client = new ZooKeeperClient(network, new ClientOptions { Servers = ["a:1", "b:1", "c:1", "d:1"], Seed = seed }, this);
             var now = new Instant(0, 0);
             client.Start(now);

@@ -26,7 +26,9 @@ public sealed class ClosingTests
         client.Send([0x00, 0x1e, 0x84, 0x80, 1, 2]);
         Assert.Equal(
             "2 client 10.0.0.9:1234 (session 0x100000000000001) was disconnected: its request is larger than jute.maxbuffer allows: "
-            + "2,000,000 bytes; the limit is 1,048,575. Raise jute.maxbuffer at every member and at the client", Said(world));
+                + "2,000,000 bytes; the limit is 1,048,575. Raise jute.maxbuffer at every member and at the client",
+            Said(world)
+        );
 
         world.Accept("10.0.0.9:1235").Send("GET / HTTP/1.1\r\n"u8);
         const string web = "2 client 10.0.0.9:1235 was disconnected: it does not speak ZooKeeper's protocol: it sent 'GET / HTTP/1.1'";
@@ -94,12 +96,14 @@ public sealed class ClosingTests
     public void Many_at_once_are_one_line_and_more_of_them_later_another()
     {
         var world = new FaceWorld();
-        for (int i = 0; i < 1204; i++) world.Connect($"10.0.0.{i % 3}:{1000 + i}");
+        for (int i = 0; i < 1204; i++)
+            world.Connect($"10.0.0.{i % 3}:{1000 + i}");
         world.Face.DisconnectAll("this member is not serving");
         Assert.Equal(
             "1 1,204 clients were disconnected: this member is not serving: 10.0.0.0:1000 (session 0x100000000000001), "
-            + "10.0.0.1:1001 (session 0x100000000000002), 10.0.0.2:1002 (session 0x100000000000003) and 1,201 more",
-            Assert.Single(world.Closings));
+                + "10.0.0.1:1001 (session 0x100000000000002), 10.0.0.2:1002 (session 0x100000000000003) and 1,201 more",
+            Assert.Single(world.Closings)
+        );
         world.Closings.Clear();
 
         // They come back every 100 ms: one line in ten seconds.

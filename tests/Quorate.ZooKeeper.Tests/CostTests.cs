@@ -18,7 +18,8 @@ public sealed class CostTests
     private static long Least(Func<long> allocated)
     {
         long least = long.MaxValue;
-        for (int i = 0; i < 6 && least > 0; i++) least = Math.Min(least, allocated());
+        for (int i = 0; i < 6 && least > 0; i++)
+            least = Math.Min(least, allocated());
         return least;
     }
 
@@ -29,7 +30,8 @@ public sealed class CostTests
         long before = 0;
         for (int i = -1000; i < times; i++)
         {
-            if (i == 0) before = GC.GetAllocatedBytesForCurrentThread();
+            if (i == 0)
+                before = GC.GetAllocatedBytesForCurrentThread();
             Assert.True(connection.Owner!.OnBytes(connection, bytes) == bytes.Length);
             between?.Invoke();
             connection.Output.Clear();
@@ -48,16 +50,19 @@ public sealed class CostTests
         client.Create("/k", new string('x', 100));
         client.Create("/k/child");
         world.Sessions.Forgetful = true;
-        foreach (byte[] request in new[]
-        {
-            Request(OpCode.GetData, RawClient.PathFlag("/k")),
-            Request(OpCode.Exists, RawClient.PathFlag("/k")),
-            Request(OpCode.GetChildren2, RawClient.PathFlag("/k")),
-            Request(OpCode.GetAcl, RawClient.Path("/k")),
-            Request(OpCode.Exists, RawClient.PathFlag("/none")),
-            Request(OpCode.GetData, RawClient.PathFlag("/k", watch: true)),
-            Request(OpCode.Ping, _ => { }),
-        }) Assert.Equal(0, Least(() => AllocatedBy(world, client, request, Many)));
+        foreach (
+            byte[] request in new[]
+            {
+                Request(OpCode.GetData, RawClient.PathFlag("/k")),
+                Request(OpCode.Exists, RawClient.PathFlag("/k")),
+                Request(OpCode.GetChildren2, RawClient.PathFlag("/k")),
+                Request(OpCode.GetAcl, RawClient.Path("/k")),
+                Request(OpCode.Exists, RawClient.PathFlag("/none")),
+                Request(OpCode.GetData, RawClient.PathFlag("/k", watch: true)),
+                Request(OpCode.Ping, _ => { }),
+            }
+        )
+            Assert.Equal(0, Least(() => AllocatedBy(world, client, request, Many)));
     }
 
     [Fact]
@@ -68,9 +73,23 @@ public sealed class CostTests
         var connection = new FakeConnection(1, "127.0.0.1:1");
         var owner = (ZooKeeperConnection)face.Accept(connection)!;
         owner.OnBytes(connection, RawClient.ConnectFrame());
-        owner.OnHandshake(new AttachResult { Status = AttachStatus.Attached, Session = 5, Password = new byte[16], TimeoutMillis = 10_000 });
+        owner.OnHandshake(
+            new AttachResult
+            {
+                Status = AttachStatus.Attached,
+                Session = 5,
+                Password = new byte[16],
+                TimeoutMillis = 10_000,
+            }
+        );
         byte[] set = Request(OpCode.SetData, RawClient.Set("/k", new string('x', 100)));
-        byte[] requests = [.. set, .. Request(OpCode.GetData, RawClient.PathFlag("/")), .. set, .. Request(OpCode.Sync, RawClient.Path("/"))];
+        byte[] requests =
+        [
+            .. set,
+            .. Request(OpCode.GetData, RawClient.PathFlag("/")),
+            .. set,
+            .. Request(OpCode.Sync, RawClient.Path("/")),
+        ];
         byte[] result = SetResult();
         Assert.Equal(0, Least(() => Rounds()));
 
@@ -79,7 +98,8 @@ public sealed class CostTests
             long before = 0;
             for (int i = -1000; i < Many; i++)
             {
-                if (i == 0) before = GC.GetAllocatedBytesForCurrentThread();
+                if (i == 0)
+                    before = GC.GetAllocatedBytesForCurrentThread();
                 owner.OnBytes(connection, requests);
                 for (int n = 0; n < 2; n++)
                 {
@@ -121,7 +141,16 @@ public sealed class CostTests
         {
             owners[i] = (ZooKeeperConnection)face.Accept(doors[i])!;
             owners[i].OnBytes(doors[i], connect);
-            owners[i].OnHandshake(new AttachResult { Status = AttachStatus.Attached, Session = i + 1, Password = new byte[16], TimeoutMillis = 10_000 });
+            owners[i]
+                .OnHandshake(
+                    new AttachResult
+                    {
+                        Status = AttachStatus.Attached,
+                        Session = i + 1,
+                        Password = new byte[16],
+                        TimeoutMillis = 10_000,
+                    }
+                );
             doors[i].Output.Release();
         }
         sessions.NowIs = new Instant(60_000_000, 0);
@@ -152,13 +181,21 @@ public sealed class CostTests
         public int SessionCount => 1;
         public int MaxRequestBytes => 4_000_000;
         public Instant Now => NowIs;
+
         public void Open(SessionConnection connection, int timeoutMillis) { }
+
         public void Attach(SessionConnection connection, long session, ReadOnlySpan<byte> password, int timeoutMillis) { }
+
         public void Write(SessionConnection connection, ReadOnlySpan<byte> request) { }
+
         public void CloseSession(SessionConnection connection) { }
+
         public long Sync(SessionConnection connection) => ++Tokens;
+
         public void Touch(SessionConnection connection) { }
+
         public long Ping(SessionConnection connection) => 0;
+
         public void Gone(SessionConnection connection) { }
     }
 }

@@ -15,7 +15,8 @@ public sealed class EnsembleTests
         EnsembleMember[] members = [new(1, "a.example:7101", true, "10.0.0.1:2181", true), new(2, "b.example:7101", false, "", false)];
         Assert.Equal(
             "server.1=a.example:7101:0:participant;10.0.0.1:2181\nserver.2=b.example:7101:0:observer\nversion=1f",
-            Encoding.UTF8.GetString(EnsembleConfigWriter.Text(members, 0x1f)));
+            Encoding.UTF8.GetString(EnsembleConfigWriter.Text(members, 0x1f))
+        );
     }
 
     [Theory]

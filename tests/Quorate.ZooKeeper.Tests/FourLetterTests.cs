@@ -9,7 +9,8 @@ public sealed class FourLetterTests
     private static string Ask(FaceWorld world, params string[] packets)
     {
         var client = world.Accept();
-        foreach (string packet in packets) client.Send(Encoding.ASCII.GetBytes(packet));
+        foreach (string packet in packets)
+            client.Send(Encoding.ASCII.GetBytes(packet));
         Assert.True(client.Connection.Closed);
         return Encoding.UTF8.GetString(client.TakeBytes());
     }
@@ -18,7 +19,8 @@ public sealed class FourLetterTests
     public void Row137_ruok_in_any_wrapping()
     {
         var world = new FaceWorld();
-        foreach (string[] packets in new[] { ["ruok"], ["ru", "ok"], ["ruok\n"], new[] { "ruok\r\n" } }) Assert.Equal("imok", Ask(world, packets));
+        foreach (string[] packets in new[] { ["ruok"], ["ru", "ok"], ["ruok\n"], new[] { "ruok\r\n" } })
+            Assert.Equal("imok", Ask(world, packets));
         Assert.Equal("", Ask(world, "RUOK"));
         Assert.Equal(0, world.Face.ConnectionCount);
     }
@@ -108,7 +110,8 @@ public sealed class FourLetterTests
             for (int i = 0; i < 300; i++)
             {
                 client.Create("/n" + i);
-                if (member == 1 && i == 130) Ask(world, "hash"); // looking changes nothing
+                if (member == 1 && i == 130)
+                    Ask(world, "hash"); // looking changes nothing
             }
             texts[member] = Ask(world, "hash");
         }
@@ -135,7 +138,10 @@ public sealed class FourLetterTests
         var client = world.Connect("10.0.0.9:1234");
         client.Create("/a", "x");
         string srvr = Ask(world, "srvr");
-        Assert.Matches(@"^Zookeeper version: 3\.9\.5[^\n]*\nLatency min/avg/max: \d+/[\d.]+/\d+\nReceived: 2\nSent: 2\nConnections: 2\nOutstanding: 0\nZxid: 0x2\nMode: standalone\nNode count: 6\n$", srvr);
+        Assert.Matches(
+            @"^Zookeeper version: 3\.9\.5[^\n]*\nLatency min/avg/max: \d+/[\d.]+/\d+\nReceived: 2\nSent: 2\nConnections: 2\nOutstanding: 0\nZxid: 0x2\nMode: standalone\nNode count: 6\n$",
+            srvr
+        );
         string stat = Ask(world, "stat");
         Assert.Matches(@"\nClients:\n /10\.0\.0\.9:1234\[1\]\(queued=0,recved=2,sent=2\)\n", stat);
         Assert.Matches(@"\n\nLatency min", stat);
@@ -148,7 +154,10 @@ public sealed class FourLetterTests
         var world = new FaceWorld();
         var client = world.Connect("10.0.0.9:1234");
         client.Exists("/", watch: true);
-        Assert.Matches($@"^ /10\.0\.0\.9:1234\[1\]\(queued=0,recved=2,sent=2,sid=0x{client.Session:x},lop=EXIS,est=\d+,to=10000,lcxid=0x1,lzxid=0x1,lresp=\d+,llat=0,minlat=0,avglat=0,maxlat=0\)\n", Ask(world, "cons"));
+        Assert.Matches(
+            $@"^ /10\.0\.0\.9:1234\[1\]\(queued=0,recved=2,sent=2,sid=0x{client.Session:x},lop=EXIS,est=\d+,to=10000,lcxid=0x1,lzxid=0x1,lresp=\d+,llat=0,minlat=0,avglat=0,maxlat=0\)\n",
+            Ask(world, "cons")
+        );
         Assert.Equal("Connection stats reset.\n", Ask(world, "crst"));
         Assert.Contains("recved=0,sent=0", Ask(world, "cons"), StringComparison.Ordinal);
         Assert.Equal("Server stats reset.\n", Ask(world, "srst"));
@@ -173,8 +182,31 @@ public sealed class FourLetterTests
         string mntr = Ask(world, "mntr");
         Assert.DoesNotContain("zk_peer_state", mntr, StringComparison.Ordinal);
         Assert.Matches(@"zk_avg_latency\t0\.0\n", mntr); // always with its point: a monitor keeps the type of what it saw first
-        foreach (string line in new[] { "zk_server_state\tstandalone\n", "zk_znode_count\t6\n", "zk_ephemerals_count\t1\n", "zk_num_alive_connections\t2\n", "zk_global_sessions\t1\n", "zk_watch_count\t0\n" }) Assert.Contains(line, mntr, StringComparison.Ordinal);
+        foreach (
+            string line in new[]
+            {
+                "zk_server_state\tstandalone\n",
+                "zk_znode_count\t6\n",
+                "zk_ephemerals_count\t1\n",
+                "zk_num_alive_connections\t2\n",
+                "zk_global_sessions\t1\n",
+                "zk_watch_count\t0\n",
+            }
+        )
+            Assert.Contains(line, mntr, StringComparison.Ordinal);
         string conf = Ask(world, "conf");
-        foreach (string line in new[] { "clientPort=2999\n", "dataDir=/data\n", "tickTime=2000\n", "maxClientCnxns=0\n", "minSessionTimeout=4000\n", "maxSessionTimeout=40000\n", "serverId=1\n" }) Assert.Contains(line, conf, StringComparison.Ordinal);
+        foreach (
+            string line in new[]
+            {
+                "clientPort=2999\n",
+                "dataDir=/data\n",
+                "tickTime=2000\n",
+                "maxClientCnxns=0\n",
+                "minSessionTimeout=4000\n",
+                "maxSessionTimeout=40000\n",
+                "serverId=1\n",
+            }
+        )
+            Assert.Contains(line, conf, StringComparison.Ordinal);
     }
 }

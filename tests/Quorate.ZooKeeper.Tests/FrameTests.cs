@@ -25,7 +25,8 @@ public sealed class FrameTests
     public void Row15_the_largest_frame_is_taken()
     {
         var client = new FaceWorld().Connect();
-        byte[] Frame(int bytes) => RawClient.RequestFrame(1, OpCode.Create, RawClient.Body(RawClient.CreateBody("/big", new string('x', bytes))));
+        byte[] Frame(int bytes) =>
+            RawClient.RequestFrame(1, OpCode.Create, RawClient.Body(RawClient.CreateBody("/big", new string('x', bytes))));
         byte[] frame = Frame(1048579 - Frame(0).Length);
         Assert.Equal(1048579, frame.Length);
         client.Send(frame.AsSpan(0, 500_000));
@@ -38,11 +39,16 @@ public sealed class FrameTests
     public void Row16_junk_behind_is_ignored_and_a_cut_body_is_a_marshalling_error()
     {
         var client = new FaceWorld().Connect();
-        Assert.Equal(0, client.Ask(OpCode.Create, w =>
-        {
-            RawClient.CreateBody("/junk")(w);
-            w.JuteInt(99);
-        }).Error);
+        Assert.Equal(
+            0,
+            client
+                .Ask(OpCode.Create, w =>
+                {
+                    RawClient.CreateBody("/junk")(w);
+                    w.JuteInt(99);
+                })
+                .Error
+        );
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Create, w => w.JuteString("/cut")).Error);
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.GetData, w => w.JuteString("/cut")).Error);
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.SetData, w => w.JuteInt(1 << 30)).Error);
@@ -140,7 +146,29 @@ public sealed class FrameTests
     {
         var client = new FaceWorld().Connect();
         client.Create("/c1");
-        foreach (var (path, error) in new[] { ("/", -110), ("", -8), ("c", -8), ("/c1/", -8), ("/..", -8), ("/nope/x", -101), ("/a//b", -101), ("/c/", -101), ("/a/./b", -101), ("/\u0001", -8), ("/\u007f", -8), ("/\ue000", -8), ("/\ufff0", -8), ("/\U0001F600", -8), ("/...", 0), ("/.x", 0), ("/\u00e9", 0), ("/a b", 0) })
+        foreach (
+            var (path, error) in new[]
+            {
+                ("/", -110),
+                ("", -8),
+                ("c", -8),
+                ("/c1/", -8),
+                ("/..", -8),
+                ("/nope/x", -101),
+                ("/a//b", -101),
+                ("/c/", -101),
+                ("/a/./b", -101),
+                ("/\u0001", -8),
+                ("/\u007f", -8),
+                ("/\ue000", -8),
+                ("/\ufff0", -8),
+                ("/\U0001F600", -8),
+                ("/...", 0),
+                ("/.x", 0),
+                ("/\u00e9", 0),
+                ("/a b", 0),
+            }
+        )
             Assert.Equal((path, error), (path, client.Create(path).Error));
     }
 
@@ -148,18 +176,28 @@ public sealed class FrameTests
     public void Row29_malformed_utf8_becomes_U_FFFD()
     {
         var client = new FaceWorld().Connect();
-        Assert.Equal(ErrorCode.BadArguments, client.Ask(OpCode.Create, w =>
-        {
-            w.JuteBuffer([(byte)'/', 0xc3, 0x28]);
-            w.JuteString("");
-            WireAclOpen(w);
-            w.JuteInt(0);
-        }).Error);
-        Assert.Equal(ErrorCode.NoNode, client.Ask(OpCode.Exists, w =>
-        {
-            w.JuteBuffer([(byte)'/', 0xff, 0xfe]);
-            w.JuteBool(true);
-        }).Error);
+        Assert.Equal(
+            ErrorCode.BadArguments,
+            client
+                .Ask(OpCode.Create, w =>
+                {
+                    w.JuteBuffer([(byte)'/', 0xc3, 0x28]);
+                    w.JuteString("");
+                    WireAclOpen(w);
+                    w.JuteInt(0);
+                })
+                .Error
+        );
+        Assert.Equal(
+            ErrorCode.NoNode,
+            client
+                .Ask(OpCode.Exists, w =>
+                {
+                    w.JuteBuffer([(byte)'/', 0xff, 0xfe]);
+                    w.JuteBool(true);
+                })
+                .Error
+        );
     }
 
     private static void WireAclOpen(ByteWriter w)
@@ -189,7 +227,8 @@ public sealed class FrameTests
     {
         var client = new FaceWorld().Connect();
         client.Create("/c1");
-        foreach (string path in new[] { "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config" }) Assert.Equal(ErrorCode.BadArguments, client.Delete(path).Error);
+        foreach (string path in new[] { "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config" })
+            Assert.Equal(ErrorCode.BadArguments, client.Delete(path).Error);
         Assert.Equal(ErrorCode.NoNode, client.Delete("/c1/").Error);
         Assert.Equal(0, client.Create("/zookeeper/x").Error);
     }
@@ -199,8 +238,14 @@ public sealed class FrameTests
     {
         var world = new FaceWorld();
         var client = world.Accept();
-        byte[] all = [.. RawClient.ConnectFrame(), .. RawClient.RequestFrame(1, OpCode.Create, RawClient.Body(RawClient.CreateBody("/a", "x"))), .. RawClient.RequestFrame(2, OpCode.GetData, RawClient.Body(RawClient.PathFlag("/a")))];
-        foreach (byte b in all) client.Send([b]);
+        byte[] all =
+        [
+            .. RawClient.ConnectFrame(),
+            .. RawClient.RequestFrame(1, OpCode.Create, RawClient.Body(RawClient.CreateBody("/a", "x"))),
+            .. RawClient.RequestFrame(2, OpCode.GetData, RawClient.Body(RawClient.PathFlag("/a"))),
+        ];
+        foreach (byte b in all)
+            client.Send([b]);
         client.Turn();
         byte[] bytes = client.TakeBytes();
         Assert.Equal(41 + 4 + 16 + 6 + 4 + 16 + 5 + 68, bytes.Length);

@@ -18,7 +18,8 @@ public sealed class HandshakeTests
         byte[] answer = client.TakeHandshake();
         Assert.Equal(bytes, answer.Length);
         Assert.Equal(16, client.Password.Length);
-        if (asked) Assert.Equal(0, answer[^1]);
+        if (asked)
+            Assert.Equal(0, answer[^1]);
         Assert.Equal(1, client.Session >> 56);
     }
 
@@ -113,7 +114,10 @@ public sealed class HandshakeTests
         {
             var client = world.Accept();
             client.Send(RawClient.ConnectFrame(session: session, password: password, readOnlyByte: readOnlyByte));
-            Assert.Equal("00000000" + "00000000" + "0000000000000000" + "00000010" + new string('0', 32) + (readOnlyByte ? "00" : ""), Hex(client.TakeHandshake()));
+            Assert.Equal(
+                "00000000" + "00000000" + "0000000000000000" + "00000010" + new string('0', 32) + (readOnlyByte ? "00" : ""),
+                Hex(client.TakeHandshake())
+            );
             Assert.True(client.Connection.Closed);
         }
         Assert.False(holder.Over); // the password is judged before the kick
@@ -152,7 +156,18 @@ public sealed class HandshakeTests
         byte[] whole = RawClient.ConnectFrame();
         byte[] noPassword = [0, 0, 0, 24, .. whole[4..28]];
         byte[] longPassword = [0, 0, 0, 28, .. whole[4..28], 0, 0, 0, 99];
-        foreach (byte[] bytes in new[] { [0, 0, 0, 3, 1, 2, 3], noPassword, longPassword, Encoding.ASCII.GetBytes("xxxx"), Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\n"), Convert.FromHexString("7fffffff00"), Convert.FromHexString("ffffffff") })
+        foreach (
+            byte[] bytes in new[]
+            {
+                [0, 0, 0, 3, 1, 2, 3],
+                noPassword,
+                longPassword,
+                Encoding.ASCII.GetBytes("xxxx"),
+                Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\n"),
+                Convert.FromHexString("7fffffff00"),
+                Convert.FromHexString("ffffffff"),
+            }
+        )
         {
             var client = new FaceWorld().Accept();
             client.Send(bytes);
@@ -277,9 +292,11 @@ public sealed class HandshakeTests
         var world = new FaceWorld(atOnce: false);
         world.Sessions.WindowSize = 0;
         var clients = Enumerable.Range(0, 10).Select(_ => world.Accept()).ToList();
-        foreach (var client in clients) client.Send(RawClient.ConnectFrame());
+        foreach (var client in clients)
+            client.Send(RawClient.ConnectFrame());
         Assert.Equal(10, world.Face.Shares.AwaitingWindow);
-        foreach (int i in new[] { 9, 0, 4 }) ((IConnectionOwner)clients[i].Connection.Owner!).OnClosed(clients[i].Connection, "gone");
+        foreach (int i in new[] { 9, 0, 4 })
+            ((IConnectionOwner)clients[i].Connection.Owner!).OnClosed(clients[i].Connection, "gone");
         clients[5].Connection.Owner!.OnClosed(clients[5].Connection, "gone");
         Assert.Equal(6, world.Face.Shares.AwaitingWindow);
         world.Sessions.WindowSize = 100;

@@ -16,7 +16,10 @@ public sealed class JuteTests
         w.JuteNull();
         w.JuteBuffer([]);
         w.JuteString("é");
-        Assert.Equal("fffffff9" + "8000000000000000" + "01" + "ffffffff" + "00000000" + "00000002c3a9", Convert.ToHexString(w.Written).ToLowerInvariant());
+        Assert.Equal(
+            "fffffff9" + "8000000000000000" + "01" + "ffffffff" + "00000000" + "00000002c3a9",
+            Convert.ToHexString(w.Written).ToLowerInvariant()
+        );
         var r = new JuteReader(w.Written);
         Assert.Equal((-7, long.MinValue, true), (r.Int(), r.Long(), r.Bool()));
         r.Buffer(out bool isNull);
@@ -81,7 +84,8 @@ public sealed class JuteTests
             var world = new FaceWorld(atOnce: prng.Chance(0.7));
             var client = world.Connect();
             var bytes = new ByteWriter();
-            for (int requests = (int)prng.Between(1, 8); requests > 0; requests--) Wild(ref prng, bytes);
+            for (int requests = (int)prng.Between(1, 8); requests > 0; requests--)
+                Wild(ref prng, bytes);
             // Cut into random packets.
             var rest = bytes.Written.ToArray().AsSpan();
             while (!rest.IsEmpty)
@@ -89,16 +93,53 @@ public sealed class JuteTests
                 int n = Math.Min(rest.Length, (int)prng.Between(1, 200));
                 client.Send(rest[..n]);
                 rest = rest[n..];
-                if (prng.Chance(0.3)) world.Sessions.ApplyAll();
+                if (prng.Chance(0.3))
+                    world.Sessions.ApplyAll();
             }
             world.Sessions.ApplyAll();
             world.Sessions.AnswerSyncs();
             client.Turn();
-            if (!client.Over) client.TakeFrames(); // whole frames only
+            if (!client.Over)
+                client.TakeFrames(); // whole frames only
         }
     }
 
-    private static readonly int[] s_ops = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 100, 101, 102, 103, 104, 105, 106, 107, -11, -10];
+    private static readonly int[] s_ops =
+    [
+        0,
+        1,
+        2,
+        3,
+        4,
+        5,
+        6,
+        7,
+        8,
+        9,
+        11,
+        12,
+        13,
+        14,
+        15,
+        16,
+        17,
+        18,
+        19,
+        20,
+        21,
+        22,
+        23,
+        100,
+        101,
+        102,
+        103,
+        104,
+        105,
+        106,
+        107,
+        -11,
+        -10,
+    ];
 
     /// <summary>A request whose body is a valid one with pieces changed, or plain noise.</summary>
     private static void Wild(ref Prng prng, ByteWriter into)
@@ -110,21 +151,36 @@ public sealed class JuteTests
         {
             switch (prng.Below(7))
             {
-                case 0: body.JuteString(paths[prng.Below(paths.Length)]); break;
-                case 1: body.JuteInt((int)prng.Between(-3, 8)); break;
-                case 2: body.JuteLong((long)prng.Next()); break;
-                case 3: body.JuteBool(prng.Chance(0.5)); break;
-                case 4: body.MultiHeader((int)prng.Between(-1, 22), prng.Chance(0.3), -1); break;
-                case 5: RawClient.CreateBody(paths[prng.Below(paths.Length)], "x", (int)prng.Below(8))(body); break;
+                case 0:
+                    body.JuteString(paths[prng.Below(paths.Length)]);
+                    break;
+                case 1:
+                    body.JuteInt((int)prng.Between(-3, 8));
+                    break;
+                case 2:
+                    body.JuteLong((long)prng.Next());
+                    break;
+                case 3:
+                    body.JuteBool(prng.Chance(0.5));
+                    break;
+                case 4:
+                    body.MultiHeader((int)prng.Between(-1, 22), prng.Chance(0.3), -1);
+                    break;
+                case 5:
+                    RawClient.CreateBody(paths[prng.Below(paths.Length)], "x", (int)prng.Below(8))(body);
+                    break;
                 default:
-                    for (int i = 0; i < 6; i++) body.Byte((byte)prng.Next());
+                    for (int i = 0; i < 6; i++)
+                        body.Byte((byte)prng.Next());
                     break;
             }
         }
         var bytes = body.WrittenMutable;
-        if (bytes.Length > 0 && prng.Chance(0.3)) bytes[(int)prng.Below(bytes.Length)] ^= (byte)(1 << (int)prng.Below(8));
+        if (bytes.Length > 0 && prng.Chance(0.3))
+            bytes[(int)prng.Below(bytes.Length)] ^= (byte)(1 << (int)prng.Below(8));
         int length = 8 + bytes.Length;
-        if (prng.Chance(0.03)) length = (int)prng.Next();
+        if (prng.Chance(0.03))
+            length = (int)prng.Next();
         into.JuteInt(length);
         into.JuteInt((int)prng.Next());
         into.JuteInt(op);

@@ -159,7 +159,8 @@ public sealed class LongAnswerTests
     {
         var world = Slices.WorldWith(20_000);
         var clients = Enumerable.Range(0, 40).Select(i => world.Connect($"127.0.0.1:{41_000 + i}")).ToList();
-        foreach (var c in clients) c.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
+        foreach (var c in clients)
+            c.Post(OpCode.GetChildren, RawClient.PathFlag("/p"));
         var heard = clients.ToDictionary(c => c, _ => new List<byte>());
         for (int turn = 0; turn < 1000 && heard.Values.Any(b => b.Count < 360_000); turn++)
         {
@@ -174,20 +175,22 @@ public sealed class LongAnswerTests
             Assert.InRange(all, 0, (Limits.TurnBytes * 3 / 2) + Limits.TurnReplyBytes);
             world.Plant("/q" + turn);
         }
-        foreach (var c in clients) Assert.Equal(Slices.Names(0, 20_000), Assert.Single(Slices.Cut([.. heard[c]])).Names);
+        foreach (var c in clients)
+            Assert.Equal(Slices.Names(0, 20_000), Assert.Single(Slices.Cut([.. heard[c]])).Names);
         Assert.Equal(0, world.Face.Long.Count);
     }
 
-    private static Action<ByteWriter> Reads(params (int Op, string Path)[] parts) => w =>
-    {
-        foreach (var (op, path) in parts)
+    private static Action<ByteWriter> Reads(params (int Op, string Path)[] parts) =>
+        w =>
         {
-            w.MultiHeader(op, false, -1);
-            w.JuteString(path);
-            w.JuteBool(false);
-        }
-        w.MultiHeader(-1, true, -1);
-    };
+            foreach (var (op, path) in parts)
+            {
+                w.MultiHeader(op, false, -1);
+                w.JuteString(path);
+                w.JuteBool(false);
+            }
+            w.MultiHeader(-1, true, -1);
+        };
 
     /// <summary>The data, the children or the error of each part.</summary>
     private static List<string> Parts(Frame frame)
@@ -199,7 +202,8 @@ public sealed class LongAnswerTests
             int type = r.Int();
             bool done = r.Bool();
             int error = r.Int();
-            if (done) break;
+            if (done)
+                break;
             if (type == OpCode.GetData)
             {
                 string data = Encoding.UTF8.GetString(r.Buffer(out _));
@@ -209,7 +213,8 @@ public sealed class LongAnswerTests
             else if (type == OpCode.GetChildren)
             {
                 var names = new List<string>();
-                for (int left = r.Count(4, out _); left > 0; left--) names.Add(Encoding.UTF8.GetString(r.Buffer(out _)));
+                for (int left = r.Count(4, out _); left > 0; left--)
+                    names.Add(Encoding.UTF8.GetString(r.Buffer(out _)));
                 parts.Add($"{names.Count}:{names[0]}..{names[^1]}");
             }
             else
@@ -230,9 +235,12 @@ public sealed class LongAnswerTests
     public void A_multiRead_of_sixty_large_nodes_shows_one_state_and_takes_short_turns()
     {
         var world = Slices.WorldWith(5_000);
-        byte[] large = Encoding.UTF8.GetBytes(new string('a', 1_000_000)), small = Encoding.UTF8.GetBytes(new string('b', 10_000));
-        for (int i = 0; i < 60; i++) world.Plant("/large" + i, large);
-        for (int i = 0; i < 60; i++) world.Plant("/small" + i, small);
+        byte[] large = Encoding.UTF8.GetBytes(new string('a', 1_000_000)),
+            small = Encoding.UTF8.GetBytes(new string('b', 10_000));
+        for (int i = 0; i < 60; i++)
+            world.Plant("/large" + i, large);
+        for (int i = 0; i < 60; i++)
+            world.Plant("/small" + i, small);
         var client = world.Connect();
         var other = world.Connect("127.0.0.1:40001");
         long zxid = world.Sessions.LastZxid;
@@ -243,7 +251,8 @@ public sealed class LongAnswerTests
         int changed = 0;
         var (bytes, turns, largest) = world.Collect(client, () =>
         {
-            string large = "/large" + (59 - (changed % 60)), small = "/small" + (59 - (changed % 60));
+            string large = "/large" + (59 - (changed % 60)),
+                small = "/small" + (59 - (changed % 60));
             other.Post(OpCode.SetData, RawClient.Set(large, "new"));
             other.Post(OpCode.Delete, RawClient.PathInt(small, -1));
             other.PostCreate(small, "anew");
@@ -258,7 +267,8 @@ public sealed class LongAnswerTests
         Assert.Equal((zxid, 0), (frame.Zxid, frame.Error));
         var parts = Parts(frame);
         Assert.Equal(123, parts.Count);
-        for (int i = 0; i < 120; i += 2) Assert.Equal(("1000000a v0 c0", "10000b v0 c0"), (parts[i], parts[i + 1]));
+        for (int i = 0; i < 120; i += 2)
+            Assert.Equal(("1000000a v0 c0", "10000b v0 c0"), (parts[i], parts[i + 1]));
         Assert.Equal(["5000:child-0000000..child-0004999", "-101", "10000b v0 c0"], parts[120..]);
         Assert.InRange(largest, 1, Limits.TurnReplyBytes + 1024);
         Assert.True(turns > 200 && changed == turns);
@@ -272,7 +282,8 @@ public sealed class LongAnswerTests
         var client = world.Connect();
         world.Sessions.AtOnce = false;
         client.PostCreate("/a");
-        for (int i = 0; i < 20; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
+        for (int i = 0; i < 20; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.Post(OpCode.SetData, RawClient.Set("/big", "new"));
         client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.Turn();
@@ -292,7 +303,8 @@ public sealed class LongAnswerTests
         var client = world.Connect();
         var other = world.Connect("127.0.0.1:40001");
         world.Plant("/e");
-        for (int i = 0; i < 20_000; i++) world.Plant((i % 2 == 0 ? "/e/" : "/f-") + Slices.NameOf(i), session: client.Session);
+        for (int i = 0; i < 20_000; i++)
+            world.Plant((i % 2 == 0 ? "/e/" : "/f-") + Slices.NameOf(i), session: client.Session);
         long zxid = world.Sessions.LastZxid;
         client.Post(OpCode.GetEphemerals, RawClient.Path("/e"));
         client.Turn();
@@ -323,7 +335,8 @@ public sealed class LongAnswerTests
     public void Nodes_below_one_are_counted_in_slices_and_of_one_state()
     {
         var world = Slices.WorldWith(30_000);
-        for (int i = 0; i < 3_000; i++) world.Plant($"/p/{Slices.NameOf(i)}/x");
+        for (int i = 0; i < 3_000; i++)
+            world.Plant($"/p/{Slices.NameOf(i)}/x");
         var client = world.Connect();
         var other = world.Connect("127.0.0.1:40001");
         client.Post(OpCode.GetAllChildrenNumber, RawClient.Path("/p"));
@@ -363,19 +376,26 @@ public sealed class LongAnswerTests
         other.SetData("/p/" + Slices.NameOf(3), "missed");
         other.SetData("/p/" + Slices.NameOf(children - 1), "missed");
         long zxid = world.Sessions.LastZxid;
-        client.Connection.Arrive(RawClient.RequestFrame(-8, OpCode.SetWatches, RawClient.Body(w =>
-        {
-            w.JuteLong(seen);
-            w.JuteInt(children);
-            for (int i = 0; i < children; i++) w.JuteString("/p/" + Slices.NameOf(i));
-            w.JuteInt(0);
-            w.JuteInt(1);
-            w.JuteString("/p");
-        })));
+        client.Connection.Arrive(
+            RawClient.RequestFrame(
+                -8,
+                OpCode.SetWatches,
+                RawClient.Body(w =>
+                {
+                    w.JuteLong(seen);
+                    w.JuteInt(children);
+                    for (int i = 0; i < children; i++)
+                        w.JuteString("/p/" + Slices.NameOf(i));
+                    w.JuteInt(0);
+                    w.JuteInt(1);
+                    w.JuteString("/p");
+                })
+            )
+        );
         client.Turn();
         Assert.Equal(1, world.Face.Long.Count);
-        other.SetData("/p/" + Slices.NameOf(0), "now");             // its watch is set already
-        other.SetData("/p/" + Slices.NameOf(children - 2), "now");  // its turn is still to come
+        other.SetData("/p/" + Slices.NameOf(0), "now"); // its watch is set already
+        other.SetData("/p/" + Slices.NameOf(children - 2), "now"); // its turn is still to come
         var (bytes, turns, _) = world.Collect(client);
         var frames = Slices.Cut(bytes);
         static string Changed(int child) => $"3(/p/{Slices.NameOf(child)})";
@@ -393,7 +413,8 @@ public sealed class LongAnswerTests
         var world = Slices.WorldWith(0);
         var client = world.Connect();
         int slot = ((ZooKeeperConnection)client.Connection.Owner!).Slot;
-        for (int i = 0; i < children; i++) world.Face.Watches.Add(slot, Encoding.UTF8.GetBytes("/p/" + Slices.NameOf(i)), WatchModes.Data);
+        for (int i = 0; i < children; i++)
+            world.Face.Watches.Add(slot, Encoding.UTF8.GetBytes("/p/" + Slices.NameOf(i)), WatchModes.Data);
         int fired = 0;
         foreach (string word in new[] { "wchc", "wchp" })
         {

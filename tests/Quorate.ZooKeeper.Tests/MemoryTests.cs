@@ -6,7 +6,8 @@ namespace Quorate.ZooKeeper.Tests;
 /// <summary>What ZooKeeper clients can make a member hold (sessions.md §4.6).</summary>
 public sealed class MemoryTests
 {
-    private const int Mebibyte = 1024 * 1024, Share = 16 * Mebibyte;
+    private const int Mebibyte = 1024 * 1024,
+        Share = 16 * Mebibyte;
 
     /// <summary>A watch on a path of this length is charged 4 KiB.</summary>
     private const int PathBytes = 2_000;
@@ -22,7 +23,8 @@ public sealed class MemoryTests
         const int Fitting = 1536 / 4;
         var world = World();
         var greedy = world.Connect();
-        for (int i = 0; i < Fitting; i++) Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(i), watch: true).Error);
+        for (int i = 0; i < Fitting; i++)
+            Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(i), watch: true).Error);
         Assert.Equal(ErrorCode.SystemError, greedy.Exists(PathOf(Fitting), watch: true).Error);
         Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(Fitting)).Error);
         Assert.Equal(ErrorCode.NoNode, greedy.Exists(PathOf(0), watch: true).Error);
@@ -38,7 +40,8 @@ public sealed class MemoryTests
                 w.JuteLong(0);
                 w.JuteInt(0);
                 w.JuteInt(count);
-                for (int i = 0; i < count; i++) w.JuteString(PathOf(1_000 + i));
+                for (int i = 0; i < count; i++)
+                    w.JuteString(PathOf(1_000 + i));
                 w.JuteInt(0);
             });
             client.Turn();
@@ -65,13 +68,15 @@ public sealed class MemoryTests
     [Fact]
     public void Reads_that_must_be_answered_before_a_write_stop_at_the_limit_of_one_turn()
     {
-        const int Reads = 60, DataBytes = 60_000;
+        const int Reads = 60,
+            DataBytes = 60_000;
         var world = World(atOnce: false);
         var clients = Enumerable.Range(0, 8).Select(_ => world.Connect()).ToList();
         foreach (var client in clients)
         {
             client.PostCreate("/n", new string('x', DataBytes));
-            for (int i = 0; i < Reads; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
+            for (int i = 0; i < Reads; i++)
+                client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
             client.PostCreate("/other");
             client.Turn();
         }
@@ -103,10 +108,12 @@ public sealed class MemoryTests
     [Fact]
     public void An_event_that_cannot_be_written_for_all_watchers_disconnects_the_rest()
     {
-        const int Watchers = 40, NameBytes = 500_000;
+        const int Watchers = 40,
+            NameBytes = 500_000;
         var world = World();
         var watchers = Enumerable.Range(0, Watchers).Select(_ => world.Connect()).ToList();
-        foreach (var watcher in watchers) Assert.Equal(ErrorCode.Ok, watcher.Ask(OpCode.AddWatch, RawClient.PathInt("/", 1)).Error);
+        foreach (var watcher in watchers)
+            Assert.Equal(ErrorCode.Ok, watcher.Ask(OpCode.AddWatch, RawClient.PathInt("/", 1)).Error);
         world.Connect().PostCreate("/".PadRight(NameBytes, 'n'));
         world.Turn();
         Assert.InRange(watchers.Count(static watcher => !watcher.Over), 1, Share / NameBytes + 1);

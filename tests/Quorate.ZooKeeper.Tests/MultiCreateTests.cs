@@ -12,23 +12,30 @@ public sealed class MultiCreateTests
     /// <summary>One create with these fields in a multi of its own; then a node, to see that nothing else happened.</summary>
     private static string Answer(FaceWorld world, int op, int flags, long ttl = -1, int list = 1)
     {
-        var reply = world.Connect().Ask(OpCode.Multi, w =>
-        {
-            w.MultiHeader(op, false, -1);
-            w.JuteString("/n");
-            w.JuteString("data");
-            if (list == NoList) w.JuteNull();
-            else WireRequests.Acls(w, ZooKeeperClient.OpenAcl);
-            w.JuteInt(flags);
-            if (op == OpCode.CreateTtl) w.JuteLong(ttl);
-            MultiParts.MultiEnd(w);
-        });
-        if (reply.Error != 0) return "header " + reply.Error;
+        var reply = world
+            .Connect()
+            .Ask(OpCode.Multi, w =>
+            {
+                w.MultiHeader(op, false, -1);
+                w.JuteString("/n");
+                w.JuteString("data");
+                if (list == NoList)
+                    w.JuteNull();
+                else
+                    WireRequests.Acls(w, ZooKeeperClient.OpenAcl);
+                w.JuteInt(flags);
+                if (op == OpCode.CreateTtl)
+                    w.JuteLong(ttl);
+                MultiParts.MultiEnd(w);
+            });
+        if (reply.Error != 0)
+            return "header " + reply.Error;
         var r = new JuteReader(reply.Body);
         int type = r.Int();
         r.Bool();
         int error = r.Int();
-        if (error != 0) return "entry " + error;
+        if (error != 0)
+            return "entry " + error;
         r.Buffer(out _);
         return type + (r.Remaining > 68 ? " with Stat" : "");
     }

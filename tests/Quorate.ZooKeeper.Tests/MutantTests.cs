@@ -13,7 +13,8 @@ public class MutantTests
         [Mutant.ParkedReadsAfterApply] = () => new QueueTests().Set_and_get_sixty_times_over_returns_to_each_get_its_own_value(),
         [Mutant.PersistentTakenWithOneShot] = () => new WatchTests().Row93_a_one_shot_beside_a_persistent_watch(),
         [Mutant.EventUnfiltered] = () => new WatchTests().Row90_who_may_not_read_hears_nothing_and_the_watch_is_used_up(),
-        [Mutant.TouchBehindHandshake] = () => new HandshakeTests().Row12_what_is_pipelined_behind_the_handshake_waits_and_is_answered_in_order(),
+        [Mutant.TouchBehindHandshake] = () =>
+            new HandshakeTests().Row12_what_is_pipelined_behind_the_handshake_waits_and_is_answered_in_order(),
         [Mutant.ListChangesInTheMiddle] = () =>
             new LongAnswerTests().Changes_to_the_parent_in_the_middle_are_not_seen_and_hasten_nothing(false),
         [Mutant.EventInsideList] = () => new LongAnswerTests().Events_of_the_same_connection_stay_behind_the_list(),

@@ -134,12 +134,13 @@ public sealed class QueueTests
         Assert.Equal("1:0 2:-102 3:0", client.Heard());
     }
 
-    internal static Action<ByteWriter> Auth(string scheme, string proof) => w =>
-    {
-        w.JuteInt(0);
-        w.JuteString(scheme);
-        w.JuteString(proof);
-    };
+    internal static Action<ByteWriter> Auth(string scheme, string proof) =>
+        w =>
+        {
+            w.JuteInt(0);
+            w.JuteString(scheme);
+            w.JuteString(proof);
+        };
 
     [Fact]
     public void Sixty_four_requests_are_parked_and_then_the_socket_is_not_read()
@@ -148,7 +149,8 @@ public sealed class QueueTests
         var client = world.Connect();
         world.Sessions.AtOnce = false;
         client.PostCreate("/a");
-        for (int i = 0; i < 100; i++) client.Post(OpCode.Exists, RawClient.PathFlag("/a"));
+        for (int i = 0; i < 100; i++)
+            client.Post(OpCode.Exists, RawClient.PathFlag("/a"));
         client.Turn();
         Assert.False(client.Connection.Reading);
         int left = client.Connection.Unconsumed;
@@ -158,7 +160,8 @@ public sealed class QueueTests
         Assert.Equal(left, client.Connection.Unconsumed); // and no turn is spent on it
         Assert.False(client.Connection.AskedAgain);
         world.Sessions.ApplyAll();
-        for (int i = 0; i < 5; i++) client.Turn();
+        for (int i = 0; i < 5; i++)
+            client.Turn();
         Assert.Equal(Enumerable.Range(1, 101), client.TakeFrames().Select(f => f.Xid));
         Assert.True(client.Connection.Reading);
         Assert.Equal(0, client.Connection.Unconsumed);
@@ -211,7 +214,8 @@ public sealed class QueueTests
     {
         var world = new FaceWorld();
         var client = world.Connect();
-        for (int i = 0; i < 200; i++) client.Post(OpCode.Exists, RawClient.PathFlag("/"));
+        for (int i = 0; i < 200; i++)
+            client.Post(OpCode.Exists, RawClient.PathFlag("/"));
         var counts = new List<int>();
         for (int turn = 0; turn < 5; turn++)
         {
@@ -228,7 +232,8 @@ public sealed class QueueTests
         var world = new FaceWorld();
         var client = world.Connect();
         client.Create("/big", new string('x', 200_000));
-        for (int i = 0; i < 6; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
+        for (int i = 0; i < 6; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         var counts = new List<int>();
         for (int turn = 0; turn < 4; turn++)
         {
@@ -246,7 +251,8 @@ public sealed class QueueTests
         client.Create("/big", new string('x', 200_000));
         world.Sessions.AtOnce = false;
         client.PostCreate("/a");
-        for (int i = 0; i < 6; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
+        for (int i = 0; i < 6; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.Turn();
         world.Sessions.ApplyAll();
         Assert.Equal("2:0 3:0 4:0", client.Heard());
@@ -255,7 +261,8 @@ public sealed class QueueTests
         client.PostCreate("/b");
         client.Turn(); // two more reads use the turn up: the write is still unread
         Assert.Equal("7:0 8:0", client.Heard());
-        for (int i = 0; i < 6; i++) client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
+        for (int i = 0; i < 6; i++)
+            client.Post(OpCode.GetData, RawClient.PathFlag("/big"));
         client.PostCreate("/c");
         client.Turn();
         Assert.Equal(2, world.Sessions.InLog);
@@ -375,11 +382,14 @@ public sealed class QueueTests
             client.Post(OpCode.GetData, RawClient.PathFlag("/n"));
             expected.Append(i).Append(' ');
             client.Turn();
-            if (i >= 5) world.Sessions.ApplyOne();
-            foreach (var f in client.TakeFrames().Where(f => f.Body.Length != 68)) heard.Append(DataOf(f)).Append(' ');
+            if (i >= 5)
+                world.Sessions.ApplyOne();
+            foreach (var f in client.TakeFrames().Where(f => f.Body.Length != 68))
+                heard.Append(DataOf(f)).Append(' ');
         }
         world.Sessions.ApplyAll();
-        foreach (var f in client.TakeFrames().Where(f => f.Body.Length != 68)) heard.Append(DataOf(f)).Append(' ');
+        foreach (var f in client.TakeFrames().Where(f => f.Body.Length != 68))
+            heard.Append(DataOf(f)).Append(' ');
         Assert.Equal(expected.ToString(), heard.ToString());
     }
 }

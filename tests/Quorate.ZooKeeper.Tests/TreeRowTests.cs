@@ -47,7 +47,8 @@ public sealed class TreeRowTests
     {
         var client = new FaceWorld().Connect();
         client.Create("/p");
-        for (int i = 0; i < 3; i++) Assert.Equal($"/p/s-000000000{i}", client.Create("/p/s-", flags: 2).Text);
+        for (int i = 0; i < 3; i++)
+            Assert.Equal($"/p/s-000000000{i}", client.Create("/p/s-", flags: 2).Text);
         Assert.Equal(3, client.Exists("/p").Stat.Cversion);
         client.Delete("/p/s-0000000001");
         Assert.Equal(4, client.Exists("/p").Stat.Cversion);
@@ -63,7 +64,8 @@ public sealed class TreeRowTests
     [InlineData(7)]
     [InlineData(-1)]
     [InlineData(99)]
-    public void Row43_flags_that_a_create_has_not(int flags) => Assert.Equal(ErrorCode.BadArguments, new FaceWorld().Connect().Create("/x", flags: flags).Error);
+    public void Row43_flags_that_a_create_has_not(int flags) =>
+        Assert.Equal(ErrorCode.BadArguments, new FaceWorld().Connect().Create("/x", flags: flags).Error);
 
     [Fact]
     public void Rows44_and_45_children_of_ephemerals_and_containers()
@@ -84,7 +86,17 @@ public sealed class TreeRowTests
     public void Rows47_to_51_ttl_nodes()
     {
         var client = new FaceWorld().Connect();
-        foreach (var (flags, ttl, error) in new[] { (5, 0L, -8), (5, -1L, -8), (5, 1L << 40, -8), (0, -1L, -8), (0, 5L, -8), (5, (1L << 40) - 1, 0) })
+        foreach (
+            var (flags, ttl, error) in new[]
+            {
+                (5, 0L, -8),
+                (5, -1L, -8),
+                (5, 1L << 40, -8),
+                (0, -1L, -8),
+                (0, 5L, -8),
+                (5, (1L << 40) - 1, 0),
+            }
+        )
             Assert.Equal((flags, ttl, error), (flags, ttl, client.Create("/t", flags: flags, op: OpCode.CreateTtl, ttl: ttl).Error));
         var sequential = client.Create("/s", flags: 6, op: OpCode.CreateTtl, ttl: 1000);
         Assert.Equal("/s0000000001", sequential.Text); // /t before it; /zookeeper was never created
@@ -100,7 +112,8 @@ public sealed class TreeRowTests
     {
         var client = new FaceWorld().Connect();
         client.Create("/a");
-        foreach (string path in new[] { "/a", "/none" }) Assert.Equal(ErrorCode.BadArguments, client.Ask(OpCode.DeleteContainer, RawClient.Path(path)).Error);
+        foreach (string path in new[] { "/a", "/none" })
+            Assert.Equal(ErrorCode.BadArguments, client.Ask(OpCode.DeleteContainer, RawClient.Path(path)).Error);
         Assert.Equal(0, client.Exists("/a").Error);
     }
 
@@ -128,12 +141,13 @@ public sealed class TreeRowTests
         Assert.Equal((2, zxid, 0), (stat.Cversion, stat.Pzxid, stat.NumChildren));
     }
 
-    internal static Action<ByteWriter> SetAcl(string path, int version, params WireAcl[] acls) => w =>
-    {
-        w.JuteString(path);
-        WireRequests.Acls(w, acls);
-        w.JuteInt(version);
-    };
+    internal static Action<ByteWriter> SetAcl(string path, int version, params WireAcl[] acls) =>
+        w =>
+        {
+            w.JuteString(path);
+            WireRequests.Acls(w, acls);
+            w.JuteInt(version);
+        };
 
     [Fact]
     public void Rows62_to_67_a_fresh_tree_and_children()
@@ -203,8 +217,10 @@ public sealed class TreeRowTests
             }
             Assert.Equal(0, error);
             types.Add(type);
-            if (type is 1 or 15) r.Buffer(out _);
-            if (type is 5 or 15) r.Bytes(68);
+            if (type is 1 or 15)
+                r.Buffer(out _);
+            if (type is 5 or 15)
+                r.Bytes(68);
         }
         Assert.True(r.Ok && r.Remaining == 0);
         Assert.Equal([1, 5, 13, 15, 2, 1, 15], types); // create2 in a multi answers with its Stat since 3.9.0 (ZOOKEEPER-4026)
@@ -227,7 +243,24 @@ public sealed class TreeRowTests
             MultiParts.MultiEnd(w);
         });
         Assert.Equal(0, failed.Error);
-        Assert.Equal("ffffffff" + "00" + "00000000" + "00000000" + "ffffffff" + "00" + "ffffff99" + "ffffff99" + "ffffffff" + "00" + "fffffffe" + "fffffffe" + "ffffffff" + "01" + "ffffffff", Hex(failed.Body));
+        Assert.Equal(
+            "ffffffff"
+                + "00"
+                + "00000000"
+                + "00000000"
+                + "ffffffff"
+                + "00"
+                + "ffffff99"
+                + "ffffff99"
+                + "ffffffff"
+                + "00"
+                + "fffffffe"
+                + "fffffffe"
+                + "ffffffff"
+                + "01"
+                + "ffffffff",
+            Hex(failed.Body)
+        );
         Assert.Equal(ErrorCode.NoNode, client.Exists("/x").Error);
         var single = client.Ask(OpCode.Multi, w =>
         {
@@ -258,32 +291,50 @@ public sealed class TreeRowTests
             MultiParts.MultiEnd(w);
         });
         Assert.Equal((1, 1), (WireStat.Read(reply.Body.AsSpan(9)).Version, WireStat.Read(reply.Body.AsSpan(9)).DataLength));
-        Assert.Equal((2, 2), (WireStat.Read(reply.Body.AsSpan(9 + 68 + 9)).Version, WireStat.Read(reply.Body.AsSpan(9 + 68 + 9)).DataLength));
+        Assert.Equal(
+            (2, 2),
+            (WireStat.Read(reply.Body.AsSpan(9 + 68 + 9)).Version, WireStat.Read(reply.Body.AsSpan(9 + 68 + 9)).DataLength)
+        );
     }
 
     [Fact]
     public void Rows74_and_75_multis_that_cannot_be_decoded()
     {
         var client = new FaceWorld().Connect();
-        Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w =>
-        {
-            MultiParts.MultiCreate(w, "/x"u8, default);
-            w.MultiHeader(OpCode.GetData, false, -1);
-            RawClient.PathFlag("/x")(w);
-            MultiParts.MultiEnd(w);
-        }).Error);
-        Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w =>
-        {
-            w.MultiHeader(OpCode.SetAcl, false, -1);
-            SetAcl("/", -1, new WireAcl(31, "world", "anyone"))(w);
-            MultiParts.MultiEnd(w);
-        }).Error);
+        Assert.Equal(
+            ErrorCode.MarshallingError,
+            client
+                .Ask(OpCode.Multi, w =>
+                {
+                    MultiParts.MultiCreate(w, "/x"u8, default);
+                    w.MultiHeader(OpCode.GetData, false, -1);
+                    RawClient.PathFlag("/x")(w);
+                    MultiParts.MultiEnd(w);
+                })
+                .Error
+        );
+        Assert.Equal(
+            ErrorCode.MarshallingError,
+            client
+                .Ask(OpCode.Multi, w =>
+                {
+                    w.MultiHeader(OpCode.SetAcl, false, -1);
+                    SetAcl("/", -1, new WireAcl(31, "world", "anyone"))(w);
+                    MultiParts.MultiEnd(w);
+                })
+                .Error
+        );
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w => MultiParts.MultiCreate(w, "/x"u8, default)).Error);
-        Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.Multi, w =>
-        {
-            MultiParts.MultiCreate(w, "/x"u8, default, 9);
-            MultiParts.MultiEnd(w);
-        }).Error);
+        Assert.Equal(
+            ErrorCode.MarshallingError,
+            client
+                .Ask(OpCode.Multi, w =>
+                {
+                    MultiParts.MultiCreate(w, "/x"u8, default, 9);
+                    MultiParts.MultiEnd(w);
+                })
+                .Error
+        );
         Assert.Equal(ErrorCode.NoNode, client.Exists("/x").Error);
     }
 
@@ -316,12 +367,17 @@ public sealed class TreeRowTests
         Assert.Equal("ffffffff01ffffffff", Hex(r.Rest.ToArray()));
         Assert.Equal(0, world.Face.WatchCount);
         Assert.Equal("ffffffff01ffffffff", Hex(client.Ask(OpCode.MultiRead, MultiParts.MultiEnd).Body));
-        Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.MultiRead, w =>
-        {
-            Part(w, 4, "/r");
-            Part(w, 3, "/r");
-            MultiParts.MultiEnd(w);
-        }).Error);
+        Assert.Equal(
+            ErrorCode.MarshallingError,
+            client
+                .Ask(OpCode.MultiRead, w =>
+                {
+                    Part(w, 4, "/r");
+                    Part(w, 3, "/r");
+                    MultiParts.MultiEnd(w);
+                })
+                .Error
+        );
     }
 
     private static void Part(ByteWriter w, int op, string path)
@@ -336,17 +392,24 @@ public sealed class TreeRowTests
     {
         var client = new FaceWorld().Connect();
         Assert.Equal(ErrorCode.InvalidAcl, client.Create("/a", acls: []).Error);
-        foreach (var (scheme, id) in new[] { ("auth", ""), ("foo", "x"), ("digest", "x"), ("ip", "1.2.3"), ("ip", "1.2.3.4/33"), ("world", "x") })
+        foreach (
+            var (scheme, id) in new[] { ("auth", ""), ("foo", "x"), ("digest", "x"), ("ip", "1.2.3"), ("ip", "1.2.3.4/33"), ("world", "x") }
+        )
             Assert.Equal((scheme, id, ErrorCode.InvalidAcl), (scheme, id, client.Create("/a", acls: [new(31, scheme, id)]).Error));
         foreach (int count in new[] { -1, -5 })
         {
-            Assert.Equal(ErrorCode.InvalidAcl, client.Ask(OpCode.Create, w =>
-            {
-                w.JuteString("/a");
-                w.JuteString("");
-                w.JuteInt(count);
-                w.JuteInt(0);
-            }).Error);
+            Assert.Equal(
+                ErrorCode.InvalidAcl,
+                client
+                    .Ask(OpCode.Create, w =>
+                    {
+                        w.JuteString("/a");
+                        w.JuteString("");
+                        w.JuteInt(count);
+                        w.JuteInt(0);
+                    })
+                    .Error
+            );
         }
     }
 
@@ -360,7 +423,10 @@ public sealed class TreeRowTests
         owner.Create("/d", acls: [digest, digest, new(1, "world", "anyone")]);
         Assert.Equal(Acls(digest, new WireAcl(1, "world", "anyone")), Hex(owner.Ask(OpCode.GetAcl, RawClient.Path("/d")).Body[..^68]));
         var other = world.Connect();
-        Assert.Equal(Acls(new WireAcl(31, "digest", "u:x"), new WireAcl(1, "world", "anyone")), Hex(other.Ask(OpCode.GetAcl, RawClient.Path("/d")).Body[..^68]));
+        Assert.Equal(
+            Acls(new WireAcl(31, "digest", "u:x"), new WireAcl(1, "world", "anyone")),
+            Hex(other.Ask(OpCode.GetAcl, RawClient.Path("/d")).Body[..^68])
+        );
     }
 
     private static string Acls(params WireAcl[] acls) => Hex(RawClient.Body(w => WireRequests.Acls(w, acls)));
@@ -396,7 +462,8 @@ public sealed class TreeRowTests
         var who = client.Ask(OpCode.WhoAmI, _ => { });
         var r = new JuteReader(who.Body);
         var ids = new List<string>();
-        for (int n = r.Int(); n > 0; n--) ids.Add(System.Text.Encoding.UTF8.GetString(r.Buffer(out _)) + ":" + System.Text.Encoding.UTF8.GetString(r.Buffer(out _)));
+        for (int n = r.Int(); n > 0; n--)
+            ids.Add(System.Text.Encoding.UTF8.GetString(r.Buffer(out _)) + ":" + System.Text.Encoding.UTF8.GetString(r.Buffer(out _)));
         ids.Sort(StringComparer.Ordinal);
         Assert.Equal(["digest:super", "ip:10.1.2.3", "super:"], ids);
         Assert.Equal(0, Authenticate(client, "ip", "whatever").Error);
@@ -428,12 +495,14 @@ public sealed class TreeRowTests
         world.Connect().Create("/other", flags: 1);
         string[] Ask(string? prefix) => [.. client.Ask(OpCode.GetEphemerals, RawClient.Path(prefix)).Names.Order(StringComparer.Ordinal)];
         Assert.Equal(["/a/e", "/a/e2"], Ask("/a/e"));
-        foreach (string? all in new[] { "/", "", null }) Assert.Equal(["/a/e", "/a/e2", "/b"], Ask(all));
+        foreach (string? all in new[] { "/", "", null })
+            Assert.Equal(["/a/e", "/a/e2", "/b"], Ask(all));
         Assert.Empty(Ask("/none"));
     }
 
     [Fact]
-    public void Row133_reconfig_is_disabled() => Assert.Equal(ErrorCode.ReconfigDisabled, new FaceWorld().Connect().Ask(OpCode.Reconfig, _ => { }).Error);
+    public void Row133_reconfig_is_disabled() =>
+        Assert.Equal(ErrorCode.ReconfigDisabled, new FaceWorld().Connect().Ask(OpCode.Reconfig, _ => { }).Error);
 
     [Fact]
     public void Row107_ip_access_is_by_the_clients_address()

@@ -12,34 +12,43 @@ public sealed class WatchTableTests
         public void Add(int owner, string path, WatchModes modes)
         {
             int i = Rows.FindIndex(r => r.Owner == owner && r.Path == path);
-            if (i < 0) Rows.Add((owner, path, modes));
-            else Rows[i] = (owner, path, Rows[i].Modes | modes);
+            if (i < 0)
+                Rows.Add((owner, path, modes));
+            else
+                Rows[i] = (owner, path, Rows[i].Modes | modes);
         }
 
         public bool Remove(int owner, string path, WatchModes modes)
         {
             int i = Rows.FindIndex(r => r.Owner == owner && r.Path == path);
-            if (i < 0 || (Rows[i].Modes & modes) == 0) return false;
+            if (i < 0 || (Rows[i].Modes & modes) == 0)
+                return false;
             Rows[i] = (owner, path, Rows[i].Modes & ~modes);
-            if (Rows[i].Modes == 0) Rows.RemoveAt(i);
+            if (Rows[i].Modes == 0)
+                Rows.RemoveAt(i);
             return true;
         }
 
         public List<int> Fire(int type, string path)
         {
             var hit = new List<int>();
-            var own = type == 4 ? WatchModes.Child | WatchModes.Persistent : type == 2 ? WatchModes.Any : WatchModes.Data | WatchModes.Persistent | WatchModes.Recursive;
+            var own =
+                type == 4 ? WatchModes.Child | WatchModes.Persistent
+                : type == 2 ? WatchModes.Any
+                : WatchModes.Data | WatchModes.Persistent | WatchModes.Recursive;
             foreach (var row in Rows.ToList())
             {
-                if (row.Path != path || (row.Modes & own) == 0) continue;
+                if (row.Path != path || (row.Modes & own) == 0)
+                    continue;
                 hit.Add(row.Owner);
                 Remove(row.Owner, path, own & (WatchModes.Data | WatchModes.Child));
             }
-            for (string at = path; type != 4 && at.Length > 1;)
+            for (string at = path; type != 4 && at.Length > 1; )
             {
                 at = at[..Math.Max(1, at.LastIndexOf('/'))];
                 foreach (var row in Rows)
-                    if (row.Path == at && (row.Modes & WatchModes.Recursive) != 0 && !hit.Contains(row.Owner)) hit.Add(row.Owner);
+                    if (row.Path == at && (row.Modes & WatchModes.Recursive) != 0 && !hit.Contains(row.Owner))
+                        hit.Add(row.Owner);
             }
             return hit;
         }
@@ -54,7 +63,15 @@ public sealed class WatchTableTests
         var prng = new Prng(seed);
         var table = new WatchTable();
         var naive = new Naive();
-        string[] paths = [.. Enumerable.Range(0, 40).Select(i => i == 0 ? "/" : "/" + new string((char)('a' + i % 5), 1 + i) + (i % 3 == 0 ? "/x" : "") + (i % 6 == 0 ? "/y" : "")), "/" + new string('l', 70_000)];
+        string[] paths =
+        [
+            .. Enumerable
+                .Range(0, 40)
+                .Select(i =>
+                    i == 0 ? "/" : "/" + new string((char)('a' + i % 5), 1 + i) + (i % 3 == 0 ? "/x" : "") + (i % 6 == 0 ? "/y" : "")
+                ),
+            "/" + new string('l', 70_000),
+        ];
         for (int step = 0; step < 20_000; step++)
         {
             int owner = (int)prng.Below(30);
@@ -68,12 +85,14 @@ public sealed class WatchTableTests
                     naive.Add(owner, path, modes);
                     break;
                 case 4:
-                    if (prng.Chance(0.3)) modes = WatchModes.Any;
+                    if (prng.Chance(0.3))
+                        modes = WatchModes.Any;
                     Assert.Equal(naive.Remove(owner, path, modes), table.Remove(owner, bytes, modes));
                     break;
                 case 5 when prng.Chance(0.2):
                     int most = 3;
-                    while (!table.RemoveOwner(owner, ref most)) most = 3;
+                    while (!table.RemoveOwner(owner, ref most))
+                        most = 3;
                     naive.Rows.RemoveAll(r => r.Owner == owner);
                     break;
                 default:

@@ -17,7 +17,10 @@ public sealed class WatchTests
         client.Send(RawClient.RequestFrame(9, OpCode.SetData, RawClient.Body(RawClient.Set("/v", "x"))));
         byte[] bytes = client.TakeBytes();
         // Length, xid -1, the transaction's zxid (3.9), err 0, type 3, state 3, "/v".
-        Assert.Equal("0000001e" + "ffffffff" + "0000000000000003" + "00000000" + "00000003" + "00000003" + "00000002" + "2f76", Hex(bytes[..34]));
+        Assert.Equal(
+            "0000001e" + "ffffffff" + "0000000000000003" + "00000000" + "00000003" + "00000003" + "00000002" + "2f76",
+            Hex(bytes[..34])
+        );
         Assert.Equal("00000054" + "00000009" + "0000000000000003" + "00000000", Hex(bytes[34..54]));
     }
 
@@ -107,9 +110,11 @@ public sealed class WatchTests
         var client = world.Connect();
         var writer = world.Connect();
         client.Ask(OpCode.AddWatch, RawClient.PathInt("/n", 1));
-        foreach (string path in new[] { "/n", "/n/c", "/n/c/g", "/nn" }) writer.Create(path);
+        foreach (string path in new[] { "/n", "/n/c", "/n/c/g", "/nn" })
+            writer.Create(path);
         writer.SetData("/n/c", "x");
-        foreach (string path in new[] { "/n/c/g", "/n/c", "/n" }) writer.Delete(path);
+        foreach (string path in new[] { "/n/c/g", "/n/c", "/n" })
+            writer.Delete(path);
         Assert.Equal("1(/n) 1(/n/c) 1(/n/c/g) 3(/n/c) 2(/n/c/g) 2(/n/c) 2(/n)", client.Heard());
         client.Ask(OpCode.AddWatch, RawClient.PathInt("/", 1));
         writer.Create("/q");
@@ -135,18 +140,21 @@ public sealed class WatchTests
     {
         var client = new FaceWorld().Connect();
         Assert.Equal(ErrorCode.MarshallingError, client.Ask(OpCode.AddWatch, RawClient.PathInt("/a", 9)).Error);
-        foreach (string path in new[] { "xx", "" }) Assert.Equal("00000000", Hex(client.Ask(OpCode.AddWatch, RawClient.PathInt(path, 0)).Body));
+        foreach (string path in new[] { "xx", "" })
+            Assert.Equal("00000000", Hex(client.Ask(OpCode.AddWatch, RawClient.PathInt(path, 0)).Body));
     }
 
-    private static Action<ByteWriter> Lists(long seen, params string[]?[] lists) => w =>
-    {
-        w.JuteLong(seen);
-        foreach (string[]? list in lists)
+    private static Action<ByteWriter> Lists(long seen, params string[]?[] lists) =>
+        w =>
         {
-            w.JuteInt(list?.Length ?? -1);
-            foreach (string path in list ?? []) w.JuteString(path);
-        }
-    };
+            w.JuteLong(seen);
+            foreach (string[]? list in lists)
+            {
+                w.JuteInt(list?.Length ?? -1);
+                foreach (string path in list ?? [])
+                    w.JuteString(path);
+            }
+        };
 
     [Fact]
     public void Row95_setWatches_tells_what_was_missed_before_its_reply_and_registers_the_rest()
@@ -159,7 +167,13 @@ public sealed class WatchTests
         client.SetData("/changed", "x");
         client.Create("/parent/c");
         client.Create("/new");
-        client.Connection.Arrive(RawClient.RequestFrame(-8, OpCode.SetWatches, RawClient.Body(Lists(seen, ["/changed", "/gone", "/same"], ["/new", "/never"], ["/parent", "/gone", "/same"]))));
+        client.Connection.Arrive(
+            RawClient.RequestFrame(
+                -8,
+                OpCode.SetWatches,
+                RawClient.Body(Lists(seen, ["/changed", "/gone", "/same"], ["/new", "/never"], ["/parent", "/gone", "/same"]))
+            )
+        );
         client.Turn();
         var frames = client.TakeFrames();
         Assert.Equal("3(/changed) 2(/gone) 1(/new) 4(/parent) 2(/gone) -8:0", string.Join(' ', frames));

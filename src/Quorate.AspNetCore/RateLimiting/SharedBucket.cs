@@ -28,7 +28,8 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     /// <summary>Gets the time until the bucket has this many tokens. It is negative if the bucket already has them.</summary>
     public TimeSpan TimeUntil(long tokens)
     {
-        if (_known is not { Value.Length: Length } entry) return -Age;
+        if (_known is not { Value.Length: Length } entry)
+            return -Age;
         var (stored, filled) = Decode(entry.Value);
         return TimeSpan.FromTicks(Math.Min(filled + TimeToAdd(tokens - stored).Ticks - Now, TimeToAdd(options.TokenLimit).Ticks));
     }
@@ -44,10 +45,12 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
         {
             var (tokens, filled) = Fill(entry, Now);
             long taken = choose(tokens);
-            if (taken == 0 ? isFresh : await TryWriteAsync(entry, tokens - taken, filled).ConfigureAwait(false)) return taken;
+            if (taken == 0 ? isFresh : await TryWriteAsync(entry, tokens - taken, filled).ConfigureAwait(false))
+                return taken;
             if (isFresh && ClientClock.Micros() > until)
                 throw new QuorateUnavailableException(
-                    $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. Try again.");
+                    $"The rate limiter \"{name}\" timed out, because too many instances are taking tokens at once. Try again."
+                );
             Remember(entry = await map.GetAsync(name).ConfigureAwait(false));
         }
     }
@@ -55,8 +58,10 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
     private static (long Tokens, long Filled) Decode(byte[] row) =>
         (BinaryPrimitives.ReadInt64LittleEndian(row), BinaryPrimitives.ReadInt64LittleEndian(row.AsSpan(sizeof(long))));
 
-    private TimeSpan TimeToAdd(long tokens) => TimeSpan.FromTicks(
-        (long)Math.Min(s_maxRefillTime.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)options.TokensPerPeriod) * _periodTicks));
+    private TimeSpan TimeToAdd(long tokens) =>
+        TimeSpan.FromTicks(
+            (long)Math.Min(s_maxRefillTime.Ticks, Math.Ceiling(Math.Max(tokens, 0) / (double)options.TokensPerPeriod) * _periodTicks)
+        );
 
     private async Task<bool> TryWriteAsync(Entry<string, byte[]>? before, long tokens, long filled)
     {
@@ -64,10 +69,12 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
         BinaryPrimitives.WriteInt64LittleEndian(row, Math.Min(tokens, options.TokenLimit));
         BinaryPrimitives.WriteInt64LittleEndian(row.AsSpan(sizeof(long)), filled);
         var ttl = TimeToAdd(options.TokenLimit);
-        var writing = before is null ? map.TryAddAsync(name, row, ttl)
+        var writing =
+            before is null ? map.TryAddAsync(name, row, ttl)
             : map is ConnectedMap<string, byte[]> connected ? connected.TryUpdateAsync(name, row, before.Version, ttl)
             : map.TryUpdateAsync(name, row, before.Version);
-        if (await writing.ConfigureAwait(false) is not { } version) return false;
+        if (await writing.ConfigureAwait(false) is not { } version)
+            return false;
         Remember(new(name, row, version));
         return true;
     }
@@ -80,7 +87,8 @@ internal sealed class SharedBucket(QuorateMap<string, byte[]> map, string name, 
 
     private (long Tokens, long Filled) Fill(Entry<string, byte[]>? entry, long now)
     {
-        if (entry is not { Value.Length: Length }) return (options.TokenLimit, now);
+        if (entry is not { Value.Length: Length })
+            return (options.TokenLimit, now);
         var (tokens, filled) = Decode(entry.Value);
         long periods = Math.Max(0, (now - filled) / _periodTicks);
         long more = periods >= options.TokenLimit ? options.TokenLimit : periods * options.TokensPerPeriod;

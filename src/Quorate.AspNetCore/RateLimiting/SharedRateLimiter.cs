@@ -19,7 +19,9 @@ internal sealed class SharedRateLimiter : RateLimiter
     private readonly LinkedList<Waiter> _queue = [];
 
     private readonly long _createdAt = ClientClock.Micros();
-    private long _queued, _granted, _rejected;
+    private long _queued,
+        _granted,
+        _rejected;
     private int _running;
     private bool _isServingQueue;
     private volatile bool _isDisposed;
@@ -39,18 +41,21 @@ internal sealed class SharedRateLimiter : RateLimiter
             var full = -_bucket.TimeUntil(_options.TokenLimit);
             var age = TimeSpan.FromMicroseconds(ClientClock.Micros() - _createdAt);
             bool isUsed = Volatile.Read(ref _queued) + Volatile.Read(ref _running) + _supply.Held > 0;
-            return isUsed || full < TimeSpan.Zero ? null : full < age ? full : age;
+            return isUsed || full < TimeSpan.Zero ? null
+                : full < age ? full
+                : age;
         }
     }
 
     /// <summary>Gets this instance's statistics. The available permits are those of the cluster's last answer.</summary>
-    public override RateLimiterStatistics? GetStatistics() => new()
-    {
-        CurrentAvailablePermits = Math.Min(_supply.Held + _bucket.Tokens, _options.TokenLimit),
-        CurrentQueuedCount = Volatile.Read(ref _queued),
-        TotalSuccessfulLeases = Volatile.Read(ref _granted),
-        TotalFailedLeases = Volatile.Read(ref _rejected),
-    };
+    public override RateLimiterStatistics? GetStatistics() =>
+        new()
+        {
+            CurrentAvailablePermits = Math.Min(_supply.Held + _bucket.Tokens, _options.TokenLimit),
+            CurrentQueuedCount = Volatile.Read(ref _queued),
+            TotalSuccessfulLeases = Volatile.Read(ref _granted),
+            TotalFailedLeases = Volatile.Read(ref _rejected),
+        };
 
     /// <summary>Blocks for a round trip if it must. An attempt never throws for an outage: the middleware then asks again.</summary>
     protected override RateLimitLease AttemptAcquireCore(int permitCount)
@@ -64,13 +69,15 @@ internal sealed class SharedRateLimiter : RateLimiter
     protected override ValueTask<RateLimitLease> AcquireAsyncCore(int permitCount, CancellationToken cancellationToken)
     {
         Check(permitCount);
-        return cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<RateLimitLease>(cancellationToken)
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<RateLimitLease>(cancellationToken)
             : new(TakeOrWaitAsync(permitCount, cancellationToken));
     }
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _ = EndAsync();
+        if (disposing)
+            _ = EndAsync();
         base.Dispose(disposing);
     }
 
@@ -85,7 +92,8 @@ internal sealed class SharedRateLimiter : RateLimiter
         lock (_gate)
         {
             _isDisposed = true;
-            while (_queue.First is { } first) TryAnswer(first, new SharedLease(null));
+            while (_queue.First is { } first)
+                TryAnswer(first, new SharedLease(null));
         }
         return _supply.ReturnAsync();
     }
@@ -123,7 +131,8 @@ internal sealed class SharedRateLimiter : RateLimiter
         catch (QuorateException failed)
             when (failed is QuorateUnavailableException or QuorateOutcomeUnknownException or QuorateClusterReplacedException)
         {
-            if (outage != RateLimiterOutage.Throw) return new SharedLease(null, isAcquired: outage == RateLimiterOutage.Allow);
+            if (outage != RateLimiterOutage.Throw)
+                return new SharedLease(null, isAcquired: outage == RateLimiterOutage.Allow);
             throw failed as QuorateUnavailableException ?? new("The cluster did not answer, so no permits were granted.", failed);
         }
         finally
@@ -134,13 +143,19 @@ internal sealed class SharedRateLimiter : RateLimiter
 
     private async Task<RateLimitLease> TakeOrWaitAsync(int permits, CancellationToken cancellationToken)
     {
-        if (!MustQueue(permits) && await TakeAsync(permits, _outage).ConfigureAwait(false) is { } lease) return Count(lease);
+        if (!MustQueue(permits) && await TakeAsync(permits, _outage).ConfigureAwait(false) is { } lease)
+            return Count(lease);
         var waiting = new LinkedListNode<Waiter>(new Waiter(permits));
-        if (!TryEnqueue(waiting)) return Count(Rejection(permits));
-        using var canceling = cancellationToken.UnsafeRegister((_, token) =>
-        {
-            if (TryDequeue(waiting)) waiting.Value.TrySetCanceled(token);
-        }, null);
+        if (!TryEnqueue(waiting))
+            return Count(Rejection(permits));
+        using var canceling = cancellationToken.UnsafeRegister(
+            (_, token) =>
+            {
+                if (TryDequeue(waiting))
+                    waiting.Value.TrySetCanceled(token);
+            },
+            null
+        );
         return await waiting.Value.Task.ConfigureAwait(false);
     }
 
@@ -151,12 +166,17 @@ internal sealed class SharedRateLimiter : RateLimiter
         bool isOldestFirst = _options.QueueProcessingOrder == QueueProcessingOrder.OldestFirst;
         lock (_gate)
         {
-            if (_isDisposed || weight + (isOldestFirst ? _queued : 0) > _options.QueueLimit) return false;
-            while (_queued + weight > _options.QueueLimit) TryAnswer(_queue.Last!, Rejection(_queue.Last!.Value.Permits));
-            if (isOldestFirst) _queue.AddLast(waiting);
-            else _queue.AddFirst(waiting);
+            if (_isDisposed || weight + (isOldestFirst ? _queued : 0) > _options.QueueLimit)
+                return false;
+            while (_queued + weight > _options.QueueLimit)
+                TryAnswer(_queue.Last!, Rejection(_queue.Last!.Value.Permits));
+            if (isOldestFirst)
+                _queue.AddLast(waiting);
+            else
+                _queue.AddFirst(waiting);
             _queued += weight;
-            if (!_isServingQueue) _ = Task.Run(ServeQueueAsync);
+            if (!_isServingQueue)
+                _ = Task.Run(ServeQueueAsync);
             return _isServingQueue = true;
         }
     }
@@ -165,7 +185,8 @@ internal sealed class SharedRateLimiter : RateLimiter
     {
         lock (_gate)
         {
-            if (waiting.List is null) return false;
+            if (waiting.List is null)
+                return false;
             _queue.Remove(waiting);
             _queued -= waiting.Value.Weight;
             return true;
@@ -187,11 +208,13 @@ internal sealed class SharedRateLimiter : RateLimiter
                     double millis = _bucket.TimeUntil(first.Value.Weight - _supply.Held).TotalMilliseconds;
                     await Task.Delay((int)Math.Clamp(Math.Ceiling(millis), 1, s_maxPause.TotalMilliseconds)).ConfigureAwait(false);
                 }
-                else if (!TryAnswer(first, lease) && lease == SharedLease.Granted) _supply.Keep(permits);
+                else if (!TryAnswer(first, lease) && lease == SharedLease.Granted)
+                    _supply.Keep(permits);
             }
             catch (Exception failed)
             {
-                if (TryDequeue(first)) first.Value.TrySetException(failed);
+                if (TryDequeue(first))
+                    first.Value.TrySetException(failed);
             }
         }
     }

@@ -20,11 +20,14 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     private readonly Lock _gate = new();
 
     /// <summary>Blocking callers have their own semaphore, so that they never wait for a caller that needs the thread pool.</summary>
-    private readonly SemaphoreSlim _blockingTurn = new(1), _awaitingTurn = new(1);
+    private readonly SemaphoreSlim _blockingTurn = new(1),
+        _awaitingTurn = new(1);
 
     private readonly LinkedList<int> _wanted = [];
     private readonly bool _refillsFast = options.TokensPerPeriod / options.ReplenishmentPeriod.TotalSeconds > ExactReserve;
-    private long _held, _prefetch, _fetchedAt;
+    private long _held,
+        _prefetch,
+        _fetchedAt;
     private bool _isReturning;
 
     public long Held => Volatile.Read(ref _held);
@@ -32,15 +35,20 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     /// <summary>Takes tokens. A request for 0 tokens checks whether any are available.</summary>
     public async Task<bool> TryTakeAsync(int tokens)
     {
-        if (TryDecide(tokens) is { } known) return known;
+        if (TryDecide(tokens) is { } known)
+            return known;
         var turn = Blocking.IsActive ? _blockingTurn : _awaitingTurn;
         LinkedListNode<int> wanted;
-        lock (_gate) wanted = _wanted.AddLast(tokens);
-        if (Blocking.IsActive) turn.Wait();
-        else await turn.WaitAsync().ConfigureAwait(false);
+        lock (_gate)
+            wanted = _wanted.AddLast(tokens);
+        if (Blocking.IsActive)
+            turn.Wait();
+        else
+            await turn.WaitAsync().ConfigureAwait(false);
         try
         {
-            lock (_gate) _wanted.Remove(wanted);
+            lock (_gate)
+                _wanted.Remove(wanted);
             return TryDecide(tokens) ?? await FetchAsync(tokens).ConfigureAwait(false);
         }
         finally
@@ -55,7 +63,8 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         lock (_gate)
         {
             _held += tokens;
-            if (_held == 0 || _isReturning) return;
+            if (_held == 0 || _isReturning)
+                return;
             _isReturning = true;
         }
         _ = Task.Run(ReturnLaterAsync);
@@ -65,8 +74,10 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     public async Task ReturnAsync()
     {
         long held;
-        lock (_gate) (held, _held, _isReturning) = (_held, 0, false);
-        if (held > 0) await ((Task)bucket.TakeAsync(_ => -held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+            (held, _held, _isReturning) = (_held, 0, false);
+        if (held > 0)
+            await ((Task)bucket.TakeAsync(_ => -held)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Answers from the held tokens, or from a recent answer of the cluster. Returns null if the cluster must be asked.</summary>
@@ -75,7 +86,8 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
         int needed = Math.Max(tokens, 1);
         lock (_gate)
         {
-            if (_held < needed) return _held + bucket.Tokens < needed && bucket.Age < PrefetchLifetime ? false : null;
+            if (_held < needed)
+                return _held + bucket.Tokens < needed && bucket.Age < PrefetchLifetime ? false : null;
             _held -= tokens;
             return true;
         }
@@ -83,18 +95,21 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
 
     private async Task<bool> FetchAsync(int tokens)
     {
-        long own, ahead, now = ClientClock.Micros();
+        long own,
+            ahead,
+            now = ClientClock.Micros();
         int[] others;
         lock (_gate)
         {
-            _prefetch = now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit)
-                : _prefetch / 4;
+            _prefetch =
+                now - _fetchedAt < PrefetchLifetime.TotalMicroseconds / 2 ? Math.Min(2 * _prefetch + 1, options.TokenLimit) : _prefetch / 4;
             (own, _held, ahead, others, _fetchedAt) = (_held, 0, _prefetch, [.. _wanted], now);
         }
         try
         {
             own += await bucket.TakeAsync(there => Choose(there, Math.Max(tokens - own, 0), others, ahead)).ConfigureAwait(false);
-            if (own < tokens) return false;
+            if (own < tokens)
+                return false;
             own -= tokens;
             return tokens > 0 || own + bucket.Tokens > 0;
         }
@@ -107,9 +122,11 @@ internal sealed class TokenSupply(SharedBucket bucket, TokenBucketRateLimiterOpt
     /// <summary>Chooses how many tokens to take: those of this request, of the waiting ones that fit, and some ahead.</summary>
     private long Choose(long there, long needed, int[] others, long ahead)
     {
-        if (needed > there || needed == 0) return 0;
+        if (needed > there || needed == 0)
+            return 0;
         foreach (int other in others)
-            if (needed + other <= there) needed += other;
+            if (needed + other <= there)
+                needed += other;
         return needed + Math.Clamp((there - needed - (_refillsFast ? 0 : ExactReserve)) / 16, 0, ahead);
     }
 

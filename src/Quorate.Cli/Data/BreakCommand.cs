@@ -14,23 +14,38 @@ internal static class BreakCommand
         var lockName = new Argument<string>("NAME") { Description = "Name of the lock" };
         var token = Flag.Optional<long?>("--token", "TOKEN", "Break only the holder with this fencing token, so that a retry is safe");
         var session = Flag.Optional<string?>("--session", "ID", "Break only the holder with this session");
-        var command = new Command("break",
-            "Break a lock by revoking its holder's session, and wait for the release. Exits with 3 if no holder matches.")
+        var command = new Command(
+            "break",
+            "Break a lock by revoking its holder's session, and wait for the release. Exits with 3 if no holder matches."
+        )
         {
-            kindName, lockName, token, session,
+            kindName,
+            lockName,
+            token,
+            session,
         };
         var options = new ClientCommandOptions(command, hasGroup: true);
         var revoking = new RevocationOptions(command, options);
         options.SetAction(command, new TimeoutOption(command, SessionsCommand.TimeoutHelp), async (parsed, client, cancelled) =>
         {
             var (kind, name) = (SessionJson.ParseKind(parsed.GetValue(kindName)!), parsed.GetValue(lockName)!);
-            if (parsed.GetValue(token) <= 0) throw new CommandException("--token: must be a number above 0");
-            string group = options.GroupOf(parsed, client).Name, subject = $"{parsed.GetValue(kindName)} {name}";
+            if (parsed.GetValue(token) <= 0)
+                throw new CommandException("--token: must be a number above 0");
+            string group = options.GroupOf(parsed, client).Name,
+                subject = $"{parsed.GetValue(kindName)} {name}";
             var sessions = (ConnectedSessions)client.Sessions;
-            var holders =
-                await sessions.ListHoldersAsync(kind, name, parsed.GetValue(token) ?? 0, group, parsed.GetValue(session), cancelled);
-            foreach (var found in holders) revoking.Report(parsed, $"{subject} is held by {Describe(found)}");
-            if (holders is not [var holder, ..]) throw NoHolder(subject);
+            var holders = await sessions.ListHoldersAsync(
+                kind,
+                name,
+                parsed.GetValue(token) ?? 0,
+                group,
+                parsed.GetValue(session),
+                cancelled
+            );
+            foreach (var found in holders)
+                revoking.Report(parsed, $"{subject} is held by {Describe(found)}");
+            if (holders is not [var holder, ..])
+                throw NoHolder(subject);
             if (holders.Exists(other => other.SessionId != holder.SessionId))
                 throw new CommandException($"{subject} has several holders: choose one with --session");
             if (holder.SessionId is { } id)
@@ -38,8 +53,12 @@ internal static class BreakCommand
                 var described = await sessions.GetAsync(id, group, cancelled) ?? throw NoHolder(subject);
                 await revoking.ShowAsync(parsed, sessions, described, cancelled);
             }
-            revoking.Confirm(parsed, holder.SessionId is null ? "The holder will not be able to renew its lease."
-                : "This ends the session, and the client loses everything that it holds in it.");
+            revoking.Confirm(
+                parsed,
+                holder.SessionId is null
+                    ? "The holder will not be able to renew its lease."
+                    : "This ends the session, and the client loses everything that it holds in it."
+            );
             var revocation = await sessions.BreakAsync(kind, name, holder.Token, group, holder.SessionId, cancelled);
             return await revoking.FinishAsync(parsed, revocation ?? throw NoHolder(subject), cancelled);
         });

@@ -15,22 +15,31 @@ internal sealed class ClientCommandOptions
 
     private readonly TlsFlags _tls;
     private readonly Option<string?> _user = Flag.Optional<string?>("--user", "NAME", "User name, if the cluster requires authentication");
-    private readonly Option<string?> _password = Flag.Optional<string?>("--password", "PASSWORD",
-        "Password of the user; default: QUORATE_PASSWORD");
+    private readonly Option<string?> _password = Flag.Optional<string?>(
+        "--password",
+        "PASSWORD",
+        "Password of the user; default: QUORATE_PASSWORD"
+    );
 
-    private readonly Option<string> _group = Flag.WithDefault("--group", "NAME", "default",
-        "Partition group to use (see `quorate groups`)");
+    private readonly Option<string> _group = Flag.WithDefault(
+        "--group",
+        "NAME",
+        "default",
+        "Partition group to use (see `quorate groups`)"
+    );
 
     /// <summary>Adds the options to a command, and with <paramref name="isRecursive"/> to its subcommands.</summary>
     public ClientCommandOptions(Command command, bool hasJson = true, bool hasGroup = false, bool isRecursive = false)
     {
         _servers.Recursive = _user.Recursive = _password.Recursive = _json.Recursive = isRecursive;
-        if (hasGroup) command.Options.Add(_group);
+        if (hasGroup)
+            command.Options.Add(_group);
         command.Options.Add(_servers);
         _tls = new TlsFlags(command, isRecursive);
         command.Options.Add(_user);
         command.Options.Add(_password);
-        if (hasJson) command.Options.Add(_json);
+        if (hasJson)
+            command.Options.Add(_json);
     }
 
     /// <summary>Gets or sets the shell's client, which commands use unless they specify --servers.</summary>
@@ -54,11 +63,16 @@ internal sealed class ClientCommandOptions
     {
         try
         {
-            if (SharedClient is { } kept && !_servers.IsGiven(parsed)) return await work(kept);
+            if (SharedClient is { } kept && !_servers.IsGiven(parsed))
+                return await work(kept);
             // Other clients see this name as the holder of a lock.
             string name = $"{Environment.MachineName}, process {Environment.ProcessId}";
-            var options =
-                new QuorateClientOptions { ConnectionString = _servers.Of(parsed), ClientName = name, Tls = _tls.Of(parsed) };
+            var options = new QuorateClientOptions
+            {
+                ConnectionString = _servers.Of(parsed),
+                ClientName = name,
+                Tls = _tls.Of(parsed),
+            };
             options.LoggerFactory = new StandardErrorLog();
             options.User = parsed.GetValue(_user) ?? "";
             options.Password = parsed.GetValue(_password) ?? Environment.GetEnvironmentVariable(EnvironmentSettings.Password) ?? "";
@@ -71,8 +85,10 @@ internal sealed class ClientCommandOptions
         }
         catch (ArgumentException wrong)
         {
-            string message = wrong.Message.ReplaceLineEndings(" "), named = $" (Parameter '{wrong.ParamName}')";
-            if (message.EndsWith(named, StringComparison.Ordinal)) message = $"{wrong.ParamName}: {message[..^named.Length]}";
+            string message = wrong.Message.ReplaceLineEndings(" "),
+                named = $" (Parameter '{wrong.ParamName}')";
+            if (message.EndsWith(named, StringComparison.Ordinal))
+                message = $"{wrong.ParamName}: {message[..^named.Length]}";
             throw new CommandException(message);
         }
         catch (Exception refused) when (refused is QuorateException or InvalidOperationException or FormatException)

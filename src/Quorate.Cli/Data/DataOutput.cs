@@ -13,8 +13,10 @@ internal static class DataOutput
     public static void WriteValue(byte[] value)
     {
         byte[] plain = JsonText.TextIn(value) is { } text ? Encoding.UTF8.GetBytes(text) : value;
-        if (Console.IsOutputRedirected) WriteLine(plain);
-        else Console.WriteLine(Sanitize(Encoding.UTF8.GetString(plain), "\n\t"));
+        if (Console.IsOutputRedirected)
+            WriteLine(plain);
+        else
+            Console.WriteLine(Sanitize(Encoding.UTF8.GetString(plain), "\n\t"));
     }
 
     public static string FormatEntry(Entry<string, byte[]> entry) => $"{Sanitize(entry.Key)}\t{FormatValue(entry.Value)}";

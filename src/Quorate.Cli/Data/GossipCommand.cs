@@ -9,12 +9,20 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate gossip</c>, which accesses the maps and counters of gossip groups.</summary>
 internal static class GossipCommand
 {
-    public static Command Create() => new("gossip",
-        "Read and write eventually consistent data. Every member accepts reads and writes, even during a network partition. Create a "
-            + "group first with `quorate groups create NAME --protocol gossip`.")
-    {
-        Put(), Get(), Remove(), List(), Watch(), Count(),
-    };
+    public static Command Create() =>
+        new(
+            "gossip",
+            "Read and write eventually consistent data. Every member accepts reads and writes, even during a network partition. Create a "
+                + "group first with `quorate groups create NAME --protocol gossip`."
+        )
+        {
+            Put(),
+            Get(),
+            Remove(),
+            List(),
+            Watch(),
+            Count(),
+        };
 
     private static Argument<string> Name(string what) => new("NAME") { Description = what };
 
@@ -22,13 +30,18 @@ internal static class GossipCommand
 
     private static Command Put()
     {
-        Argument<string> name = Name("Name of the map"), key = Key(), value = new("VALUE")
+        Argument<string> name = Name("Name of the map"),
+            key = Key(),
+            value = new("VALUE") { Description = "Value as JSON; anything else is stored as a string" };
+        var command = new Command(
+            "put",
+            "Set the value of an entry. The new value replaces all values that the responding member has for the key."
+        )
         {
-            Description = "Value as JSON; anything else is stored as a string",
+            name,
+            key,
+            value,
         };
-        var command = new Command("put",
-            "Set the value of an entry. The new value replaces all values that the responding member has for the key.")
-            { name, key, value };
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, _, cancelled) =>
         {
@@ -40,31 +53,42 @@ internal static class GossipCommand
 
     private static Command Get()
     {
-        Argument<string> name = Name("Name of the map"), key = Key();
-        var command = new Command("get",
+        Argument<string> name = Name("Name of the map"),
+            key = Key();
+        var command = new Command(
+            "get",
             "Print the value of an entry as one member sees it. Concurrently written values are all printed, newest first. Exits with 3 "
-                + "if the key does not exist.")
+                + "if the key does not exist."
+        )
         {
-            name, key,
+            name,
+            key,
         };
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
             var seen = await MapOf(group, parsed, name, keyType).SeeAsync(asked, cancelled);
-            if (seen is null) return ClientCommandOptions.NotFound;
-            if (json) ShowJson(asked, seen);
+            if (seen is null)
+                return ClientCommandOptions.NotFound;
+            if (json)
+                ShowJson(asked, seen);
             else
-                foreach (byte[] one in seen.Values) DataOutput.WriteValue(one);
+                foreach (byte[] one in seen.Values)
+                    DataOutput.WriteValue(one);
             return 0;
         });
     }
 
     private static Command Remove()
     {
-        Argument<string> name = Name("Name of the map"), key = Key();
-        var command = new Command("remove",
-            "Remove an entry. A value that is written concurrently with the removal is kept.") { name, key };
+        Argument<string> name = Name("Name of the map"),
+            key = Key();
+        var command = new Command("remove", "Remove an entry. A value that is written concurrently with the removal is kept.")
+        {
+            name,
+            key,
+        };
         var keyType = MapCommand.AddKeyType(command, "string");
         return WithAction(command, async (group, parsed, _, cancelled) =>
         {
@@ -81,7 +105,8 @@ internal static class GossipCommand
         return WithAction(command, async (group, parsed, json, cancelled) =>
         {
             var map = MapOf(group, parsed, name, keyType);
-            await foreach (var (key, seen) in map.SeeAllAsync(cancelled)) ShowEntry(key, seen, json);
+            await foreach (var (key, seen) in map.SeeAllAsync(cancelled))
+                ShowEntry(key, seen, json);
             return 0;
         });
     }
@@ -89,20 +114,29 @@ internal static class GossipCommand
     private static Command Watch()
     {
         var name = Name("Name of the map");
-        var command = new Command("watch",
+        var command = new Command(
+            "watch",
             "Print the entries that one member has, then each change. Each value is on its own line, and a removed entry is printed as "
-                + "its key alone. Continues through outages until you press Ctrl-C.")
+                + "its key alone. Continues through outages until you press Ctrl-C."
+        )
         {
             name,
         };
         var keyType = MapCommand.AddKeyType(command, "string");
         var options = new ClientCommandOptions(command, hasGroup: true);
-        command.SetAction(parsed => options.RunAsync(parsed, client => Interrupt.RunAsync(async interrupted =>
-        {
-            await foreach (var (key, seen) in MapOf(options.GossipOf(parsed, client), parsed, name, keyType).WatchAsync(interrupted))
-                ShowEntry(key, seen, options.IsJson(parsed));
-            return 0;
-        })).GetAwaiter().GetResult());
+        command.SetAction(parsed =>
+            options
+                .RunAsync(parsed, client => Interrupt.RunAsync(async interrupted =>
+                    {
+                        await foreach (
+                            var (key, seen) in MapOf(options.GossipOf(parsed, client), parsed, name, keyType).WatchAsync(interrupted)
+                        )
+                            ShowEntry(key, seen, options.IsJson(parsed));
+                        return 0;
+                    }))
+                .GetAwaiter()
+                .GetResult()
+        );
         return command;
     }
 
@@ -116,47 +150,58 @@ internal static class GossipCommand
             var counter = group.GetCounter(parsed.GetValue(name)!);
             long added = parsed.GetValue(amount);
             long sum = await (added == 0 ? counter.SeeAsync(cancelled) : counter.AddAsync(added, cancelled));
-            if (json) DataOutput.WriteLine(line => line.WriteNumber("value", sum));
-            else Console.WriteLine(sum.ToString(CultureInfo.InvariantCulture));
+            if (json)
+                DataOutput.WriteLine(line => line.WriteNumber("value", sum));
+            else
+                Console.WriteLine(sum.ToString(CultureInfo.InvariantCulture));
             return 0;
         });
     }
 
     /// <summary>Gets a map with the key type of the command line. Gossip maps record none.</summary>
     private static GossipMap<string, byte[]> MapOf(
-        QuorateGossip group, ParseResult parsed, Argument<string> name, Option<string?> keyType) =>
-        ((ConnectedGossip)group).GetMap<string, byte[]>(parsed.GetValue(name)!, TextKeys.Of(parsed.GetValue(keyType) ?? "string"));
+        QuorateGossip group,
+        ParseResult parsed,
+        Argument<string> name,
+        Option<string?> keyType
+    ) => ((ConnectedGossip)group).GetMap<string, byte[]>(parsed.GetValue(name)!, TextKeys.Of(parsed.GetValue(keyType) ?? "string"));
 
     private static void ShowEntry(string key, Seen<byte[]>? seen, bool json)
     {
-        if (json) ShowJson(key, seen);
-        else if (seen is null) Console.WriteLine(DataOutput.Sanitize(key));
-        else foreach (byte[] one in seen.Values) Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
+        if (json)
+            ShowJson(key, seen);
+        else if (seen is null)
+            Console.WriteLine(DataOutput.Sanitize(key));
+        else
+            foreach (byte[] one in seen.Values)
+                Console.WriteLine(DataOutput.FormatEntry(new(key, one, 0)));
     }
 
-    private static void ShowJson(string key, Seen<byte[]>? seen) => DataOutput.WriteLine(line =>
-    {
-        line.WriteString("key", key);
-        line.WriteStartArray("values");
-        foreach (byte[] one in seen?.Values ?? [])
+    private static void ShowJson(string key, Seen<byte[]>? seen) =>
+        DataOutput.WriteLine(line =>
         {
-            if (JsonText.IsJson(one))
+            line.WriteString("key", key);
+            line.WriteStartArray("values");
+            foreach (byte[] one in seen?.Values ?? [])
             {
-                line.WriteRawValue(JsonText.OneLine(one));
-                continue;
+                if (JsonText.IsJson(one))
+                {
+                    line.WriteRawValue(JsonText.OneLine(one));
+                    continue;
+                }
+                line.WriteStartObject();
+                JsonText.WriteValue(line, one);
+                line.WriteEndObject();
             }
-            line.WriteStartObject();
-            JsonText.WriteValue(line, one);
-            line.WriteEndObject();
-        }
-        line.WriteEndArray();
-    });
+            line.WriteEndArray();
+        });
 
     private static Command WithAction(Command command, Func<QuorateGossip, ParseResult, bool, CancellationToken, Task<int>> work)
     {
         var options = new ClientCommandOptions(command, hasGroup: true);
-        options.SetAction(command, new TimeoutOption(command),
-            (parsed, client, cancelled) => work(options.GossipOf(parsed, client), parsed, options.IsJson(parsed), cancelled));
+        options.SetAction(command, new TimeoutOption(command), (parsed, client, cancelled) =>
+            work(options.GossipOf(parsed, client), parsed, options.IsJson(parsed), cancelled)
+        );
         return command;
     }
 }

@@ -22,7 +22,10 @@ internal static class GroupsCommand
         var command = new Command("groups", "List and manage partition groups. The built-in group `default` is not listed.");
         var options = new ClientCommandOptions(command, isRecursive: true);
         var timeout = new TimeoutOption(
-            command, "Seconds to wait before exiting with 1; default: no limit for `create` and `set`, otherwise 10", isRecursive: true);
+            command,
+            "Seconds to wait before exiting with 1; default: no limit for `create` and `set`, otherwise 10",
+            isRecursive: true
+        );
         command.Subcommands.Add(CreateGroup(options, timeout));
         command.Subcommands.Add(GroupsSetCommand.Create(options, timeout, Name()));
         command.Subcommands.Add(Delete(options, timeout));
@@ -32,8 +35,11 @@ internal static class GroupsCommand
         {
             var listed = await ((ConnectedGroups)client.Groups).ListWithHealthAsync(cancelled);
             var groups = await Task.WhenAll(listed.Select(g => CheckPartitionsAsync(client, g))).WaitAsync(cancelled);
-            if (!options.IsJson(parsed)) Show(groups);
-            else foreach (var group in groups) DataOutput.WriteLine(json => GroupJson.Write(json, group));
+            if (!options.IsJson(parsed))
+                Show(groups);
+            else
+                foreach (var group in groups)
+                    DataOutput.WriteLine(json => GroupJson.Write(json, group));
             return 0;
         });
         return command;
@@ -42,13 +48,17 @@ internal static class GroupsCommand
     /// <summary>Adds the number of unresponsive partitions to a group's status, which the catalog cannot know.</summary>
     private static async Task<QuorateGroupView> CheckPartitionsAsync(QuorateClient client, QuorateGroupView group)
     {
-        if (group.State != QuorateGroupState.Serving) return group;
+        if (group.State != QuorateGroupState.Serving)
+            return group;
         int silent = await ((ConnectedGroups)client.Groups).CountUnavailableAsync(group, s_reportDelay);
-        return silent == 0 ? group : group with
-        {
-            Trouble = $"{silent} of {group.Partitions} partitions {(silent == 1 ? "is" : "are")} unavailable"
-                + (group.Trouble.Length > 0 ? "; " + group.Trouble : ""),
-        };
+        return silent == 0
+            ? group
+            : group with
+            {
+                Trouble =
+                    $"{silent} of {group.Partitions} partitions {(silent == 1 ? "is" : "are")} unavailable"
+                    + (group.Trouble.Length > 0 ? "; " + group.Trouble : ""),
+            };
     }
 
     private static Argument<string> Name() =>
@@ -59,50 +69,91 @@ internal static class GroupsCommand
         var name = Name();
         var usual = new QuorateGroupOptions();
         var partitions = Flag.WithDefault("--partitions", "N", usual.Partitions, "Number of partitions (independent logs), 1 to 256");
-        var partitionBy = Flag.WithDefault("--partition-by", "name|key", GroupJson.NameOf(usual.PartitionBy),
-            "Store each map in one partition (name), or spread its entries over all partitions (key)");
+        var partitionBy = Flag.WithDefault(
+            "--partition-by",
+            "name|key",
+            GroupJson.NameOf(usual.PartitionBy),
+            "Store each map in one partition (name), or spread its entries over all partitions (key)"
+        );
         var replicas = Flag.Optional<int?>("--replicas", "N", "Replicas per partition; default: 3, or all members if there are fewer");
-        var protocol = Flag.WithDefault("--protocol", "PROTOCOL", usual.Protocol,
-            "Replication protocol: raft, multi-paxos, zab, primary-backup or gossip");
-        var storage = Flag.WithDefault("--storage", "LEVEL", usual.Storage,
+        var protocol = Flag.WithDefault(
+            "--protocol",
+            "PROTOCOL",
+            usual.Protocol,
+            "Replication protocol: raft, multi-paxos, zab, primary-backup or gossip"
+        );
+        var storage = Flag.WithDefault(
+            "--storage",
+            "LEVEL",
+            usual.Storage,
             "Storage level: disk, mapped (data is lost if all machines restart at once) or memory (data is lost if all members restart at "
-            + "once)");
-        var replication = Flag.WithDefault("--replication", "MODE", GroupJson.NameOf(usual.Replication),
+                + "once)"
+        );
+        var replication = Flag.WithDefault(
+            "--replication",
+            "MODE",
+            GroupJson.NameOf(usual.Replication),
             "For primary-backup: synchronous, or asynchronous (does not wait for backups; the latest writes are lost if the primary "
-            + "fails)");
-        var label = Flag.Repeated("--label", "KEY=VALUE",
-            "Place replicas only on members with this label; zone=a,b matches either value", "--labels");
+                + "fails)"
+        );
+        var label = Flag.Repeated(
+            "--label",
+            "KEY=VALUE",
+            "Place replicas only on members with this label; zone=a,b matches either value",
+            "--labels"
+        );
         var command = new Command("create", "Create a group and wait until it is available.")
         {
-            name, partitions, partitionBy, replicas, protocol, storage, label, replication,
+            name,
+            partitions,
+            partitionBy,
+            replicas,
+            protocol,
+            storage,
+            label,
+            replication,
         };
         command.SetAction(parsed => timeout.Run(parsed, cancelled => options.RunAsync(parsed, async client =>
-        {
-            string wanted = parsed.GetValue(name)!;
-            if (parsed.GetValue(replicas) is < 1) throw new CommandException("--replicas: must be more than 0");
-            var mode = Choose<QuorateReplication>(parsed, replication, GroupJson.NameOf);
-            await CreateAsync(client, wanted, new()
-            {
-                Partitions = parsed.GetValue(partitions), Replicas = parsed.GetValue(replicas) ?? 0,
-                Protocol = SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalog.Protocols),
-                Storage = SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels),
-                Labels = LabelsOf(parsed.GetValue(label) ?? []),
-                Replication = mode, PartitionBy = Choose<QuoratePartitionBy>(parsed, partitionBy, GroupJson.NameOf),
-            }, cancelled);
-            if (mode == QuorateReplication.Asynchronous) Console.Error.WriteLine(DataLossWarning);
-            if (!options.IsJson(parsed)) Console.WriteLine($"created group {wanted}");
-            else foreach (var group in await client.Groups.ListAsync(cancelled))
-                if (group.Name == wanted) DataOutput.WriteLine(json => GroupJson.Write(json, group));
-            return 0;
-        }), () => $"group {parsed.GetValue(name)} is not available yet"));
+                    {
+                        string wanted = parsed.GetValue(name)!;
+                        if (parsed.GetValue(replicas) is < 1)
+                            throw new CommandException("--replicas: must be more than 0");
+                        var mode = Choose<QuorateReplication>(parsed, replication, GroupJson.NameOf);
+                        await CreateAsync(
+                            client,
+                            wanted,
+                            new()
+                            {
+                                Partitions = parsed.GetValue(partitions),
+                                Replicas = parsed.GetValue(replicas) ?? 0,
+                                Protocol = SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalog.Protocols),
+                                Storage = SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels),
+                                Labels = LabelsOf(parsed.GetValue(label) ?? []),
+                                Replication = mode,
+                                PartitionBy = Choose<QuoratePartitionBy>(parsed, partitionBy, GroupJson.NameOf),
+                            },
+                            cancelled
+                        );
+                        if (mode == QuorateReplication.Asynchronous)
+                            Console.Error.WriteLine(DataLossWarning);
+                        if (!options.IsJson(parsed))
+                            Console.WriteLine($"created group {wanted}");
+                        else
+                            foreach (var group in await client.Groups.ListAsync(cancelled))
+                                if (group.Name == wanted)
+                                    DataOutput.WriteLine(json => GroupJson.Write(json, group));
+                        return 0;
+                    }), () => $"group {parsed.GetValue(name)} is not available yet"));
         return command;
     }
 
-    private static T Choose<T>(ParseResult parsed, Option<string> option, Func<T, string> nameOf) where T : struct, Enum
+    private static T Choose<T>(ParseResult parsed, Option<string> option, Func<T, string> nameOf)
+        where T : struct, Enum
     {
         string[] names = [.. Enum.GetValues<T>().Select(nameOf)];
         string given = SettingValues.MatchChoice(parsed.GetValue(option)!, names);
-        return Array.IndexOf(names, given) is >= 0 and var index ? Enum.GetValues<T>()[index]
+        return Array.IndexOf(names, given) is >= 0 and var index
+            ? Enum.GetValues<T>()[index]
             : throw new CommandException($"{option.Name}: '{given}' is neither {string.Join(" nor ", names)}");
     }
 
@@ -128,8 +179,10 @@ internal static class GroupsCommand
         }
         catch (OperationCanceledException)
         {
-            Console.Error.WriteLine($"the cluster continues to create group {name}: run `quorate groups` to see the progress, or "
-                + $"`quorate groups delete {name}` to cancel");
+            Console.Error.WriteLine(
+                $"the cluster continues to create group {name}: run `quorate groups` to see the progress, or "
+                    + $"`quorate groups delete {name}` to cancel"
+            );
             throw;
         }
     }
@@ -137,11 +190,13 @@ internal static class GroupsCommand
     /// <summary>Waits for a change. If it takes long, prints what it waits for whenever that differs.</summary>
     public static async Task ReportWhileAsync(Task change, Func<Task<string>> describe, CancellationToken cancelled)
     {
-        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_reportDelay, cancelled)) != change;)
+        for (string said = ""; await Task.WhenAny(change, Task.Delay(s_reportDelay, cancelled)) != change; )
         {
-            if (cancelled.IsCancellationRequested) break;
+            if (cancelled.IsCancellationRequested)
+                break;
             string waits = await describe();
-            if (waits != said) Console.Error.WriteLine(said = waits);
+            if (waits != said)
+                Console.Error.WriteLine(said = waits);
         }
         await change;
     }
@@ -168,7 +223,11 @@ internal static class GroupsCommand
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
         var force = Flag.Switch("--force", "Delete the group and free its name even if a partition has permanently lost its quorum");
         var command = new Command("delete", "Delete a group and all of its data. Exits with 3 if the group does not exist.")
-            { name, force, yes };
+        {
+            name,
+            force,
+            yes,
+        };
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             string given = parsed.GetValue(name)!;
@@ -177,9 +236,12 @@ internal static class GroupsCommand
             if (group is not null && !parsed.GetValue(yes))
                 UserConfirmation.Require(DeletionWarning(group, isForced), "nothing was deleted");
             bool isDone = await client.Groups.DeleteAsync(given, isForced, cancelled);
-            if (!isDone) return Program.Fail($"group {given} does not exist", ClientCommandOptions.NotFound);
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
-            else Console.WriteLine($"deleted group {given}; the name can be reused once `quorate groups` no longer lists it");
+            if (!isDone)
+                return Program.Fail($"group {given} does not exist", ClientCommandOptions.NotFound);
+            if (options.IsJson(parsed))
+                DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
+            else
+                Console.WriteLine($"deleted group {given}; the name can be reused once `quorate groups` no longer lists it");
             return 0;
         });
         return command;
@@ -191,8 +253,10 @@ internal static class GroupsCommand
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             await client.Groups.BalanceAsync(cancelled);
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("balances", true));
-            else Console.WriteLine("rebalancing started; run `quorate groups` to see where the replicas are");
+            if (options.IsJson(parsed))
+                DataOutput.WriteLine(json => json.WriteBoolean("balances", true));
+            else
+                Console.WriteLine("rebalancing started; run `quorate groups` to see where the replicas are");
             return 0;
         });
         return command;
@@ -204,25 +268,37 @@ internal static class GroupsCommand
         var partition = Flag.Required<int>("--partition", "N", "Partition number, as shown by `quorate groups`");
         var member = Flag.Required<int>("--member", "ID", "Member that becomes the primary");
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
-        var command = new Command("promote",
+        var command = new Command(
+            "promote",
             "Force an out-of-date backup to become primary. Use this if all up-to-date members of a primary-backup partition are "
-            + "permanently lost.")
+                + "permanently lost."
+        )
         {
-            name, partition, member, yes,
+            name,
+            partition,
+            member,
+            yes,
         };
         options.SetAction(command, timeout, async (parsed, client, cancelled) =>
         {
             string group = parsed.GetValue(name)!;
-            int number = parsed.GetValue(partition), next = parsed.GetValue(member);
-            if (next is < 1 or > byte.MaxValue) throw new CommandException("--member: must be the ID of a member (see: quorate members)");
-            string lost = $"Partition {number} of group '{group}' will lose all its locks and sessions, and every acknowledged write that "
+            int number = parsed.GetValue(partition),
+                next = parsed.GetValue(member);
+            if (next is < 1 or > byte.MaxValue)
+                throw new CommandException("--member: must be the ID of a member (see: quorate members)");
+            string lost =
+                $"Partition {number} of group '{group}' will lose all its locks and sessions, and every acknowledged write that "
                 + $"member {next} does not have. Before you continue, make sure that the members that have those writes are stopped. "
                 + "If they return, their data for this partition is discarded. ";
-            if (!parsed.GetValue(yes)) UserConfirmation.Require(lost, "nothing was changed");
+            if (!parsed.GetValue(yes))
+                UserConfirmation.Require(lost, "nothing was changed");
             await client.Groups.PromoteAsync(group, number, next, cancelled);
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("promoted", true));
-            else Console.WriteLine($"member {next} is the primary of partition {number}. It accepts clients once all earlier sessions "
-                + $"have expired");
+            if (options.IsJson(parsed))
+                DataOutput.WriteLine(json => json.WriteBoolean("promoted", true));
+            else
+                Console.WriteLine(
+                    $"member {next} is the primary of partition {number}. It accepts clients once all earlier sessions " + $"have expired"
+                );
             return 0;
         });
         return command;
@@ -230,8 +306,12 @@ internal static class GroupsCommand
 
     private static string DeletionWarning(QuorateGroupView group, bool isForced) =>
         $"All data in group {group.Name} will be deleted, and clients will lose their locks in this group. "
-        + (isForced ? "First stop the group's unreachable members. Otherwise, if the name is reused, clients of the old and the new group "
-            + "may hold the same lock. " : "");
+        + (
+            isForced
+                ? "First stop the group's unreachable members. Otherwise, if the name is reused, clients of the old and the new group "
+                    + "may hold the same lock. "
+                : ""
+        );
 
     private static void Show(IReadOnlyList<QuorateGroupView> groups)
     {
@@ -240,7 +320,8 @@ internal static class GroupsCommand
             Console.WriteLine("Only the default group exists. Create another with: quorate groups create NAME");
             return;
         }
-        var table = new Table().Border(TableBorder.Rounded)
+        var table = new Table()
+            .Border(TableBorder.Rounded)
             .AddColumns("group", "protocol", "storage", "partitions", "replicas", "on members", "state", "problems");
         foreach (var g in groups)
         {
@@ -248,8 +329,14 @@ internal static class GroupsCommand
             string partitions = Text(g.Partitions) + (g.PartitionBy == QuoratePartitionBy.Key ? ", by key" : "");
             string[] row =
             [
-                g.Name, ProtocolOf(g), g.Storage, partitions, g.Replicas == 0 ? "" : Text(g.Replicas), on,
-                StateName(g.State), DataOutput.Sanitize(g.Trouble),
+                g.Name,
+                ProtocolOf(g),
+                g.Storage,
+                partitions,
+                g.Replicas == 0 ? "" : Text(g.Replicas),
+                on,
+                StateName(g.State),
+                DataOutput.Sanitize(g.Trouble),
             ];
             table.AddRow(row.Select(text => new Text(text)));
         }
@@ -259,12 +346,13 @@ internal static class GroupsCommand
     private static string ProtocolOf(QuorateGroupView group) =>
         group.Replication == QuorateReplication.Asynchronous ? $"{group.Protocol}, asynchronous" : group.Protocol;
 
-    private static string StateName(QuorateGroupState state) => state switch
-    {
-        QuorateGroupState.Serving => "serving",
-        QuorateGroupState.Deleting => "deleting",
-        _ => "creating",
-    };
+    private static string StateName(QuorateGroupState state) =>
+        state switch
+        {
+            QuorateGroupState.Serving => "serving",
+            QuorateGroupState.Deleting => "deleting",
+            _ => "creating",
+        };
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

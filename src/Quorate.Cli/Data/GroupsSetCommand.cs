@@ -11,29 +11,37 @@ internal static class GroupsSetCommand
 
     public static Command Create(ClientCommandOptions options, TimeoutOption timeout, Argument<string> name)
     {
-        var replicas = Flag.Required<string>("--replicas", "N",
-            $"Replicas per partition; the value '{Default}' means 3, or all members if there are fewer");
+        var replicas = Flag.Required<string>(
+            "--replicas",
+            "N",
+            $"Replicas per partition; the value '{Default}' means 3, or all members if there are fewer"
+        );
         var command = new Command("set", "Change the number of replicas of a group. Waits until every partition has the new number.")
         {
-            name, replicas,
+            name,
+            replicas,
         };
         command.SetAction(parsed => timeout.Run(parsed, cancelled => options.RunAsync(parsed, async client =>
-        {
-            string group = parsed.GetValue(name)!;
-            int count = CountOf(parsed.GetValue(replicas)!.Trim());
-            // A call with a token waits through any outage, so an unreachable cluster must be reported first.
-            await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
-            var change = client.Groups.SetReplicasAsync(group, count, cancelled);
-            await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled), cancelled);
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("replicas", count));
-            else if (count == 0) Console.WriteLine($"the group {group} has 3 replicas, or one per member in a smaller cluster");
-            else Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
-            return 0;
-        }), static () => "if the cluster accepted the change, the change is still in progress (see: quorate groups)"));
+                    {
+                        string group = parsed.GetValue(name)!;
+                        int count = CountOf(parsed.GetValue(replicas)!.Trim());
+                        // A call with a token waits through any outage, so an unreachable cluster must be reported first.
+                        await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
+                        var change = client.Groups.SetReplicasAsync(group, count, cancelled);
+                        await GroupsCommand.ReportWhileAsync(change, () => DescribeProgressAsync(client, group, cancelled), cancelled);
+                        if (options.IsJson(parsed))
+                            DataOutput.WriteLine(json => json.WriteNumber("replicas", count));
+                        else if (count == 0)
+                            Console.WriteLine($"the group {group} has 3 replicas, or one per member in a smaller cluster");
+                        else
+                            Console.WriteLine($"the group {group} has {count} {(count == 1 ? "replica" : "replicas")}");
+                        return 0;
+                    }), static () => "if the cluster accepted the change, the change is still in progress (see: quorate groups)"));
         return command;
     }
 
-    private static int CountOf(string given) => given.Equals(Default, StringComparison.OrdinalIgnoreCase) ? 0
+    private static int CountOf(string given) =>
+        given.Equals(Default, StringComparison.OrdinalIgnoreCase) ? 0
         : int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0 ? count
         : throw new CommandException($"--replicas: '{given}' is neither a number above 0 nor '{Default}'");
 

@@ -8,13 +8,14 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate holder</c>.</summary>
 internal static class HolderCommand
 {
-    public static Command Create() => new("holder", "Show the holders and waiters of a lock, a semaphore or an election.")
-    {
-        Of(QuoratePrimitiveKind.Lock, "the holder of a lock, its fencing token and the acquisition time"),
-        Of(QuoratePrimitiveKind.ReaderWriterLock, "the readers or the writer of a reader-writer lock"),
-        Of(QuoratePrimitiveKind.Semaphore, "the holders of a semaphore"),
-        Of(QuoratePrimitiveKind.Election, "the leader of an election"),
-    };
+    public static Command Create() =>
+        new("holder", "Show the holders and waiters of a lock, a semaphore or an election.")
+        {
+            Of(QuoratePrimitiveKind.Lock, "the holder of a lock, its fencing token and the acquisition time"),
+            Of(QuoratePrimitiveKind.ReaderWriterLock, "the readers or the writer of a reader-writer lock"),
+            Of(QuoratePrimitiveKind.Semaphore, "the holders of a semaphore"),
+            Of(QuoratePrimitiveKind.Election, "the leader of an election"),
+        };
 
     private static Command Of(QuoratePrimitiveKind kind, string subject)
     {
@@ -25,9 +26,10 @@ internal static class HolderCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var (group, asked, isJson) = (options.GroupOf(parsed, client), parsed.GetValue(name)!, options.IsJson(parsed));
-            bool isFound = kind == QuoratePrimitiveKind.Lock && !parsed.GetValue(all)
-                ? PrintHolder(await group.GetLock(asked).GetHolderAsync(cancelled), isJson)
-                : await PrintRequestsAsync(group.ListLockRequestsAsync(kind, asked, cancelled), parsed.GetValue(all), isJson);
+            bool isFound =
+                kind == QuoratePrimitiveKind.Lock && !parsed.GetValue(all)
+                    ? PrintHolder(await group.GetLock(asked).GetHolderAsync(cancelled), isJson)
+                    : await PrintRequestsAsync(group.ListLockRequestsAsync(kind, asked, cancelled), parsed.GetValue(all), isJson);
             return isFound ? 0 : Program.Fail($"{command.Name} {asked} is not held", ClientCommandOptions.NotFound);
         });
         return command;
@@ -36,14 +38,17 @@ internal static class HolderCommand
     /// <summary>Prints the short form, which scripts rely on and which members of every release support.</summary>
     private static bool PrintHolder(Holder? holder, bool isJson)
     {
-        if (holder is null) return false;
-        if (!isJson) Console.WriteLine($"{DataOutput.Sanitize(holder.Name)}, {DescribeGrant(holder.Token, holder.Since)}");
-        else DataOutput.WriteLine(json =>
-        {
-            json.WriteString("name", holder.Name);
-            json.WriteString("token", EntryJson.VersionOf(holder.Token));
-            json.WriteString("since", InventoryJson.TimeOf(holder.Since));
-        });
+        if (holder is null)
+            return false;
+        if (!isJson)
+            Console.WriteLine($"{DataOutput.Sanitize(holder.Name)}, {DescribeGrant(holder.Token, holder.Since)}");
+        else
+            DataOutput.WriteLine(json =>
+            {
+                json.WriteString("name", holder.Name);
+                json.WriteString("token", EntryJson.VersionOf(holder.Token));
+                json.WriteString("since", InventoryJson.TimeOf(holder.Since));
+            });
         return true;
     }
 
@@ -52,13 +57,17 @@ internal static class HolderCommand
         bool isFound = false;
         await foreach (var request in requests)
         {
-            if (!request.IsHeld && !withWaiters) break;
+            if (!request.IsHeld && !withWaiters)
+                break;
             isFound = true;
             string state = request is { Token: { } token, Since: { } since } ? DescribeGrant(token, since) : "waiting";
             string owner = request.SessionId is { } session ? "session " + InventoryJson.SessionOf(session) : "lease";
-            if (request.Partition != 0) owner += FormattableString.Invariant($" in partition {request.Partition}");
-            if (isJson) DataOutput.WriteLine(json => InventoryJson.Write(json, request));
-            else Console.WriteLine($"{DataOutput.Sanitize(request.Name)}, {state}, {owner}{(request.IsShared ? ", shared" : "")}");
+            if (request.Partition != 0)
+                owner += FormattableString.Invariant($" in partition {request.Partition}");
+            if (isJson)
+                DataOutput.WriteLine(json => InventoryJson.Write(json, request));
+            else
+                Console.WriteLine($"{DataOutput.Sanitize(request.Name)}, {state}, {owner}{(request.IsShared ? ", shared" : "")}");
         }
         return isFound;
     }

@@ -7,7 +7,9 @@ namespace Quorate.Cli.Data;
 internal static class LockCommand
 {
     /// <summary>Exit codes that are unlikely to collide with those of the child command, in the range that env and timeout use.</summary>
-    public const int Lost = 123, Taken = 124, Failed = 125;
+    public const int Lost = 123,
+        Taken = 124,
+        Failed = 125;
 
     private const double MaxSeconds = 1e9;
 
@@ -16,36 +18,54 @@ internal static class LockCommand
         var name = new Argument<string>("NAME") { Description = "Name of the lock" };
         var words = new Argument<string[]>("COMMAND")
         {
-            Description = "Command to run and its arguments, after --", Arity = ArgumentArity.OneOrMore,
+            Description = "Command to run and its arguments, after --",
+            Arity = ArgumentArity.OneOrMore,
         };
         var wait = new Option<double?>("--wait", "--timeout")
         {
-            Description = "Maximum time to wait for the lock; default: no limit", HelpName = "SECONDS",
+            Description = "Maximum time to wait for the lock; default: no limit",
+            HelpName = "SECONDS",
             CustomParser = Flag.ParseOptionalSeconds,
         };
-        var command = new Command("lock",
+        var command = new Command(
+            "lock",
             $"Run a command while holding a lock. The command receives its fencing token in {LockedProcess.FenceVariable}, and is killed "
                 + $"if the lock is lost. Exits with the command's exit code, or with {Lost} if the lock was lost, {Taken} if --wait "
-                + $"expired, {Failed} if no member responded, and 126 or 127 if the command could not be started.")
+                + $"expired, {Failed} if no member responded, and 126 or 127 if the command could not be started."
+        )
         {
-            name, words, wait,
+            name,
+            words,
+            wait,
         };
         var options = new ClientCommandOptions(command, hasJson: false, hasGroup: true);
-        command.SetAction(parsed => Interrupt.Run(cancelled =>
-        {
-            double? seconds = parsed.GetValue(wait);
-            if (seconds is not (null or (>= 0 and <= MaxSeconds))) throw new CommandException("--wait: must be a number of seconds");
-            return options.RunAsync(parsed, client =>
+        command.SetAction(parsed =>
+            Interrupt.Run(cancelled =>
             {
-                var wanted = options.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!);
-                return RunAsync(client, wanted, seconds, parsed.GetValue(words)!, cancelled);
-            }, Failed);
-        }));
+                double? seconds = parsed.GetValue(wait);
+                if (seconds is not (null or (>= 0 and <= MaxSeconds)))
+                    throw new CommandException("--wait: must be a number of seconds");
+                return options.RunAsync(
+                    parsed,
+                    client =>
+                    {
+                        var wanted = options.GroupOf(parsed, client).GetLock(parsed.GetValue(name)!);
+                        return RunAsync(client, wanted, seconds, parsed.GetValue(words)!, cancelled);
+                    },
+                    Failed
+                );
+            })
+        );
         return command;
     }
 
     private static async Task<int> RunAsync(
-        QuorateClient client, QuorateLock wanted, double? seconds, string[] words, CancellationToken cancelled)
+        QuorateClient client,
+        QuorateLock wanted,
+        double? seconds,
+        string[] words,
+        CancellationToken cancelled
+    )
     {
         // A call with a token waits through any outage, so an unreachable cluster must be reported first.
         await client.ConnectAsync(CancellationToken.None).WaitAsync(cancelled);
@@ -53,10 +73,12 @@ internal static class LockCommand
         var grant = seconds is { } max
             ? await wanted.TryAcquireAsync(TimeSpan.FromSeconds(max), cancelled)
             : await wanted.AcquireAsync(cancelled);
-        if (grant is null) return Program.Fail($"lock {name} is held by another client (see: quorate holder lock {name})", Taken);
+        if (grant is null)
+            return Program.Fail($"lock {name} is held by another client (see: quorate holder lock {name})", Taken);
         await using var held = grant;
         int code = await LockedProcess.RunAsync(words, grant, cancelled);
-        return grant.IsHeld ? code
+        return grant.IsHeld
+            ? code
             : Program.Fail($"the command was killed because the lock {name} was lost; another client may hold it now", Lost);
     }
 }

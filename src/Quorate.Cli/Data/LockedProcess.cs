@@ -11,7 +11,9 @@ internal static class LockedProcess
 {
     public const string FenceVariable = EnvironmentSettings.Fence;
 
-    private const int NotFound = 127, NotStarted = 126, NoSuchFile = 2;
+    private const int NotFound = 127,
+        NotStarted = 126,
+        NoSuchFile = 2;
 
     /// <summary>Runs the command and returns its exit code, or 128 plus the signal number if a signal terminated it.</summary>
     public static async Task<int> RunAsync(string[] words, ExclusiveGrant grant, CancellationToken cancelled)
@@ -39,8 +41,10 @@ internal static class LockedProcess
 
     private static void SendSignal(Process process, int signal)
     {
-        if (OperatingSystem.IsWindows()) Kill(process);
-        else if (!process.HasExited) ProcessTree.SendSignal(process.Id, signal);
+        if (OperatingSystem.IsWindows())
+            Kill(process);
+        else if (!process.HasExited)
+            ProcessTree.SendSignal(process.Id, signal);
     }
 
     private static void Kill(Process process)
@@ -58,8 +62,10 @@ internal static class LockedProcess
     /// <summary>Resolves a command as a shell does. .NET would search the current directory first.</summary>
     private static string Find(string word)
     {
-        if (OperatingSystem.IsWindows()) return word;
-        if (word.Contains('/', StringComparison.Ordinal)) return Path.GetFullPath(word);
+        if (OperatingSystem.IsWindows())
+            return word;
+        if (word.Contains('/', StringComparison.Ordinal))
+            return Path.GetFullPath(word);
         string all = Environment.GetEnvironmentVariable("PATH") ?? "";
         string[] folders = all.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
         return folders.Select(folder => Path.GetFullPath(Path.Join(folder, word))).FirstOrDefault(IsProgram)

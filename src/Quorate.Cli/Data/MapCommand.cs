@@ -7,24 +7,30 @@ namespace Quorate.Cli.Data;
 /// <summary>Implements <c>quorate map</c>, which accesses the maps of the .NET client with keys written as text.</summary>
 internal static class MapCommand
 {
-    private const string KeyType = "--key-type", RecordedType = "the map's recorded key type, if any, otherwise string";
+    private const string KeyType = "--key-type",
+        RecordedType = "the map's recorded key type, if any, otherwise string";
     private const string ValueText = "Value as JSON; anything else is stored as a string (5 is a number, '\"5\"' is a string)";
 
-    public static Command Create() =>
-        new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
+    public static Command Create() => new("map", "Read, write and watch a sorted map.") { Put(), Get(), Remove(), List(), Watch() };
 
     private static Argument<string> Name() => new("NAME") { Description = "Name of the map" };
 
     private static Argument<string> Key() => new("KEY") { Description = "Key of the entry" };
 
     private static Option<string> Prefix() =>
-        new("--prefix") { Description = "Include only keys with this prefix", HelpName = "TEXT", DefaultValueFactory = _ => "" };
+        new("--prefix")
+        {
+            Description = "Include only keys with this prefix",
+            HelpName = "TEXT",
+            DefaultValueFactory = _ => "",
+        };
 
     public static Option<string?> AddKeyType(Command command, string otherwise)
     {
         var option = new Option<string?>(KeyType)
         {
-            Description = $"Type of the keys: {TextKeys.Types}; default: {otherwise}", HelpName = "TYPE",
+            Description = $"Type of the keys: {TextKeys.Types}; default: {otherwise}",
+            HelpName = "TYPE",
         };
         command.Options.Add(option);
         return option;
@@ -32,54 +38,71 @@ internal static class MapCommand
 
     private static Command Put()
     {
-        Argument<string> name = Name(), key = Key(), value = new("VALUE") { Description = ValueText };
+        Argument<string> name = Name(),
+            key = Key(),
+            value = new("VALUE") { Description = ValueText };
         var life = Flag.Optional<string?>("--ttl", "TIME", "Time to live of the entry, such as 30s, 5m, 2h or 7d");
         life.Validators.Add(static given => ParseTimeToLive(given.Tokens[^1].Value)); // before connecting
-        var command = new Command("put", "Create or replace an entry and print its new version.")
-        {
-            name, key, value, life,
-        };
+        var command = new Command("put", "Create or replace an entry and print its new version.") { name, key, value, life };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string entry = parsed.GetValue(key)!;
             byte[] given = JsonText.Of(parsed.GetValue(value)!);
-            string version = EntryJson.VersionOf(await (parsed.GetValue(life) is { } text
-                ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled) : map.All.SetAsync(entry, given, cancelled)));
-            if (json) DataOutput.WriteLine(line => line.WriteString("version", version));
-            else Console.WriteLine(version);
+            string version = EntryJson.VersionOf(
+                await (
+                    parsed.GetValue(life) is { } text
+                        ? map.All.SetAsync(entry, given, ParseTimeToLive(text), cancelled)
+                        : map.All.SetAsync(entry, given, cancelled)
+                )
+            );
+            if (json)
+                DataOutput.WriteLine(line => line.WriteString("version", version));
+            else
+                Console.WriteLine(version);
             return 0;
         });
     }
 
-    private static TimeSpan ParseTimeToLive(string text) => QueryDurations.Parse(text)
+    private static TimeSpan ParseTimeToLive(string text) =>
+        QueryDurations.Parse(text)
         ?? throw new CommandException($"--ttl: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
 
     private static Command Get()
     {
-        Argument<string> name = Name(), key = Key();
-        var command = new Command("get", "Print the value of an entry. Strings are printed without quotes, other values as JSON. Exits "
-            + "with 3 if the key does not exist.")
+        Argument<string> name = Name(),
+            key = Key();
+        var command = new Command(
+            "get",
+            "Print the value of an entry. Strings are printed without quotes, other values as JSON. Exits "
+                + "with 3 if the key does not exist."
+        )
         {
-            name, key,
+            name,
+            key,
         };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             string asked = parsed.GetValue(key)!;
-            if (await map.All.GetAsync(asked, cancelled) is not { } entry) return KeyNotFound(map, asked);
-            if (json) DataOutput.WriteLine(line => EntryJson.Write(line, entry));
-            else DataOutput.WriteValue(entry.Value);
+            if (await map.All.GetAsync(asked, cancelled) is not { } entry)
+                return KeyNotFound(map, asked);
+            if (json)
+                DataOutput.WriteLine(line => EntryJson.Write(line, entry));
+            else
+                DataOutput.WriteValue(entry.Value);
             return 0;
         });
     }
 
     private static Command Remove()
     {
-        Argument<string> name = Name(), key = Key();
+        Argument<string> name = Name(),
+            key = Key();
         var command = new Command("remove", "Remove an entry. Exits with 3 if the key does not exist.") { name, key };
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             bool removed = await map.All.RemoveAsync(parsed.GetValue(key)!, cancelled);
-            if (json) DataOutput.WriteLine(line => line.WriteBoolean("removed", removed));
+            if (json)
+                DataOutput.WriteLine(line => line.WriteBoolean("removed", removed));
             return removed ? 0 : KeyNotFound(map, parsed.GetValue(key)!);
         });
     }
@@ -92,8 +115,10 @@ internal static class MapCommand
         return WithAction(command, name, async (map, parsed, json, cancelled) =>
         {
             await foreach (var entry in map.Part(parsed.GetValue(prefix)!).ReadAllAsync(cancelled))
-                if (json) DataOutput.WriteLine(line => EntryJson.Write(line, entry));
-                else Console.WriteLine(DataOutput.FormatEntry(entry));
+                if (json)
+                    DataOutput.WriteLine(line => EntryJson.Write(line, entry));
+                else
+                    Console.WriteLine(DataOutput.FormatEntry(entry));
             return 0;
         });
     }
@@ -102,32 +127,52 @@ internal static class MapCommand
     {
         var name = Name();
         var prefix = Prefix();
-        var command = new Command("watch",
+        var command = new Command(
+            "watch",
             "Print all entries, then each change. A removed entry is printed as its key alone. Continues through outages until you press "
-                + "Ctrl-C.")
+                + "Ctrl-C."
+        )
         {
-            name, prefix,
+            name,
+            prefix,
         };
         var options = new ClientCommandOptions(command, hasGroup: true);
         var keyType = AddKeyType(command, RecordedType);
-        command.SetAction(parsed => options.RunAsync(parsed, async client =>
-        {
-            // A watch waits through outages, so this reports an unreachable cluster first.
-            var map = await TextMap.OpenAsync(
-                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, default);
-            return await Interrupt.RunAsync(async interrupted =>
-            {
-                await foreach (var change in map.Part(parsed.GetValue(prefix)!).WatchAsync(interrupted))
-                    if (options.IsJson(parsed)) DataOutput.WriteLine(line => EntryJson.Write(line, change));
-                    else Console.WriteLine(change.Entry is { } entry ? DataOutput.FormatEntry(entry) : DataOutput.Sanitize(change.Key));
-                return 0;
-            });
-        }).GetAwaiter().GetResult());
+        command.SetAction(parsed =>
+            options
+                .RunAsync(parsed, async client =>
+                {
+                    // A watch waits through outages, so this reports an unreachable cluster first.
+                    var map = await TextMap.OpenAsync(
+                        options.GroupOf(parsed, client),
+                        parsed.GetValue(name)!,
+                        parsed.GetValue(keyType) ?? "",
+                        KeyType,
+                        default
+                    );
+                    return await Interrupt.RunAsync(async interrupted =>
+                    {
+                        await foreach (var change in map.Part(parsed.GetValue(prefix)!).WatchAsync(interrupted))
+                            if (options.IsJson(parsed))
+                                DataOutput.WriteLine(line => EntryJson.Write(line, change));
+                            else
+                                Console.WriteLine(
+                                    change.Entry is { } entry ? DataOutput.FormatEntry(entry) : DataOutput.Sanitize(change.Key)
+                                );
+                        return 0;
+                    });
+                })
+                .GetAwaiter()
+                .GetResult()
+        );
         return command;
     }
 
-    private static Command WithAction(Command command, Argument<string> name,
-        Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work)
+    private static Command WithAction(
+        Command command,
+        Argument<string> name,
+        Func<TextMap, ParseResult, bool, CancellationToken, Task<int>> work
+    )
     {
         var options = new ClientCommandOptions(command, hasGroup: true);
         var keyType = AddKeyType(command, RecordedType);
@@ -135,7 +180,13 @@ internal static class MapCommand
         {
             string key = command.Arguments is [_, Argument<string> { Name: "KEY" } given, ..] ? parsed.GetValue(given) ?? "" : "";
             var map = await TextMap.OpenAsync(
-                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled, key);
+                options.GroupOf(parsed, client),
+                parsed.GetValue(name)!,
+                parsed.GetValue(keyType) ?? "",
+                KeyType,
+                cancelled,
+                key
+            );
             return await work(map, parsed, options.IsJson(parsed), cancelled);
         });
         return command;

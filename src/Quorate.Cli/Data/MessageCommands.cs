@@ -16,11 +16,17 @@ internal static class MessageCommands
             Description = "Message as JSON; anything else is sent as a string (5 is a number, '\"5\"' is a string)",
         };
         var one = Flag.Switch("--one", "Send to one subscriber, chosen round-robin; exit with 1 if there is none");
-        var to = Flag.Optional<string?>("--to", "ID",
-            "Send only to the client with this ID; for a member ID, send to one client of that member (see `quorate members --json`)");
+        var to = Flag.Optional<string?>(
+            "--to",
+            "ID",
+            "Send only to the client with this ID; for a member ID, send to one client of that member (see `quorate members --json`)"
+        );
         var command = new Command("publish", "Send a message to the current subscribers of a topic. Messages are not stored.")
         {
-            topic, message, one, to,
+            topic,
+            message,
+            one,
+            to,
         };
         var options = new ClientCommandOptions(command, hasJson: false);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
@@ -28,8 +34,11 @@ internal static class MessageCommands
             string name = parsed.GetValue(topic)!;
             byte[] value = JsonText.Of(parsed.GetValue(message)!);
             string? recipient = parsed.GetValue(to);
-            await (parsed.GetValue(one) || recipient is not null ? client.Messages.SendAsync(name, value, recipient, cancelled)
-                : client.Messages.PublishAsync(name, value, cancelled));
+            await (
+                parsed.GetValue(one) || recipient is not null
+                    ? client.Messages.SendAsync(name, value, recipient, cancelled)
+                    : client.Messages.PublishAsync(name, value, cancelled)
+            );
             return 0;
         });
         return command;
@@ -38,20 +47,31 @@ internal static class MessageCommands
     public static Command Subscribe()
     {
         var topic = Topic();
-        var command = new Command("subscribe",
+        var command = new Command(
+            "subscribe",
             "Print the messages published to a topic. Strings are printed without quotes, other values as JSON. Continues through outages "
-                + "until you press Ctrl-C.") { topic };
-        var options = new ClientCommandOptions(command);
-        command.SetAction(parsed => options.RunAsync(parsed, async client =>
+                + "until you press Ctrl-C."
+        )
         {
-            await client.ConnectAsync(); // reports an unreachable cluster at once
-            return await Interrupt.RunAsync(async interrupted =>
-            {
-                var messages = await client.Messages.SubscribeAsync<byte[]>(parsed.GetValue(topic)!, interrupted);
-                await foreach (var message in messages) Show(message, options.IsJson(parsed));
-                return 0;
-            });
-        }).GetAwaiter().GetResult());
+            topic,
+        };
+        var options = new ClientCommandOptions(command);
+        command.SetAction(parsed =>
+            options
+                .RunAsync(parsed, async client =>
+                {
+                    await client.ConnectAsync(); // reports an unreachable cluster at once
+                    return await Interrupt.RunAsync(async interrupted =>
+                    {
+                        var messages = await client.Messages.SubscribeAsync<byte[]>(parsed.GetValue(topic)!, interrupted);
+                        await foreach (var message in messages)
+                            Show(message, options.IsJson(parsed));
+                        return 0;
+                    });
+                })
+                .GetAwaiter()
+                .GetResult()
+        );
         return command;
     }
 

@@ -13,22 +13,31 @@ internal static class PrimitiveCommands
         var prefix = Flag.Optional<string?>("--prefix", "TEXT", "List only the names that begin with this text");
         var kind = Flag.Optional<string?>("--kind", "KIND", "List only this kind: " + string.Join(", ", KindNames.All));
         var limit = Flag.Optional<int>("--limit", "N", "Stop after this many primitives");
-        var command = new Command("list",
-            "List the maps, locks, queues and other primitives of a group with their sizes. Empty maps and free locks are not listed.")
+        var command = new Command(
+            "list",
+            "List the maps, locks, queues and other primitives of a group with their sizes. Empty maps and free locks are not listed."
+        )
         {
-            prefix, kind, limit,
+            prefix,
+            kind,
+            limit,
         };
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             QuoratePrimitiveKind? only = parsed.GetValue(kind) is { } given ? KindNames.Parse(given) : null;
-            long count = 0, max = parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetPositive(limit);
+            long count = 0,
+                max = parsed.GetResult(limit) is null ? long.MaxValue : parsed.GetPositive(limit);
             await foreach (var one in options.GroupOf(parsed, client).ListPrimitivesAsync(parsed.GetValue(prefix) ?? "", only, cancelled))
             {
-                if (count == 0 && !options.IsJson(parsed)) PrintRow("KIND", "COUNT", "BYTES", "NAME");
-                if (options.IsJson(parsed)) DataOutput.WriteLine(json => InventoryJson.Write(json, one));
-                else PrintRow(KindNames.Of(one.Kind), one.Count, one.Bytes, DataOutput.Sanitize(one.Name));
-                if (++count == max) break;
+                if (count == 0 && !options.IsJson(parsed))
+                    PrintRow("KIND", "COUNT", "BYTES", "NAME");
+                if (options.IsJson(parsed))
+                    DataOutput.WriteLine(json => InventoryJson.Write(json, one));
+                else
+                    PrintRow(KindNames.Of(one.Kind), one.Count, one.Bytes, DataOutput.Sanitize(one.Name));
+                if (++count == max)
+                    break;
             }
             return 0;
         });
@@ -40,8 +49,16 @@ internal static class PrimitiveCommands
         var kindName = new Argument<string>("KIND") { Description = "Kind of the primitive, as shown by `quorate list`" };
         var name = new Argument<string>("NAME") { Description = "Name of the primitive" };
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
-        var command = new Command("delete", "Delete a map, queue or other primitive with all of its data. A lock with holders or waiters "
-            + "is refused. Exits with 3 if there is nothing to delete.") { kindName, name, yes };
+        var command = new Command(
+            "delete",
+            "Delete a map, queue or other primitive with all of its data. A lock with holders or waiters "
+                + "is refused. Exits with 3 if there is nothing to delete."
+        )
+        {
+            kindName,
+            name,
+            yes,
+        };
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
@@ -56,13 +73,15 @@ internal static class PrimitiveCommands
             }
             if (!await group.DeletePrimitiveAsync(kind, given, cancelled))
                 return Program.Fail($"{subject} does not exist or is empty", ClientCommandOptions.NotFound);
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
-            else Console.WriteLine($"deleted {subject}{(kind == QuoratePrimitiveKind.Log ? "; its last position is kept" : "")}");
+            if (options.IsJson(parsed))
+                DataOutput.WriteLine(json => json.WriteBoolean("deleted", true));
+            else
+                Console.WriteLine($"deleted {subject}{(kind == QuoratePrimitiveKind.Log ? "; its last position is kept" : "")}");
             return 0;
         });
         return command;
     }
 
     private static void PrintRow(string kind, object count, object bytes, string name) =>
-        Console.WriteLine(FormattableString.Invariant($"{kind,-18} {count,10} {bytes,12}  {name}"));
+        Console.WriteLine(FormattableString.Invariant($"{kind, -18} {count, 10} {bytes, 12}  {name}"));
 }

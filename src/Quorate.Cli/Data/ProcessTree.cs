@@ -11,18 +11,24 @@ internal static class ProcessTree
     /// </summary>
     public static void SendSignal(int process, int signal)
     {
-        foreach (int one in Of(process)) Signals.Send(one, signal);
+        foreach (int one in Of(process))
+            Signals.Send(one, signal);
     }
 
     /// <summary>Returns the process, followed by its descendants.</summary>
     public static IReadOnlyList<int> Of(int process)
     {
         var tree = new List<int> { process };
-        if (!Directory.Exists("/proc/self")) return tree;
-        var parents = Directory.EnumerateDirectories("/proc").Select(path => Path.GetFileName(path))
+        if (!Directory.Exists("/proc/self"))
+            return tree;
+        var parents = Directory
+            .EnumerateDirectories("/proc")
+            .Select(path => Path.GetFileName(path))
             .Where(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out _))
-            .Select(name => int.Parse(name, CultureInfo.InvariantCulture)).ToLookup(ParentOf);
-        for (int i = 0; i < tree.Count; i++) tree.AddRange(parents[tree[i]]);
+            .Select(name => int.Parse(name, CultureInfo.InvariantCulture))
+            .ToLookup(ParentOf);
+        for (int i = 0; i < tree.Count; i++)
+            tree.AddRange(parents[tree[i]]);
         return tree;
     }
 

@@ -11,21 +11,32 @@ internal static class QueueCommand
 {
     private const string Columns = "Each line contains the id, state, number of attempts, value and last error, separated by tabs.";
 
-    public static Command Create() => new("queue", "Inspect a work queue, and retry or remove its dead letters.")
-    {
-        Count(),
-        List($"List the items of a work queue without taking them. {Columns}", static queue => queue),
-        new Command("dead", "List, retry and remove the items that have failed too often.")
+    public static Command Create() =>
+        new("queue", "Inspect a work queue, and retry or remove its dead letters.")
         {
-            List($"List the dead letters of a work queue. {Columns}", static queue => queue.DeadLetters),
-            Change("retry", "Move dead letters back to their queue, and reset their attempts.", "retried",
-                "does not exist, or a worker has taken it", static (queue, id, cancelled) => queue.RetryDeadLetterAsync(id, cancelled),
-                static (queue, cancelled) => queue.RetryAllDeadLettersAsync(cancelled)),
-            Change("remove", "Remove dead letters.", "removed",
-                "does not exist", static (queue, id, cancelled) => queue.DeadLetters.RemoveAsync(id, cancelled),
-                static (queue, cancelled) => ((ConnectedWorkQueue<byte[]>)queue.DeadLetters).ClearAsync(cancelled)),
-        },
-    };
+            Count(),
+            List($"List the items of a work queue without taking them. {Columns}", static queue => queue),
+            new Command("dead", "List, retry and remove the items that have failed too often.")
+            {
+                List($"List the dead letters of a work queue. {Columns}", static queue => queue.DeadLetters),
+                Change(
+                    "retry",
+                    "Move dead letters back to their queue, and reset their attempts.",
+                    "retried",
+                    "does not exist, or a worker has taken it",
+                    static (queue, id, cancelled) => queue.RetryDeadLetterAsync(id, cancelled),
+                    static (queue, cancelled) => queue.RetryAllDeadLettersAsync(cancelled)
+                ),
+                Change(
+                    "remove",
+                    "Remove dead letters.",
+                    "removed",
+                    "does not exist",
+                    static (queue, id, cancelled) => queue.DeadLetters.RemoveAsync(id, cancelled),
+                    static (queue, cancelled) => ((ConnectedWorkQueue<byte[]>)queue.DeadLetters).ClearAsync(cancelled)
+                ),
+            },
+        };
 
     private static Argument<string> Name() => new("NAME") { Description = "Name of the work queue" };
 
@@ -37,9 +48,12 @@ internal static class QueueCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
-            long items = await queue.CountAsync(cancelled), dead = await queue.DeadLetters.CountAsync(cancelled);
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => InventoryJson.WriteDepth(json, items, dead));
-            else Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"items {items}, dead letters {dead}"));
+            long items = await queue.CountAsync(cancelled),
+                dead = await queue.DeadLetters.CountAsync(cancelled);
+            if (options.IsJson(parsed))
+                DataOutput.WriteLine(json => InventoryJson.WriteDepth(json, items, dead));
+            else
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"items {items}, dead letters {dead}"));
             return 0;
         });
         return command;
@@ -53,7 +67,8 @@ internal static class QueueCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
-            await foreach (var item in partOf(queue).ReadAllAsync(cancelled)) Print(item, options.IsJson(parsed));
+            await foreach (var item in partOf(queue).ReadAllAsync(cancelled))
+                Print(item, options.IsJson(parsed));
             return 0;
         });
         return command;
@@ -64,8 +79,12 @@ internal static class QueueCommand
         string state = item.State.ToString().ToLowerInvariant();
         if (!isJson)
         {
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"{item.Id}\t{state}\t{item.Attempts}\t{DataOutput.FormatValue(item.Value)}\t{DataOutput.Sanitize(item.LastError ?? "")}"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{item.Id}\t{state}\t{item.Attempts}\t{DataOutput.FormatValue(item.Value)}\t{DataOutput.Sanitize(item.LastError ?? "")}"
+                )
+            );
             return;
         }
         DataOutput.WriteLine(json => InventoryJson.Write(json, item));
@@ -73,9 +92,14 @@ internal static class QueueCommand
 
     /// <param name="field">The name of the JSON field that says whether the change was made.</param>
     /// <param name="failure">The reason why the change was not made.</param>
-    private static Command Change(string verb, string description, string field, string failure,
+    private static Command Change(
+        string verb,
+        string description,
+        string field,
+        string failure,
         Func<QuorateWorkQueue<byte[]>, long, CancellationToken, Task<bool>> run,
-        Func<QuorateWorkQueue<byte[]>, CancellationToken, Task<long>> runAll)
+        Func<QuorateWorkQueue<byte[]>, CancellationToken, Task<long>> runAll
+    )
     {
         var name = Name();
         var ids = new Argument<long[]>("ID") { Description = "Ids of the dead letters", Arity = ArgumentArity.ZeroOrMore };
@@ -85,20 +109,25 @@ internal static class QueueCommand
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
-            if (parsed.GetValue(all) == parsed.GetValue(ids) is [_, ..]) throw new CommandException("specify either ids or --all");
+            if (parsed.GetValue(all) == parsed.GetValue(ids) is [_, ..])
+                throw new CommandException("specify either ids or --all");
             if (parsed.GetValue(all))
             {
                 long count = await runAll(queue, cancelled);
-                if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("count", count));
-                else Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{field} {count}"));
+                if (options.IsJson(parsed))
+                    DataOutput.WriteLine(json => json.WriteNumber("count", count));
+                else
+                    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{field} {count}"));
                 return 0;
             }
             int code = 0;
             foreach (long id in parsed.GetValue(ids)!)
             {
                 bool isDone = await run(queue, id, cancelled);
-                if (!isDone) code = Program.Fail($"dead letter {id} of queue {queue.Name} {failure}", ClientCommandOptions.NotFound);
-                if (!options.IsJson(parsed)) continue;
+                if (!isDone)
+                    code = Program.Fail($"dead letter {id} of queue {queue.Name} {failure}", ClientCommandOptions.NotFound);
+                if (!options.IsJson(parsed))
+                    continue;
                 DataOutput.WriteLine(json =>
                 {
                     json.WriteString("id", EntryJson.VersionOf(id));

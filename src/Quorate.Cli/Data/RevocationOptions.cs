@@ -36,7 +36,8 @@ internal sealed class RevocationOptions
 
     public void Confirm(ParseResult parsed, string warning)
     {
-        if (!parsed.GetValue(_yes)) UserConfirmation.Require(warning + " ", "nothing was changed");
+        if (!parsed.GetValue(_yes))
+            UserConfirmation.Require(warning + " ", "nothing was changed");
     }
 
     /// <summary>Reports a committed revocation, and waits for the release.</summary>
@@ -44,16 +45,20 @@ internal sealed class RevocationOptions
     {
         var watch = Stopwatch.StartNew();
         string delay = SessionText.Seconds(revocation.ReleaseDelay);
-        Report(parsed, revocation.SessionId is { } id
-            ? $"session {id} is revoked; what it holds is released in about {delay}, or later if the leader changes"
-            : $"the lease can no longer be renewed; it runs out within about {delay}");
+        Report(
+            parsed,
+            revocation.SessionId is { } id
+                ? $"session {id} is revoked; what it holds is released in about {delay}, or later if the leader changes"
+                : $"the lease can no longer be renewed; it runs out within about {delay}"
+        );
         bool waits = !parsed.GetValue(_noWait);
         if (waits)
         {
             await WaitAsync(revocation, cancelled);
             Report(parsed, "released after " + SessionText.Seconds(watch.Elapsed));
         }
-        if (!_client.IsJson(parsed)) return 0;
+        if (!_client.IsJson(parsed))
+            return 0;
         DataOutput.WriteLine(json =>
         {
             SessionJson.Write(json, revocation);

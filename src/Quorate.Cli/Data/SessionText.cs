@@ -9,21 +9,33 @@ internal static class SessionText
 
     public static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.#} s");
 
-    public static string Line(QuorateSessionInfo session) => Columns(
-        session.Id, session.Group, session.Member.ToString(CultureInfo.InvariantCulture), Seconds(session.Timeout),
-        session.IsRevoked ? "revoked" : "active", ClientOf(session));
+    public static string Line(QuorateSessionInfo session) =>
+        Columns(
+            session.Id,
+            session.Group,
+            session.Member.ToString(CultureInfo.InvariantCulture),
+            Seconds(session.Timeout),
+            session.IsRevoked ? "revoked" : "active",
+            ClientOf(session)
+        );
 
-    public static string Line(QuorateSessionResource resource) => DataOutput.Sanitize(
-        $"  {(resource.IsWaiting ? "waits for" : "holds")} {resource.Kind} {resource.Name}"
-        + (resource.Key.Length > 0 ? $" [{resource.Key}]" : "")
-        + (resource.Token != 0 ? string.Create(CultureInfo.InvariantCulture, $", token {resource.Token}") : ""));
+    public static string Line(QuorateSessionResource resource) =>
+        DataOutput.Sanitize(
+            $"  {(resource.IsWaiting ? "waits for" : "holds")} {resource.Kind} {resource.Name}"
+                + (resource.Key.Length > 0 ? $" [{resource.Key}]" : "")
+                + (resource.Token != 0 ? string.Create(CultureInfo.InvariantCulture, $", token {resource.Token}") : "")
+        );
 
     public static string More(string id) => $"  and more (see: quorate sessions show {id})";
 
-    private static string ClientOf(QuorateSessionInfo session) => session.Protocol.Length == 0 ? "not connected to a reachable member"
-        : session.Protocol + (session.ClientName.Length > 0 ? $" \"{session.ClientName}\"" : "")
-            + (session.User.Length > 0 ? " as " + session.User : "") + (session.Address.Length > 0 ? " from " + session.Address : "");
+    private static string ClientOf(QuorateSessionInfo session) =>
+        session.Protocol.Length == 0
+            ? "not connected to a reachable member"
+            : session.Protocol
+                + (session.ClientName.Length > 0 ? $" \"{session.ClientName}\"" : "")
+                + (session.User.Length > 0 ? " as " + session.User : "")
+                + (session.Address.Length > 0 ? " from " + session.Address : "");
 
     private static string Columns(string id, string group, string member, string timeout, string state, string client) =>
-        DataOutput.Sanitize($"{id,-22} {group,-12} {member,-7} {timeout,-8} {state,-8} {client}");
+        DataOutput.Sanitize($"{id, -22} {group, -12} {member, -7} {timeout, -8} {state, -8} {client}");
 }

@@ -39,7 +39,8 @@ internal sealed class SessionsCommand
         options.SetAction(list, timeout, sessions.ListAsync);
         options.SetAction(show, timeout, sessions.ShowAsync);
         options.SetAction(end, timeout, (parsed, client, cancelled) => sessions.EndAsync(parsed, client, revoking, cancelled));
-        foreach (var subcommand in (Command[])[list, show, end]) command.Subcommands.Add(subcommand);
+        foreach (var subcommand in (Command[])[list, show, end])
+            command.Subcommands.Add(subcommand);
         return command;
     }
 
@@ -53,12 +54,16 @@ internal sealed class SessionsCommand
                 DataOutput.WriteLine(json => SessionJson.Write(json, session));
                 continue;
             }
-            if (count++ == 0) Console.WriteLine(SessionText.Header);
+            if (count++ == 0)
+                Console.WriteLine(SessionText.Header);
             Console.WriteLine(SessionText.Line(session));
-            foreach (var resource in session.Resources) Console.WriteLine(SessionText.Line(resource));
-            if (session.HasMoreResources) Console.WriteLine(SessionText.More(session.Id));
+            foreach (var resource in session.Resources)
+                Console.WriteLine(SessionText.Line(resource));
+            if (session.HasMoreResources)
+                Console.WriteLine(SessionText.More(session.Id));
         }
-        if (count == 0 && !_options.IsJson(parsed)) Console.WriteLine("no other client has a session");
+        if (count == 0 && !_options.IsJson(parsed))
+            Console.WriteLine("no other client has a session");
         return 0;
     }
 
@@ -66,12 +71,16 @@ internal sealed class SessionsCommand
     {
         var session = await FindAsync(parsed, client, cancelled);
         bool isJson = _options.IsJson(parsed);
-        if (isJson) DataOutput.WriteLine(json => SessionJson.Write(json, session));
-        else Console.WriteLine(SessionText.Header + Environment.NewLine + SessionText.Line(session));
+        if (isJson)
+            DataOutput.WriteLine(json => SessionJson.Write(json, session));
+        else
+            Console.WriteLine(SessionText.Header + Environment.NewLine + SessionText.Line(session));
         await foreach (var resource in client.Sessions.ListResourcesAsync(session.Id, cancelled))
         {
-            if (isJson) DataOutput.WriteLine(json => SessionJson.Write(json, resource));
-            else Console.WriteLine(SessionText.Line(resource));
+            if (isJson)
+                DataOutput.WriteLine(json => SessionJson.Write(json, resource));
+            else
+                Console.WriteLine(SessionText.Line(resource));
         }
         return 0;
     }

@@ -21,7 +21,8 @@ internal sealed class Demo(string servers, QuorateOptions settings)
                 "the sample clients do not log in; remove the settings users, jaasFile, x509 and requiredAuthSchemes",
             _ => null,
         };
-        if (refusal is not null) throw new CommandException("--demo: " + refusal);
+        if (refusal is not null)
+            throw new CommandException("--demo: " + refusal);
         return new Demo(string.Join(',', Enumerable.Range(0, cluster.Count).Select(cluster.ZooKeeper)), settings);
     }
 
@@ -31,7 +32,8 @@ internal sealed class Demo(string servers, QuorateOptions settings)
         await using var clients = new DemoClients(servers, stopping);
         new DemoWorkers(clients).Start();
         await Task.WhenAll(new DemoStorefront(clients, settings).StartAsync(), DemoZnodes.StartAsync(clients));
-        if (!stopping.IsCancellationRequested) filled();
+        if (!stopping.IsCancellationRequested)
+            filled();
         await Task.Delay(Timeout.Infinite, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -22,26 +22,31 @@ internal sealed class DemoClients(string servers, CancellationToken stopping) : 
     public Task Repeat(string activity, double pauseSeconds, Func<CancellationToken, Task> step)
     {
         var attempted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _activities.Add(Task.Run(async () =>
-        {
-            bool isFailing = false;
-            do
-            {
-                try
+        _activities.Add(
+            Task.Run(
+                async () =>
                 {
-                    await step(stopping);
-                    isFailing = false;
-                }
-                catch (Exception failure) // the user is invited to break things, so no failure ends an activity
-                {
-                    if (!isFailing && !stopping.IsCancellationRequested) DevLog.Line(-1, $"demo: {activity} will retry: {failure.Message}");
-                    isFailing = true;
-                }
-                attempted.TrySetResult();
-                await PauseAsync(isFailing ? 1 : pauseSeconds, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            while (!stopping.IsCancellationRequested);
-        }, CancellationToken.None));
+                    bool isFailing = false;
+                    do
+                    {
+                        try
+                        {
+                            await step(stopping);
+                            isFailing = false;
+                        }
+                        catch (Exception failure) // the user is invited to break things, so no failure ends an activity
+                        {
+                            if (!isFailing && !stopping.IsCancellationRequested)
+                                DevLog.Line(-1, $"demo: {activity} will retry: {failure.Message}");
+                            isFailing = true;
+                        }
+                        attempted.TrySetResult();
+                        await PauseAsync(isFailing ? 1 : pauseSeconds, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    } while (!stopping.IsCancellationRequested);
+                },
+                CancellationToken.None
+            )
+        );
         return attempted.Task;
     }
 
@@ -51,7 +56,8 @@ internal sealed class DemoClients(string servers, CancellationToken stopping) : 
         await Task.WhenAll(_connections.Select(static connection => connection.DisposeAsync().AsTask()));
     }
 
-    private T Own<T>(T connection) where T : IAsyncDisposable
+    private T Own<T>(T connection)
+        where T : IAsyncDisposable
     {
         _connections.Add(connection);
         return connection;

@@ -7,10 +7,15 @@ namespace Quorate.Cli.Dev;
 /// <summary>The demo's web servers, which update a fixed set of orders at a rate that they read from the map of settings.</summary>
 internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster)
 {
-    public const int Orders = 300, DefaultRate = 10, MaxRate = 200;
-    private const int WebServers = 2, Partitions = 8, WaveSeconds = 90;
+    public const int Orders = 300,
+        DefaultRate = 10,
+        MaxRate = 200;
+    private const int WebServers = 2,
+        Partitions = 8,
+        WaveSeconds = 90;
     private const double StepSeconds = 0.25;
-    private const string Group = "shop", RateKey = "orders-per-second";
+    private const string Group = "shop",
+        RateKey = "orders-per-second";
     private static readonly string[] s_states = ["placed", "paid", "packed", "shipped", "delivered"];
     private static readonly Dictionary<string, string> s_settings = new()
     {
@@ -31,7 +36,8 @@ internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster
     /// <summary>Starts the activities. The task completes after the first attempt to write the sample data.</summary>
     public Task StartAsync()
     {
-        if (!SupportsGroups) DevLog.Line(-1, $"demo: {cluster.Protocol} has no partition groups, so all data is in the default group");
+        if (!SupportsGroups)
+            DevLog.Line(-1, $"demo: {cluster.Protocol} has no partition groups, so all data is in the default group");
         foreach (string name in Enumerable.Range(1, WebServers).Select(static i => $"web-{i}"))
         {
             var client = clients.Connect(name);
@@ -40,7 +46,8 @@ internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster
         var office = clients.Connect("back-office");
         return Task.WhenAll(
             clients.Repeat("back-office (settings)", 1, cancelled => ReadSettingsAsync(office, cancelled)),
-            clients.Repeat("back-office (orders)", 5, cancelled => EnsureOrdersAsync(office, cancelled)));
+            clients.Repeat("back-office (orders)", 5, cancelled => EnsureOrdersAsync(office, cancelled))
+        );
     }
 
     /// <summary>Interprets the setting for the rate, which the user may have deleted or replaced with any bytes.</summary>
@@ -51,7 +58,8 @@ internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster
     {
         var settings = client.GetMap<string, byte[]>("settings");
         if (!_hasSettings)
-            foreach (var (key, value) in s_settings) await settings.TryAddAsync(key, Encoding.UTF8.GetBytes(value), cancelled);
+            foreach (var (key, value) in s_settings)
+                await settings.TryAddAsync(key, Encoding.UTF8.GetBytes(value), cancelled);
         _hasSettings = true;
         _rate = RateOf(await settings.GetValueOrDefaultAsync(RateKey, cancelled));
     }
@@ -62,9 +70,18 @@ internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster
         {
             _hasOrders = false;
             await client.Groups.CreateAsync(
-                Group, new() { Partitions = Partitions, PartitionBy = QuoratePartitionBy.Key, Storage = cluster.Storage }, cancelled);
+                Group,
+                new()
+                {
+                    Partitions = Partitions,
+                    PartitionBy = QuoratePartitionBy.Key,
+                    Storage = cluster.Storage,
+                },
+                cancelled
+            );
         }
-        if (_hasOrders) return;
+        if (_hasOrders)
+            return;
         var orders = Enumerable.Range(0, Orders).Select(static number => KeyValuePair.Create(KeyOf(number), NewOrder(number)));
         await OrdersOf(client).SetManyAsync(orders, cancelled);
         _hasOrders = true;
@@ -75,13 +92,19 @@ internal sealed class DemoStorefront(DemoClients clients, QuorateOptions cluster
         double wave = 1 + (0.5 * Math.Sin(Math.Tau * _clock.Elapsed.TotalSeconds / WaveSeconds));
         int count = (int)((_rate * wave * StepSeconds / WebServers) + Random.Shared.NextDouble());
         var orders = OrdersOf(client);
-        return Task.WhenAll(Enumerable.Range(0, count).Select(async _ =>
-        {
-            int number = Random.Shared.Next(Orders);
-            if (await orders.ContainsKeyAsync(KeyOf(number), cancelled)) await orders.SetAsync(KeyOf(number), NewOrder(number), cancelled);
-            else await orders.TryAddAsync(KeyOf(number), NewOrder(number) with { Status = s_states[0] }, cancelled);
-            await client.GetCounter("order-updates").IncrementAsync(cancelled);
-        }));
+        return Task.WhenAll(
+            Enumerable
+                .Range(0, count)
+                .Select(async _ =>
+                {
+                    int number = Random.Shared.Next(Orders);
+                    if (await orders.ContainsKeyAsync(KeyOf(number), cancelled))
+                        await orders.SetAsync(KeyOf(number), NewOrder(number), cancelled);
+                    else
+                        await orders.TryAddAsync(KeyOf(number), NewOrder(number) with { Status = s_states[0] }, cancelled);
+                    await client.GetCounter("order-updates").IncrementAsync(cancelled);
+                })
+        );
     }
 
     private QuorateMap<string, Order> OrdersOf(QuorateClient client) =>

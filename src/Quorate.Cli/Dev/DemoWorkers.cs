@@ -5,8 +5,13 @@ namespace Quorate.Cli.Dev;
 /// <summary>The demo's workers, which share an election, locks, a semaphore and a work queue.</summary>
 internal sealed class DemoWorkers(DemoClients clients)
 {
-    public const int MaxQueued = 12, MaxDeadLetters = 5;
-    private const int Workers = 3, Customers = 500, MaxAttempts = 2, EarlyFailures = 3, EmailsPerFailure = 60;
+    public const int MaxQueued = 12,
+        MaxDeadLetters = 5;
+    private const int Workers = 3,
+        Customers = 500,
+        MaxAttempts = 2,
+        EarlyFailures = 3,
+        EmailsPerFailure = 60;
     private static readonly string[] s_templates = ["order-confirmation", "shipping-notice", "invoice"];
 
     /// <summary>The recipients whose email fails until it is a dead letter. A retry from the console then succeeds.</summary>
@@ -15,7 +20,8 @@ internal sealed class DemoWorkers(DemoClients clients)
 
     public void Start()
     {
-        for (int i = 1; i <= Workers; i++) StartWorker($"worker-{i}");
+        for (int i = 1; i <= Workers; i++)
+            StartWorker($"worker-{i}");
         var queue = QueueOf(clients.Connect("checkout"));
         clients.Repeat("checkout (emails)", 1, cancelled => ProduceAsync(queue, cancelled));
     }
@@ -24,11 +30,13 @@ internal sealed class DemoWorkers(DemoClients clients)
     {
         var client = clients.Connect(name);
         clients.Repeat($"{name} (scheduler)", 1, cancelled =>
-            client.GetElection("scheduler", name).RunAsync(static (_, leading) => DemoClients.PauseAsync(60, leading), cancelled));
+            client.GetElection("scheduler", name).RunAsync(static (_, leading) => DemoClients.PauseAsync(60, leading), cancelled)
+        );
         // The second lock is held long enough to be broken by hand.
         foreach (var (lockName, seconds) in new[] { ("inventory-sync", 3), ("sales-report", 120) })
             clients.Repeat($"{name} ({lockName})", 1, cancelled =>
-                client.GetLock(lockName).RunAsync((_, holding) => DemoClients.PauseAsync(seconds, holding), cancelled));
+                client.GetLock(lockName).RunAsync((_, holding) => DemoClients.PauseAsync(seconds, holding), cancelled)
+            );
         clients.Repeat($"{name} (payment-gateway)", 0.5, async cancelled =>
         {
             await using var permit = await client.GetSemaphore("payment-gateway", Workers - 1).AcquireAsync(cancelled);
@@ -41,17 +49,22 @@ internal sealed class DemoWorkers(DemoClients clients)
     private async Task ProduceAsync(QuorateWorkQueue<Email> queue, CancellationToken cancelled)
     {
         var deadLetters = await queue.DeadLetters.ReadAllAsync(cancelled).ToListAsync(cancelled);
-        foreach (var oldest in deadLetters.SkipLast(MaxDeadLetters)) await queue.DeadLetters.RemoveAsync(oldest.Id, cancelled);
-        if (await queue.CountAsync(cancelled) >= MaxQueued) return;
+        foreach (var oldest in deadLetters.SkipLast(MaxDeadLetters))
+            await queue.DeadLetters.RemoveAsync(oldest.Id, cancelled);
+        if (await queue.CountAsync(cancelled) >= MaxQueued)
+            return;
         string recipient = $"customer{++_emails % Customers}@example.com";
-        if (_emails <= EarlyFailures || _emails % EmailsPerFailure == 0) _fullMailboxes[recipient] = true;
+        if (_emails <= EarlyFailures || _emails % EmailsPerFailure == 0)
+            _fullMailboxes[recipient] = true;
         await queue.AddAsync(new Email(recipient, s_templates[_emails % s_templates.Length], 10_000 + _emails), cancelled);
     }
 
     private Task SendAsync(WorkItem<Email> item, CancellationToken cancelled)
     {
-        if (!_fullMailboxes.ContainsKey(item.Value.To)) return DemoClients.PauseAsync(4, cancelled);
-        if (item.Attempt >= MaxAttempts) _fullMailboxes.TryRemove(item.Value.To, out _);
+        if (!_fullMailboxes.ContainsKey(item.Value.To))
+            return DemoClients.PauseAsync(4, cancelled);
+        if (item.Attempt >= MaxAttempts)
+            _fullMailboxes.TryRemove(item.Value.To, out _);
         throw new IOException($"The mailbox of {item.Value.To} is full.");
     }
 

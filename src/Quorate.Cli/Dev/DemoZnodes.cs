@@ -32,7 +32,8 @@ internal static class DemoZnodes
                 return;
             }
             var created = await session.SendAsync([.. persistent.Select(ZnodeRequest.Create), ZnodeRequest.CreateEphemeral(instance)]);
-            foreach (var request in created.Where(static request => request.Error != ErrorCode.NodeExists)) request.Checked();
+            foreach (var request in created.Where(static request => request.Error != ErrorCode.NodeExists))
+                request.Checked();
             (isRegistered, persistent) = (true, s_parents);
         });
     }

@@ -18,33 +18,69 @@ internal static class DevCommand
         var zookeeper = Flag.WithDefault("--zookeeper-port", "PORT", 2181, "Client port of the first member");
         var peer = Flag.WithDefault("--peer-port", "PORT", 7101, "Peer port of the first member");
         var http = Flag.WithDefault("--http-port", "PORT", 8080, "HTTP port of the first member");
-        var protocol = Flag.WithDefault("--protocol", string.Join('|', QuorateOptions.Protocols), "raft",
-            "Consensus protocol; caspaxos provides only compare-and-set registers, over HTTP");
+        var protocol = Flag.WithDefault(
+            "--protocol",
+            string.Join('|', QuorateOptions.Protocols),
+            "raft",
+            "Consensus protocol; caspaxos provides only compare-and-set registers, over HTTP"
+        );
         var set = Flag.Repeated("--set", "KEY=VALUE", "Apply a setting to every member");
-        var command = new Command("dev", "Run a local cluster for development. Each member is a separate process. Members use consecutive "
-            + "ports, and store their data in ./quorate-dev/N by default. Press Ctrl-C to stop them.")
-            { nodes, fresh, demo, data, zookeeper, peer, http, protocol, set };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
+        var command = new Command(
+            "dev",
+            "Run a local cluster for development. Each member is a separate process. Members use consecutive "
+                + "ports, and store their data in ./quorate-dev/N by default. Press Ctrl-C to stop them."
+        )
         {
-            string chosen = new QuorateOptions { Protocol = parsed.GetValue(protocol)! }.Protocol;
-            int count = parsed.GetValue(nodes) ?? GroupProtocol.Find(chosen, new AgreementOptions())?.MinMembersForOneFault ?? 3;
-            if (count is < 1 or > Limits.MaxVoters)
-                throw new CommandException($"--nodes: '{count}' is not allowed; it must be a number from 1 to {Limits.MaxVoters}");
-            foreach (var port in new[] { zookeeper, peer, http })
-                if (parsed.GetValue(port) < 1 || parsed.GetValue(port) + count - 1 > 65535)
-                    throw new CommandException($"{port.Name}: {parsed.GetValue(port)} is not the start of a valid range of {count} ports");
-            string[] sets =
-                [.. chosen == "raft" ? [] : new[] { "protocol=" + chosen }, .. (parsed.GetValue(set) ?? []).Select(NormalizeSetting)];
-            if (sets.Any(s => s is "totem=agreed" or "totem=safe")) sets = ["storage=memory", .. sets]; // a standalone ring stores nothing
-            var cluster = new LocalCluster(count, Path.GetFullPath(parsed.GetValue(data)!), parsed.GetValue(zookeeper), parsed.GetValue(peer), parsed.GetValue(http), sets);
-            if (LocalKeys.AreNeededBy(chosen)
-                && (new QuorateOptions { Protocol = chosen, Keys = cluster.KeysFile }.Check() ?? KeyedGroup.RefusalOf(count)) is { } error)
-                throw new CommandException(error);
-            var activity = parsed.GetValue(demo) ? Demo.For(cluster, sets) : null;
-            if (parsed.GetValue(fresh)) cluster.DeleteData();
-            cluster.CreateKeys();
-            return await new DevSession(cluster, activity).RunAsync(cancelled);
-        }));
+            nodes,
+            fresh,
+            demo,
+            data,
+            zookeeper,
+            peer,
+            http,
+            protocol,
+            set,
+        };
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
+            {
+                string chosen = new QuorateOptions { Protocol = parsed.GetValue(protocol)! }.Protocol;
+                int count = parsed.GetValue(nodes) ?? GroupProtocol.Find(chosen, new AgreementOptions())?.MinMembersForOneFault ?? 3;
+                if (count is < 1 or > Limits.MaxVoters)
+                    throw new CommandException($"--nodes: '{count}' is not allowed; it must be a number from 1 to {Limits.MaxVoters}");
+                foreach (var port in new[] { zookeeper, peer, http })
+                    if (parsed.GetValue(port) < 1 || parsed.GetValue(port) + count - 1 > 65535)
+                        throw new CommandException(
+                            $"{port.Name}: {parsed.GetValue(port)} is not the start of a valid range of {count} ports"
+                        );
+                string[] sets =
+                [
+                    .. chosen == "raft" ? [] : new[] { "protocol=" + chosen },
+                    .. (parsed.GetValue(set) ?? []).Select(NormalizeSetting),
+                ];
+                if (sets.Any(s => s is "totem=agreed" or "totem=safe"))
+                    sets = ["storage=memory", .. sets]; // a standalone ring stores nothing
+                var cluster = new LocalCluster(
+                    count,
+                    Path.GetFullPath(parsed.GetValue(data)!),
+                    parsed.GetValue(zookeeper),
+                    parsed.GetValue(peer),
+                    parsed.GetValue(http),
+                    sets
+                );
+                if (
+                    LocalKeys.AreNeededBy(chosen)
+                    && (new QuorateOptions { Protocol = chosen, Keys = cluster.KeysFile }.Check() ?? KeyedGroup.RefusalOf(count))
+                        is { } error
+                )
+                    throw new CommandException(error);
+                var activity = parsed.GetValue(demo) ? Demo.For(cluster, sets) : null;
+                if (parsed.GetValue(fresh))
+                    cluster.DeleteData();
+                cluster.CreateKeys();
+                return await new DevSession(cluster, activity).RunAsync(cancelled);
+            })
+        );
         return command;
     }
 
@@ -52,9 +88,11 @@ internal static class DevCommand
     private static string NormalizeSetting(string set)
     {
         var given = ServeSettings.Parse(set);
-        if (Settings.Find(given.Name) is not { } setting) return set;
+        if (Settings.Find(given.Name) is not { } setting)
+            return set;
         var options = new QuorateOptions();
-        if (setting.Put(options, given.Value) is { } wrong) throw new CommandException($"--set {set}: {wrong}");
+        if (setting.Put(options, given.Value) is { } wrong)
+            throw new CommandException($"--set {set}: {wrong}");
         return setting.Name + "=" + setting.Get(options);
     }
 }

@@ -9,22 +9,33 @@ namespace Quorate.Cli.Dev;
 /// </summary>
 internal sealed class DevSession(LocalCluster cluster, Demo? demo)
 {
-    private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(6), s_demoGrace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(6),
+        s_demoGrace = TimeSpan.FromSeconds(1);
 
     /// <summary>The time until a member restarts. In a demo it is long enough to see the failure in the console.</summary>
     private readonly TimeSpan _restartDelay = TimeSpan.FromSeconds(demo is null ? 2 : 10);
     private readonly int[] _pids = new int[cluster.Count];
-    private readonly TaskCompletionSource[] _ready = [.. Enumerable.Range(0, cluster.Count)
-        .Select(static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))];
+    private readonly TaskCompletionSource[] _ready =
+    [
+        .. Enumerable
+            .Range(0, cluster.Count)
+            .Select(static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)),
+    ];
 
     public async Task<int> RunAsync(CancellationToken cancelled)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         using var stopMembers = new CancellationTokenSource();
-        DevLog.Line(-1, $"{cluster.Count} members, data in {cluster.Directory}; a killed member restarts after "
-            + $"{_restartDelay.TotalSeconds} s; press Ctrl-C to stop");
-        var members = Task.WhenAll(Enumerable.Range(0, cluster.Count)
-            .Select(i => Task.Run(() => SuperviseAsync(i, ending, stopMembers.Token), CancellationToken.None)));
+        DevLog.Line(
+            -1,
+            $"{cluster.Count} members, data in {cluster.Directory}; a killed member restarts after "
+                + $"{_restartDelay.TotalSeconds} s; press Ctrl-C to stop"
+        );
+        var members = Task.WhenAll(
+            Enumerable
+                .Range(0, cluster.Count)
+                .Select(i => Task.Run(() => SuperviseAsync(i, ending, stopMembers.Token), CancellationToken.None))
+        );
         var clients = RunWhenReadyAsync(ending.Token);
         await Task.WhenAny(members, Task.Delay(Timeout.Infinite, ending.Token));
         // The demo closes its sessions first. Without a quorum it cannot, and they expire after the next start.
@@ -32,7 +43,8 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
         await stopMembers.CancelAsync();
         int[] codes = await members;
         DevLog.Line(-1, "all members stopped");
-        if (clients.IsFaulted) await clients;
+        if (clients.IsFaulted)
+            await clients;
         return codes.Max();
     }
 
@@ -43,18 +55,23 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
         await Task.WhenAny(ready).WaitAsync(ending);
         await Task.WhenAny(Task.WhenAll(ready), Task.Delay(s_grace, ending));
         ending.ThrowIfCancellationRequested();
-        if (demo is null) PrintInstructions();
-        else await demo.RunAsync(PrintInstructions, ending);
+        if (demo is null)
+            PrintInstructions();
+        else
+            await demo.RunAsync(PrintInstructions, ending);
     }
 
     private void PrintInstructions()
     {
         DevLog.Line(-1, "console: " + string.Join("  ", Enumerable.Range(0, cluster.Count).Select(i => $"http://{cluster.Http(i)}/")));
-        if (demo is null) return;
+        if (demo is null)
+            return;
         string kill = OperatingSystem.IsWindows() ? "taskkill /F /PID" : "kill -9";
         DevLog.Line(-1, $"the demo is running; kill a member and watch the console (it restarts after {_restartDelay.TotalSeconds} s):");
-        for (int i = 0; i < cluster.Count; i++) DevLog.Line(-1, $"    {kill} {_pids[i]}    # member {i + 1}");
-        if (!OperatingSystem.IsWindows()) DevLog.Line(-1, "for a longer outage, pause it with kill -STOP, and resume it with kill -CONT");
+        for (int i = 0; i < cluster.Count; i++)
+            DevLog.Line(-1, $"    {kill} {_pids[i]}    # member {i + 1}");
+        if (!OperatingSystem.IsWindows())
+            DevLog.Line(-1, "for a longer outage, pause it with kill -STOP, and resume it with kill -CONT");
     }
 
     /// <summary>Runs and restarts one member. A configuration error on its first start stops the whole cluster.</summary>
@@ -71,7 +88,8 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
                 code = await WaitForExitAsync(process, stop);
                 await copying;
             }
-            if (ending.IsCancellationRequested) return code is 0 or 137 or 143 ? 0 : code;
+            if (ending.IsCancellationRequested)
+                return code is 0 or 137 or 143 ? 0 : code;
             DevLog.Line(index, "exited with code " + code.ToString(CultureInfo.InvariantCulture));
             if (first && code == Program.UsageError)
             {
@@ -79,7 +97,8 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
                 return code;
             }
             await Task.Delay(_restartDelay, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (ending.IsCancellationRequested) return 0;
+            if (ending.IsCancellationRequested)
+                return 0;
         }
     }
 
@@ -88,9 +107,11 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
     {
         var ended = process.WaitForExitAsync(CancellationToken.None);
         await ended.WaitAsync(ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!ended.IsCompleted) Signals.Send(process.Id, Signals.Term);
+        if (!ended.IsCompleted)
+            Signals.Send(process.Id, Signals.Term);
         await ended.WaitAsync(s_grace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!ended.IsCompleted) Signals.Send(process.Id, Signals.Kill);
+        if (!ended.IsCompleted)
+            Signals.Send(process.Id, Signals.Kill);
         await ended;
         return process.ExitCode;
     }
@@ -100,7 +121,8 @@ internal sealed class DevSession(LocalCluster cluster, Demo? demo)
         while (await from.ReadLineAsync() is { } line)
         {
             DevLog.Line(index, line);
-            if (line.Contains("ready: id=", StringComparison.Ordinal)) _ready[index].TrySetResult();
+            if (line.Contains("ready: id=", StringComparison.Ordinal))
+                _ready[index].TrySetResult();
         }
     }
 }

@@ -10,10 +10,15 @@ namespace Quorate.Cli.Export;
 /// <summary>The options with which <c>export</c> names its source, and <c>load</c> its destination.</summary>
 internal sealed class DataSelection
 {
-    private readonly Option<string?> _map, _group, _path;
+    private readonly Option<string?> _map,
+        _group,
+        _path;
 
-    private readonly Option<string[]> _auth = Flag.Repeated("--auth", "USER:PASSWORD",
-        "ZooKeeper digest identity for the ACLs of a subtree; can be repeated");
+    private readonly Option<string[]> _auth = Flag.Repeated(
+        "--auth",
+        "USER:PASSWORD",
+        "ZooKeeper digest identity for the ACLs of a subtree; can be repeated"
+    );
 
     /// <summary>Adds the options to a command, with the specified descriptions.</summary>
     public DataSelection(Command command, string map, string group, string path)
@@ -29,10 +34,14 @@ internal sealed class DataSelection
         var (map, group, path) = (parsed.GetValue(_map), parsed.GetValue(_group), parsed.GetValue(_path));
         if (map is not null && !RowKeys.IsName(Encoding.UTF8.GetBytes(map)))
             throw new CommandException($"--map: a name must have 1 to {PrimitiveRequest.MaxNameBytes} bytes");
-        if (path is null) return (map, group, null);
-        if ((map ?? group) is not null) throw new CommandException("--path cannot be combined with --map or --group");
-        if (path is [.., not '/', '/']) path = path[..^1];
-        return Znode.IsPath(path) && !Znode.IsReserved(path) ? (null, null, path)
+        if (path is null)
+            return (map, group, null);
+        if ((map ?? group) is not null)
+            throw new CommandException("--path cannot be combined with --map or --group");
+        if (path is [.., not '/', '/'])
+            path = path[..^1];
+        return Znode.IsPath(path) && !Znode.IsReserved(path)
+            ? (null, null, path)
             : throw new CommandException($"--path: '{path}' is not allowed; it must be a path such as /app/config, outside /zookeeper");
     }
 
@@ -40,7 +49,8 @@ internal sealed class DataSelection
     public ZnodeSession CreateSession(ParseResult parsed, ConnectedClient client)
     {
         string[] credentials = parsed.GetValue(_auth) ?? [];
-        return credentials.All(static one => one.Contains(':', StringComparison.Ordinal)) ? new(client.Options, credentials)
+        return credentials.All(static one => one.Contains(':', StringComparison.Ordinal))
+            ? new(client.Options, credentials)
             : throw new CommandException("--auth: must have the form USER:PASSWORD");
     }
 }

@@ -12,7 +12,8 @@ internal sealed class ExportCommand
 {
     private readonly Argument<string?> _file = new("FILE")
     {
-        Description = "File to write, or - for standard output", Arity = ArgumentArity.ZeroOrOne,
+        Description = "File to write, or - for standard output",
+        Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Command _command = new("export", "Write data to a JSON Lines file, or to a ZooKeeper data directory");
@@ -25,8 +26,13 @@ internal sealed class ExportCommand
         _source = new(_command, "Map to export", "Group to export, or the group of the map", "ZooKeeper subtree to export");
         _client = new(_command);
         var directory = new DirectoryExport(_command, _client);
-        _command.SetAction(parsed => Interrupt.Run(interrupted => directory.IsRequested(parsed, parsed.GetValue(_file))
-            ? directory.RunAsync(parsed, interrupted) : RunAsync(parsed, interrupted)));
+        _command.SetAction(parsed =>
+            Interrupt.Run(interrupted =>
+                directory.IsRequested(parsed, parsed.GetValue(_file))
+                    ? directory.RunAsync(parsed, interrupted)
+                    : RunAsync(parsed, interrupted)
+            )
+        );
     }
 
     public static Command Create() => new ExportCommand()._command;
@@ -47,9 +53,11 @@ internal sealed class ExportCommand
             {
                 var (entries, skipped) = await Task.Run(() => WriteAsync(parsed, (ConnectedClient)client, output)).WaitAsync(interrupted);
                 file?.Commit();
-                await (file is null ? Console.Error : Console.Out).WriteLineAsync(_client.IsJson(parsed)
-                    ? $$"""{"entries":{{entries}},"skipped":{{skipped}}}"""
-                    : $"exported {entries} {(entries == 1 ? "entry" : "entries")}{(skipped > 0 ? $", skipped {skipped}" : "")}");
+                await (file is null ? Console.Error : Console.Out).WriteLineAsync(
+                    _client.IsJson(parsed)
+                        ? $$"""{"entries":{{entries}},"skipped":{{skipped}}}"""
+                        : $"exported {entries} {(entries == 1 ? "entry" : "entries")}{(skipped > 0 ? $", skipped {skipped}" : "")}"
+                );
                 return 0;
             });
         }

@@ -16,11 +16,18 @@ internal sealed class LoadCommand
     private readonly Option<bool> _merge = Flag.Switch("--merge", "Overwrite the file's keys or znodes, and keep all others");
     private readonly Option<bool> _dryRun = Flag.Switch("--dry-run", "Check the file and the destination, and write nothing");
 
-    private readonly Option<string[]> _multimapKeys = Flag.Repeated("--multimap-key", "NAME=TYPE",
-        "Key type of a multimap (* for all), for a group that is partitioned by key");
+    private readonly Option<string[]> _multimapKeys = Flag.Repeated(
+        "--multimap-key",
+        "NAME=TYPE",
+        "Key type of a multimap (* for all), for a group that is partitioned by key"
+    );
 
-    private readonly Option<int> _maxSequenceGap = Flag.WithDefault("--max-sequence-gap", "N", 1_000_000,
-        "Maximum number of steps by which the sequence counter of a znode is advanced");
+    private readonly Option<int> _maxSequenceGap = Flag.WithDefault(
+        "--max-sequence-gap",
+        "N",
+        1_000_000,
+        "Maximum number of steps by which the sequence counter of a znode is advanced"
+    );
 
     private readonly Command _command = new("load", "Write the data of an export to a group or a ZooKeeper subtree");
     private readonly DataSelection _destination;
@@ -29,9 +36,14 @@ internal sealed class LoadCommand
     private LoadCommand()
     {
         _command.Arguments.Add(_file);
-        _destination = new(_command, "New name for the exported map", "Group to load into; default: the exported group",
-            "New path for the exported subtree");
-        foreach (var option in new Option[] { _replace, _merge, _dryRun, _multimapKeys, _maxSequenceGap }) _command.Options.Add(option);
+        _destination = new(
+            _command,
+            "New name for the exported map",
+            "Group to load into; default: the exported group",
+            "New path for the exported subtree"
+        );
+        foreach (var option in new Option[] { _replace, _merge, _dryRun, _multimapKeys, _maxSequenceGap })
+            _command.Options.Add(option);
         _client = new(_command);
         _command.SetAction(parsed => Interrupt.Run(interrupted => RunAsync(parsed, interrupted)));
     }
@@ -40,8 +52,10 @@ internal sealed class LoadCommand
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
     {
-        if (parsed.GetValue(_replace) && parsed.GetValue(_merge)) throw new CommandException("--replace cannot be combined with --merge");
-        string name = parsed.GetValue(_file)!, shown = name == "-" ? "standard input" : name;
+        if (parsed.GetValue(_replace) && parsed.GetValue(_merge))
+            throw new CommandException("--replace cannot be combined with --merge");
+        string name = parsed.GetValue(_file)!,
+            shown = name == "-" ? "standard input" : name;
         await using var input = await OpenAsync(name, shown, interrupted);
         string incomplete = $"The load is incomplete: run it again with {(parsed.GetValue(_merge) ? "--merge" : "--replace")}";
         bool isWriting = false;
@@ -69,7 +83,8 @@ internal sealed class LoadCommand
                 await load.CheckAsync();
                 interrupted.ThrowIfCancellationRequested();
                 isWriting = !parsed.GetValue(_dryRun);
-                if (isWriting) await load.WriteAsync();
+                if (isWriting)
+                    await load.WriteAsync();
                 Report(parsed, reader, load.Warnings, destination);
                 return 0;
             }
@@ -81,20 +96,30 @@ internal sealed class LoadCommand
     }
 
     private async Task<(ILoad Load, string Destination)> CreateLoadAsync(
-        ParseResult parsed, ConnectedClient client, ZnodeSession session, ExportReader file)
+        ParseResult parsed,
+        ConnectedClient client,
+        ZnodeSession session,
+        ExportReader file
+    )
     {
-        var existing = parsed.GetValue(_replace) ? ExistingData.Replace : parsed.GetValue(_merge) ? ExistingData.Merge : default;
+        var existing =
+            parsed.GetValue(_replace) ? ExistingData.Replace
+            : parsed.GetValue(_merge) ? ExistingData.Merge
+            : default;
         var (map, group, path) = _destination.Of(parsed);
         var source = file.ReadHeader();
         if (source.Path is not null)
         {
-            if ((map ?? group) is not null) throw new CommandException("the file has a subtree, so --map and --group do not apply");
+            if ((map ?? group) is not null)
+                throw new CommandException("the file has a subtree, so --map and --group do not apply");
             path ??= source.Path;
             return (new SubtreeLoad(session, file, path, existing, parsed.GetInRange(_maxSequenceGap, 0, int.MaxValue)), path);
         }
-        if (path is not null) throw new CommandException("the file has no subtree, so --path does not apply");
+        if (path is not null)
+            throw new CommandException("the file has no subtree, so --path does not apply");
         var keys = new Dictionary<string, KeyFormat[]>();
-        foreach (var (multimap, parts) in (parsed.GetValue(_multimapKeys) ?? []).Select(ParseMultimapKey)) keys[multimap] = parts;
+        foreach (var (multimap, parts) in (parsed.GetValue(_multimapKeys) ?? []).Select(ParseMultimapKey))
+            keys[multimap] = parts;
         var data = await GroupData.OpenAsync(client, group ?? source.Group!);
         return (new GroupLoad(data, file, existing, map, keys), $"the group \"{data.Name}\"");
     }
@@ -105,7 +130,8 @@ internal sealed class LoadCommand
         {
             int equals = text.LastIndexOf('=');
             return equals > 0 && TextKeys.Of(text[(equals + 1)..]).Family is { IsKnown: true } family
-                ? (text[..equals], [.. family.Parts.Select(KeyFormats.Of)]) : throw new FormatException("use a form such as tags=string");
+                ? (text[..equals], [.. family.Parts.Select(KeyFormats.Of)])
+                : throw new FormatException("use a form such as tags=string");
         }
         catch (FormatException invalid)
         {
@@ -115,11 +141,14 @@ internal sealed class LoadCommand
 
     private void Report(ParseResult parsed, ExportReader file, List<string> warnings, string destination)
     {
-        foreach (string warning in warnings) Console.Error.WriteLine("warning: " + warning);
-        Console.WriteLine(_client.IsJson(parsed)
-            ? $$"""{"entries":{{file.Entries}},"skipped":{{file.Skipped}},"warnings":{{warnings.Count}}}"""
-            : $"{(parsed.GetValue(_dryRun) ? "would load" : "loaded")} {file.Entries} {(file.Entries == 1 ? "entry" : "entries")} "
-                + $"into {destination}{(file.Skipped > 0 ? $"; the export skipped {file.Skipped}" : "")}");
+        foreach (string warning in warnings)
+            Console.Error.WriteLine("warning: " + warning);
+        Console.WriteLine(
+            _client.IsJson(parsed)
+                ? $$"""{"entries":{{file.Entries}},"skipped":{{file.Skipped}},"warnings":{{warnings.Count}}}"""
+                : $"{(parsed.GetValue(_dryRun) ? "would load" : "loaded")} {file.Entries} {(file.Entries == 1 ? "entry" : "entries")} "
+                    + $"into {destination}{(file.Skipped > 0 ? $"; the export skipped {file.Skipped}" : "")}"
+        );
     }
 
     /// <summary>Opens the input for several passes. A pipe is copied to a private temporary file.</summary>
@@ -127,9 +156,11 @@ internal sealed class LoadCommand
     {
         try
         {
-            if (name != "-" && Directory.Exists(name)) throw new IOException("it is a directory");
+            if (name != "-" && Directory.Exists(name))
+                throw new IOException("it is a directory");
             var input = name == "-" ? Console.OpenStandardInput() : File.OpenRead(name);
-            if (input.CanSeek) return input;
+            if (input.CanSeek)
+                return input;
             await using var pipe = input;
             var copy = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0);
             File.Delete(copy.Name); // the data stays readable until the stream is closed or the process ends

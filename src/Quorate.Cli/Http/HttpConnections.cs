@@ -14,7 +14,8 @@ namespace Quorate.Cli.Http;
 /// <param name="isProbe">Recognizes the probes of a port whose paths are not those of the operation table.</param>
 internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool>? isProbe = null)
 {
-    public const int Max = 512, MaxBusy = 480;
+    public const int Max = 512,
+        MaxBusy = 480;
 
     private const long WarningPauseMillis = 60_000;
 
@@ -23,65 +24,76 @@ internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool
     /// <summary>Oldest first. A connection that runs a probe stays here, so that a client cannot pin it by not reading the reply.</summary>
     private readonly LinkedList<ConnectionContext> _idle = new();
     private int _busy;
-    private long _closed, _refused, _warnAt;
+    private long _closed,
+        _refused,
+        _warnAt;
 
     /// <summary>The feature by which a request finds its connection. Its node is in the list only while it is idle.</summary>
     private sealed record Tracked(LinkedListNode<ConnectionContext> Node);
 
     /// <summary>Wraps the handling of a connection, including its TLS handshake.</summary>
-    public ConnectionDelegate Track(ConnectionDelegate next) => async connection =>
-    {
-        var tracked = new Tracked(new LinkedListNode<ConnectionContext>(connection));
-        connection.Features.Set(tracked);
-        if (Open(tracked) is { } oldest)
+    public ConnectionDelegate Track(ConnectionDelegate next) =>
+        async connection =>
         {
-            Warn();
-            oldest.Abort();
-        }
-        try
-        {
-            await next(connection).ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_gate)
+            var tracked = new Tracked(new LinkedListNode<ConnectionContext>(connection));
+            connection.Features.Set(tracked);
+            if (Open(tracked) is { } oldest)
             {
-                if (tracked.Node.List is not null) _idle.Remove(tracked.Node);
+                Warn();
+                oldest.Abort();
             }
-        }
-    };
+            try
+            {
+                await next(connection).ConfigureAwait(false);
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    if (tracked.Node.List is not null)
+                        _idle.Remove(tracked.Node);
+                }
+            }
+        };
 
     /// <summary>Wraps the handling of a request.</summary>
-    public RequestDelegate Admit(RequestDelegate answer) => async context =>
-    {
-        var tracked = context.Features.Get<Tracked>()!;
-        if ((isProbe ?? IsProbe)(context.Request.Path))
+    public RequestDelegate Admit(RequestDelegate answer) =>
+        async context =>
         {
-            lock (_gate) MarkIdle(tracked);
-            await answer(context).ConfigureAwait(false);
-            return;
-        }
-        if (!TryBegin(tracked))
-        {
-            Warn();
-            context.Response.Headers.Connection = "close";
-            await Reply.ErrorAsync(context, 503,
-                $"the request was not processed, because {MaxBusy} HTTP requests are already in progress; try again").ConfigureAwait(false);
-            return;
-        }
-        try
-        {
-            await answer(context).ConfigureAwait(false);
-        }
-        finally
-        {
-            lock (_gate)
+            var tracked = context.Features.Get<Tracked>()!;
+            if ((isProbe ?? IsProbe)(context.Request.Path))
             {
-                _busy--;
-                _idle.AddLast(tracked.Node);
+                lock (_gate)
+                    MarkIdle(tracked);
+                await answer(context).ConfigureAwait(false);
+                return;
             }
-        }
-    };
+            if (!TryBegin(tracked))
+            {
+                Warn();
+                context.Response.Headers.Connection = "close";
+                await Reply
+                    .ErrorAsync(
+                        context,
+                        503,
+                        $"the request was not processed, because {MaxBusy} HTTP requests are already in progress; try again"
+                    )
+                    .ConfigureAwait(false);
+                return;
+            }
+            try
+            {
+                await answer(context).ConfigureAwait(false);
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    _busy--;
+                    _idle.AddLast(tracked.Node);
+                }
+            }
+        };
 
     private static bool IsProbe(PathString path) =>
         OperationTable.OfRoute(path.Value ?? "").Any(static row => row.Has(OperationTraits.Probe));
@@ -92,7 +104,8 @@ internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool
         lock (_gate)
         {
             _idle.AddLast(tracked.Node);
-            if (_idle.Count + _busy <= Max) return null;
+            if (_idle.Count + _busy <= Max)
+                return null;
             var oldest = _idle.First!.Value;
             _idle.RemoveFirst();
             _closed++;
@@ -102,7 +115,8 @@ internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool
 
     private void MarkIdle(Tracked tracked)
     {
-        if (tracked.Node.List is null) return;
+        if (tracked.Node.List is null)
+            return;
         _idle.Remove(tracked.Node);
         _idle.AddLast(tracked.Node);
     }
@@ -128,11 +142,14 @@ internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool
         string totals;
         lock (_gate)
         {
-            if (Environment.TickCount64 < _warnAt) return;
+            if (Environment.TickCount64 < _warnAt)
+                return;
             _warnAt = Environment.TickCount64 + WarningPauseMillis;
             totals = $"{_closed} idle connections closed, {_refused} requests refused";
         }
-        warn($"the HTTP port has reached its limit of {Max} connections or {MaxBusy} requests (since startup: {totals}). "
-            + "Health probes and metrics are still answered. Look for clients that leak connections");
+        warn(
+            $"the HTTP port has reached its limit of {Max} connections or {MaxBusy} requests (since startup: {totals}). "
+                + "Health probes and metrics are still answered. Look for clients that leak connections"
+        );
     }
 }

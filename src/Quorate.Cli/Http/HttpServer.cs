@@ -31,8 +31,12 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
 
     /// <summary>Starts the server. Throws <see cref="IOException"/> if the address is in use.</summary>
     public static async Task<HttpServer> StartAsync(
-        HttpEndpoint place, RequestDelegate answer, Certificates? certificates = null, IEventLog? eventLog = null,
-        Func<PathString, bool>? isProbe = null)
+        HttpEndpoint place,
+        RequestDelegate answer,
+        Certificates? certificates = null,
+        IEventLog? eventLog = null,
+        Func<PathString, bool>? isProbe = null
+    )
     {
         var connections = new HttpConnections(warning => eventLog?.Log(LogEvent.HttpCrowded, 2, warning), isProbe);
         var address = place.Address;
@@ -41,16 +45,21 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
         {
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(connections.Track);
-            if (tls is not null) listen.Use(tls.Wrap);
+            if (tls is not null)
+                listen.Use(tls.Wrap);
         }
-        var services = new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance)
-            .AddSingleton(typeof(ILogger<>), typeof(NullLogger<>)).BuildServiceProvider();
+        var services = new ServiceCollection()
+            .AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance)
+            .AddSingleton(typeof(ILogger<>), typeof(NullLogger<>))
+            .BuildServiceProvider();
         var options = new KestrelServerOptions { ApplicationServices = services, AddServerHeader = false };
         options.Limits.MaxRequestBodySize = RequestBody.DroppedBytes; // also limits a request that is rejected unread
         options.Limits.MaxRequestBufferSize = ReadBufferBytes;
         options.Limits.MaxRequestLineSize = RequestLineBytes;
-        if (IPAddress.TryParse(address.Host, out var host)) options.Listen(host, address.Port, Configure);
-        else options.ListenLocalhost(address.Port, Configure);
+        if (IPAddress.TryParse(address.Host, out var host))
+            options.Listen(host, address.Port, Configure);
+        else
+            options.ListenLocalhost(address.Port, Configure);
         var transport = new SocketTransportOptions { MaxReadBufferSize = ReadBufferBytes };
         var sockets = new SocketTransportFactory(Options.Create(transport), NullLoggerFactory.Instance);
         var server = new KestrelServer(Options.Create(options), sockets, NullLoggerFactory.Instance);
@@ -65,7 +74,8 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
             throw;
         }
         http.Bound = server.Features.Get<IServerAddressesFeature>()?.Addresses.FirstOrDefault() is { } url
-            ? (place with { Address = new Address(address.Host, new Uri(url).Port) }).ToString() : place.ToString();
+            ? (place with { Address = new Address(address.Host, new Uri(url).Port) }).ToString()
+            : place.ToString();
         return http;
     }
 

@@ -16,32 +16,34 @@ internal sealed class HttpTls(Certificates certificates)
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Wraps a connection in TLS. A failed handshake closes the connection without a log entry.</summary>
-    public ConnectionDelegate Wrap(ConnectionDelegate next) => async connection =>
-    {
-        var plain = connection.Transport;
-        using var timeout = new CancellationTokenSource(s_timeout);
-        SslStream stream;
-        try
+    public ConnectionDelegate Wrap(ConnectionDelegate next) =>
+        async connection =>
         {
-            stream = await TlsHandshake.AcceptAsync(new DuplexPipeStream(plain), certificates, ClientCertificatePolicy.None,
-                timeout.Token).ConfigureAwait(false);
-        }
-        catch (TlsException)
-        {
-            return;
-        }
-        await using var closing = stream.ConfigureAwait(false);
-        connection.Features.Set<ITlsConnectionFeature>(new HttpsFeature());
-        connection.Transport = new DuplexPipe(PipeReader.Create(stream), PipeWriter.Create(stream));
-        try
-        {
-            await next(connection).ConfigureAwait(false);
-        }
-        finally
-        {
-            connection.Transport = plain;
-        }
-    };
+            var plain = connection.Transport;
+            using var timeout = new CancellationTokenSource(s_timeout);
+            SslStream stream;
+            try
+            {
+                stream = await TlsHandshake
+                    .AcceptAsync(new DuplexPipeStream(plain), certificates, ClientCertificatePolicy.None, timeout.Token)
+                    .ConfigureAwait(false);
+            }
+            catch (TlsException)
+            {
+                return;
+            }
+            await using var closing = stream.ConfigureAwait(false);
+            connection.Features.Set<ITlsConnectionFeature>(new HttpsFeature());
+            connection.Transport = new DuplexPipe(PipeReader.Create(stream), PipeWriter.Create(stream));
+            try
+            {
+                await next(connection).ConfigureAwait(false);
+            }
+            finally
+            {
+                connection.Transport = plain;
+            }
+        };
 
     /// <summary>Marks requests as HTTPS. Client certificates are not requested.</summary>
     private sealed class HttpsFeature : ITlsConnectionFeature
@@ -56,13 +58,18 @@ internal sealed class HttpTls(Certificates certificates)
     /// <summary>Adapts a duplex pipe to the stream that TLS requires.</summary>
     private sealed class DuplexPipeStream(IDuplexPipe pipes) : Stream
     {
-        private readonly Stream _in = pipes.Input.AsStream(leaveOpen: true), _out = pipes.Output.AsStream(leaveOpen: true);
+        private readonly Stream _in = pipes.Input.AsStream(leaveOpen: true),
+            _out = pipes.Output.AsStream(leaveOpen: true);
 
         public override bool CanRead => true;
         public override bool CanWrite => true;
         public override bool CanSeek => false;
         public override long Length => throw new NotSupportedException();
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+        public override long Position
+        {
+            get => throw new NotSupportedException();
+            set => throw new NotSupportedException();
+        }
 
         public override int Read(byte[] buffer, int offset, int count) => _in.Read(buffer, offset, count);
 

@@ -15,7 +15,8 @@ internal sealed class MonitoringPorts : IAsyncDisposable
     private readonly QuorateMember _member;
     private readonly ServerReports _reports;
     private readonly AdminCommands _commands;
-    private HttpServer? _admin, _prometheus;
+    private HttpServer? _admin,
+        _prometheus;
 
     public MonitoringPorts(QuorateMember member)
     {
@@ -24,8 +25,8 @@ internal sealed class MonitoringPorts : IAsyncDisposable
     }
 
     /// <summary>Gets the bound addresses, as they appear in the <c>ready:</c> line.</summary>
-    public string Bound => (_admin is null ? "" : " admin=" + _admin.Bound)
-        + (_prometheus is null ? "" : " prometheus=" + _prometheus.Bound);
+    public string Bound =>
+        (_admin is null ? "" : " admin=" + _admin.Bound) + (_prometheus is null ? "" : " prometheus=" + _prometheus.Bound);
 
     private IEventLog EventLog => MemberRunner.Of(_member).EventLog;
 
@@ -60,11 +61,14 @@ internal sealed class MonitoringPorts : IAsyncDisposable
 
     private async Task<HttpServer?> OpenAsync(string setting, string text, RequestDelegate answer, Func<PathString, bool> isProbe)
     {
-        if (Address.Parse(text, out _) is not { } address) return null;
-        if (Listening.Validate(setting, address) is { } busy) throw new CommandException(busy);
+        if (Address.Parse(text, out _) is not { } address)
+            return null;
+        if (Listening.Validate(setting, address) is { } busy)
+            throw new CommandException(busy);
         // Everything here is monitoring data, so it passes the access gate as the operation that reads the metrics.
-        var route = HttpAccess.Of(_member, _member.Options).Guard(
-            new HttpRoute(ZooKeeperMetrics.Route, context => Reply.HandleAsync(context, 503, () => answer(context))));
+        var route = HttpAccess
+            .Of(_member, _member.Options)
+            .Guard(new HttpRoute(ZooKeeperMetrics.Route, context => Reply.HandleAsync(context, 503, () => answer(context))));
         try
         {
             var hosts = IPAddress.TryParse(address.Host, out var number) ? [number] : await Dns.GetHostAddressesAsync(address.Host);
@@ -80,7 +84,8 @@ internal sealed class MonitoringPorts : IAsyncDisposable
 
     private static Task AnswerAsync(HttpRoute route, HttpContext context)
     {
-        if (route.Methods.Contains(context.Request.Method)) return route.Handler(context);
+        if (route.Methods.Contains(context.Request.Method))
+            return route.Handler(context);
         context.Response.Headers.Allow = string.Join(", ", route.Methods);
         return Reply.TextAsync(context, 405, "method not allowed\n");
     }

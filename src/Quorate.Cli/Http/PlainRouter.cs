@@ -11,13 +11,15 @@ internal sealed class PlainRouter(IReadOnlyList<HttpRoute> routes)
     {
         string path = context.Request.Path.Value is { Length: > 0 } asked ? asked : "/";
         HttpRoute[] there = [.. routes.Where(r => Matches(r, path))];
-        if (there.Length == 0) return Reply.TextAsync(context, 404, ConsolePage.ListRoutes(routes));
+        if (there.Length == 0)
+            return Reply.TextAsync(context, 404, ConsolePage.ListRoutes(routes));
         if (there.FirstOrDefault(r => r.Methods.Contains(context.Request.Method)) is not { } route)
         {
             context.Response.Headers.Allow = string.Join(", ", there.SelectMany(r => r.Methods));
             return Reply.TextAsync(context, 405, "method not allowed\n");
         }
-        if (route.Folder is { } before) context.Request.RouteValues["key"] = path[before.Length..];
+        if (route.Folder is { } before)
+            context.Request.RouteValues["key"] = path[before.Length..];
         return route.Handler(context);
     }
 

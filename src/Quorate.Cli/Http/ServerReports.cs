@@ -46,12 +46,14 @@ internal sealed class ServerReports(QuorateMember member) : IDisposable
     /// <summary>Changes nothing and uses no I/O interface, because the flight recorder does not see this query.</summary>
     private ServerReport? Take(Member running, bool withConnections)
     {
-        if (!running.Sessions.Serving) return null;
+        if (!running.Sessions.Serving)
+            return null;
         var frontend = member.Frontends.Frontend;
         var (words, leader) = (frontend.FourLetters, running.Sessions.Configuration.Find(running.Status.Leader));
         return new ServerReport(words.MonitorValues(), running.Sessions.LastZxid, words.SnapshotBytes, words.JournalBytes)
         {
-            LeaderId = leader is null ? -1 : ServerLine.Of(leader).Id, LeaderHost = Address.Parse(leader?.Address ?? "", out _)?.Host ?? "",
+            LeaderId = leader is null ? -1 : ServerLine.Of(leader).Id,
+            LeaderHost = Address.Parse(leader?.Address ?? "", out _)?.Host ?? "",
             Connections = withConnections ? [.. frontend.Slots.OfType<ZooKeeperConnection>().Select(static c => c.Summary)] : [],
         };
     }

@@ -40,6 +40,9 @@ internal sealed class ZooKeeperMetrics(QuorateMember member, ServerReports repor
 
     private static (long Count, long Micros) Total(LatencyHistogram? live) => live?.Copy() is { } all ? (all.Count, all.SumMicros) : (0, 0);
 
-    private static void Summary(StringBuilder text, string name, string help, (long Count, long Micros) total) => text.Append(s_invariant,
-        $"# HELP {name} milliseconds {help}\n# TYPE {name} summary\n{name}_count {total.Count}\n{name}_sum {total.Micros / 1e3}\n");
+    private static void Summary(StringBuilder text, string name, string help, (long Count, long Micros) total) =>
+        text.Append(
+            s_invariant,
+            $"# HELP {name} milliseconds {help}\n# TYPE {name} summary\n{name}_count {total.Count}\n{name}_sum {total.Micros / 1e3}\n"
+        );
 }

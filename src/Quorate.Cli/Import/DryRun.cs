@@ -49,8 +49,10 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
         StorageLevel[] levels = [StorageLevel.Disk, StorageLevel.Mapped];
         if (levels.Any(level => IdentityFile.Inspect(disk, Path.GetFullPath(options.Data), level) is { Formed: true }))
         {
-            _report.Problems.Add($"{options.Data} already belongs to a Quorate cluster, so nothing would be imported. To import, "
-                + "stop all members, and move their Quorate data directories away.");
+            _report.Problems.Add(
+                $"{options.Data} already belongs to a Quorate cluster, so nothing would be imported. To import, "
+                    + "stop all members, and move their Quorate data directories away."
+            );
         }
     }
 
@@ -78,7 +80,8 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
 
     private bool CheckSpace(string directory, long needed, string advice)
     {
-        if (new NewDirectory(directory, options.Storage, freeIn).FreeBytes() is not { } free || free >= needed) return true;
+        if (new NewDirectory(directory, options.Storage, freeIn).FreeBytes() is not { } free || free >= needed)
+            return true;
         _report.Problems.Add($"{directory} has {MemoryLimits.Text(free)} free, but needs {MemoryLimits.Text(needed)}. {advice}");
         return false;
     }
@@ -88,11 +91,14 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
         string scratch = Path.GetFullPath(Path.Combine(temporary, $"quorate-import-{Guid.NewGuid():N}"));
         try
         {
-            if (OperatingSystem.IsWindows()) Directory.CreateDirectory(scratch);
-            else Directory.CreateDirectory(scratch, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            if (OperatingSystem.IsWindows())
+                Directory.CreateDirectory(scratch);
+            else
+                Directory.CreateDirectory(scratch, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             var refusals = ImageImport.Rehearse(image, options, scratch, cancellation);
             _report.Problems.AddRange(refusals);
-            if (refusals.Count == 0) _report.SetEstimate(_clock.ElapsedMilliseconds + StartMillis);
+            if (refusals.Count == 0)
+                _report.SetEstimate(_clock.ElapsedMilliseconds + StartMillis);
         }
         catch (Exception error) when (error is DiskException or IOException or UnauthorizedAccessException)
         {
@@ -100,7 +106,8 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
         }
         finally
         {
-            if (Directory.Exists(scratch)) Directory.Delete(scratch, recursive: true);
+            if (Directory.Exists(scratch))
+                Directory.Delete(scratch, recursive: true);
         }
     }
 
@@ -113,7 +120,8 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
         }
         catch (Exception error) when (error is QuorateException or CommandException or StorageRefusal or DiskException)
         {
-            if (!_report.Problems.Contains(error.Message)) _report.Problems.Add(error.Message);
+            if (!_report.Problems.Contains(error.Message))
+                _report.Problems.Add(error.Message);
         }
         catch (OutOfMemoryException)
         {
@@ -123,7 +131,8 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
 
     private void ShowProgress(ReadProgress read)
     {
-        if (_clock.ElapsedMilliseconds - _progressAt < 2000) return;
+        if (_clock.ElapsedMilliseconds - _progressAt < 2000)
+            return;
         _progressAt = _clock.ElapsedMilliseconds;
         Console.Error.WriteLine($"reading {read.File}: {MemoryLimits.Text(read.Bytes)} of {MemoryLimits.Text(read.TotalBytes)}");
     }

@@ -25,9 +25,12 @@ internal sealed class DryRunReport(string dataDir)
     public void SetEstimate(long millis)
     {
         _estimatedMillis = millis;
-        if (SessionsAtRisk is not > 0) return;
-        Warnings.Add($"Sessions whose timeout does not exceed the time of the import: {SessionsAtRisk}. Their clients may give them up, "
-            + "with their locks and ephemeral nodes. Raise their timeouts, or delete unneeded nodes.");
+        if (SessionsAtRisk is not > 0)
+            return;
+        Warnings.Add(
+            $"Sessions whose timeout does not exceed the time of the import: {SessionsAtRisk}. Their clients may give them up, "
+                + "with their locks and ephemeral nodes. Raise their timeouts, or delete unneeded nodes."
+        );
     }
 
     public IEnumerable<string> Lines()
@@ -45,13 +48,18 @@ internal sealed class DryRunReport(string dataDir)
         }
         if (_estimatedMillis is { } millis)
         {
-            yield return $"  time      about {Seconds(millis)}" + (ShortestTimeout - millis is > 0 and long spare
-                ? $", which leaves {Seconds(spare)} to stop ZooKeeper and for clients to reconnect"
-                : "");
+            yield return $"  time      about {Seconds(millis)}"
+                + (
+                    ShortestTimeout - millis is > 0 and long spare
+                        ? $", which leaves {Seconds(spare)} to stop ZooKeeper and for clients to reconnect"
+                        : ""
+                );
         }
         yield return "";
-        foreach (string warning in Warnings) yield return "warning: " + warning;
-        foreach (string problem in Problems) yield return "problem: " + problem;
+        foreach (string warning in Warnings)
+            yield return "warning: " + warning;
+        foreach (string problem in Problems)
+            yield return "problem: " + problem;
         yield return (Problems.Count == 0 ? "This server can be imported." : "Fix these problems first.") + " Nothing was changed.";
     }
 
@@ -63,15 +71,24 @@ internal sealed class DryRunReport(string dataDir)
         json.WriteBoolean("digestVerified", Image?.DigestVerified ?? false);
         (string, long?)[] numbers =
         [
-            ("epoch", Image?.Position.CurrentEpoch), ("nodes", Image?.NodeCount), ("ephemeralNodes", Count(ZooKeeperNodeKind.Ephemeral)),
-            ("containerNodes", Count(ZooKeeperNodeKind.Container)), ("ttlNodes", Count(ZooKeeperNodeKind.Ttl)),
-            ("dataBytes", Image?.DataBytes), ("diskBytes", Image is null ? null : DiskBytes), ("sessions", Image?.Sessions.Count),
-            ("shortestSessionTimeoutMs", ShortestTimeout), ("estimatedMs", _estimatedMillis), ("sessionsAtRisk", SessionsAtRisk),
+            ("epoch", Image?.Position.CurrentEpoch),
+            ("nodes", Image?.NodeCount),
+            ("ephemeralNodes", Count(ZooKeeperNodeKind.Ephemeral)),
+            ("containerNodes", Count(ZooKeeperNodeKind.Container)),
+            ("ttlNodes", Count(ZooKeeperNodeKind.Ttl)),
+            ("dataBytes", Image?.DataBytes),
+            ("diskBytes", Image is null ? null : DiskBytes),
+            ("sessions", Image?.Sessions.Count),
+            ("shortestSessionTimeoutMs", ShortestTimeout),
+            ("estimatedMs", _estimatedMillis),
+            ("sessionsAtRisk", SessionsAtRisk),
         ];
         foreach (var (name, number) in numbers)
         {
-            if (number is { } known) json.WriteNumber(name, known);
-            else json.WriteNull(name);
+            if (number is { } known)
+                json.WriteNumber(name, known);
+            else
+                json.WriteNull(name);
         }
         foreach (var (name, lines) in new[] { ("warnings", Warnings), ("problems", Problems) })
         {

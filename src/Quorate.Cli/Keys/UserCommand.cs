@@ -12,7 +12,10 @@ internal static class UserCommand
 {
     public static Command Create() =>
         new("user", "Manage users and their permissions. Permissions cover locks, maps and other typed primitives (`serve --users FILE`).")
-            { Add(), Remove() };
+        {
+            Add(),
+            Remove(),
+        };
 
     private static Command Add()
     {
@@ -26,10 +29,14 @@ internal static class UserCommand
             (Right.Hold, new("--hold") { Description = "Name prefixes of locks, elections and semaphores that the user may acquire" }),
             (Right.Manage, new("--manage") { Description = "Name prefixes of groups that the user may manage; * makes an administrator" }),
         };
-        var command = new Command("add",
-            "Add or replace a user. The password is read from the first line of standard input. Members reload the file automatically.")
+        var command = new Command(
+            "add",
+            "Add or replace a user. The password is read from the first line of standard input. Members reload the file automatically."
+        )
         {
-            name, file, certificate,
+            name,
+            file,
+            certificate,
         };
         foreach (var (_, option) in rights)
         {
@@ -38,11 +45,13 @@ internal static class UserCommand
         }
         command.SetAction(parsed =>
         {
-            string user = parsed.GetValue(name)!, path = parsed.GetValue(file)!;
+            string user = parsed.GetValue(name)!,
+                path = parsed.GetValue(file)!;
             var given = rights.SelectMany(r => Prefixes(r.Option.Name, parsed.GetValue(r.Option)).Select(p => (p, r.Right))).ToArray();
             var line = new UserLine(user, SecretOf(user, parsed.GetValue(certificate)), given);
             Replace(path, user, line);
-            foreach (string warning in line.Warnings()) Console.Error.WriteLine("warning: " + warning);
+            foreach (string warning in line.Warnings())
+                Console.Error.WriteLine("warning: " + warning);
             string mayNothing = given.Length > 0 ? "" : " but has no permissions yet: see --read, --write and --hold";
             Console.WriteLine($"{user} is in {path}{mayNothing}");
             return 0;
@@ -56,11 +65,13 @@ internal static class UserCommand
         var file = FileOption("Users file");
         var command = new Command("remove", "Remove a user. Members reload the file automatically and disconnect the user's clients.")
         {
-            name, file,
+            name,
+            file,
         };
         command.SetAction(parsed =>
         {
-            string user = parsed.GetValue(name)!, path = parsed.GetValue(file)!;
+            string user = parsed.GetValue(name)!,
+                path = parsed.GetValue(file)!;
             Replace(path, user, null);
             Console.WriteLine($"{user} was removed from {path}");
             return 0;
@@ -69,14 +80,22 @@ internal static class UserCommand
     }
 
     private static Option<string> FileOption(string description) =>
-        new("--file") { Description = description, HelpName = "FILE", DefaultValueFactory = _ => "users" };
+        new("--file")
+        {
+            Description = description,
+            HelpName = "FILE",
+            DefaultValueFactory = _ => "users",
+        };
 
     private static string SecretOf(string user, bool byCertificate)
     {
         if (user.Length == 0 || user.Any(c => char.IsWhiteSpace(c) || c == '#'))
             throw new CommandException($"NAME: '{user}' must be one word, without the character #");
-        if (user == UsersFile.Member) throw new CommandException($"NAME: '{user}' is reserved for the member itself: choose another name");
-        return byCertificate ? UserLine.ByCertificate : user == IUsers.Anyone ? UserLine.NoSecret : UserLine.SecretOf(Password(user));
+        if (user == UsersFile.Member)
+            throw new CommandException($"NAME: '{user}' is reserved for the member itself: choose another name");
+        return byCertificate ? UserLine.ByCertificate
+            : user == IUsers.Anyone ? UserLine.NoSecret
+            : UserLine.SecretOf(Password(user));
     }
 
     private static string[] Prefixes(string option, string? text)
@@ -89,9 +108,11 @@ internal static class UserCommand
 
     private static string Password(string user)
     {
-        if (!Console.IsInputRedirected) Console.Error.Write($"Password of {user}: ");
+        if (!Console.IsInputRedirected)
+            Console.Error.Write($"Password of {user}: ");
         string typed = (Console.IsInputRedirected ? Console.ReadLine() ?? "" : ReadHidden()).TrimStart('\uFEFF'); // a byte order mark
-        if (typed.Length == 0) throw new CommandException("the password is empty");
+        if (typed.Length == 0)
+            throw new CommandException("the password is empty");
         if (typed.Trim() != typed)
             Console.Error.WriteLine("warning: the password begins or ends with white space; clients must include that white space");
         return typed;
@@ -102,8 +123,10 @@ internal static class UserCommand
         var typed = new StringBuilder();
         while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
         {
-            if (key.Key != ConsoleKey.Backspace) typed.Append(key.KeyChar);
-            else if (typed.Length > 0) typed.Length--;
+            if (key.Key != ConsoleKey.Backspace)
+                typed.Append(key.KeyChar);
+            else if (typed.Length > 0)
+                typed.Length--;
         }
         Console.Error.WriteLine();
         return typed.ToString();
@@ -120,9 +143,11 @@ internal static class UserCommand
             string target = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(true)!.FullName : path;
             bool exists = File.Exists(target);
             bool isKnown = exists && UsersFile.Read(target).ContainsKey(name); // throws if the file is malformed
-            if (user is null && !isKnown) throw new CommandException($"cannot remove {name}: there is no such user in {path}");
+            if (user is null && !isKnown)
+                throw new CommandException($"cannot remove {name}: there is no such user in {path}");
             List<string> lines = exists ? [.. File.ReadLines(target).Where(line => UserLine.NameIn(line) != name)] : [];
-            if (user is not null) lines.Add(user.ToString());
+            if (user is not null)
+                lines.Add(user.ToString());
             Write(target, lines, exists);
         }
         catch (QuorateConfigurationException wrong)
@@ -139,14 +164,16 @@ internal static class UserCommand
     {
         string next = path + ".new";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         File.Delete(next);
         using (var file = new FileStream(next, options))
         {
             file.Write(Encoding.UTF8.GetBytes(string.Concat(lines.Select(line => line + Environment.NewLine))));
             DurableSync.File(file);
         }
-        if (exists && !OperatingSystem.IsWindows()) File.SetUnixFileMode(next, File.GetUnixFileMode(path));
+        if (exists && !OperatingSystem.IsWindows())
+            File.SetUnixFileMode(next, File.GetUnixFileMode(path));
         File.Move(next, path, overwrite: true);
         DurableSync.Directory(Path.GetDirectoryName(Path.GetFullPath(path))!); // a removed user must not return after a power loss
     }

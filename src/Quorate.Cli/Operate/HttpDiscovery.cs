@@ -34,7 +34,12 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
                 failures.Add(($"{server}", failure.Message));
             }
         }
-        return found.Count > 0 ? settings with { Addresses = [.. found.Distinct()], Failures = failures }
+        return found.Count > 0
+            ? settings with
+            {
+                Addresses = [.. found.Distinct()],
+                Failures = failures,
+            }
             : throw new CommandException(string.Join("; ", failures.Select(static f => $"{f.Server}: {f.Reason}")), 1);
     }
 
@@ -43,28 +48,37 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
         var (response, remote) = await QueryAsync(server);
         if (response.Split('\n') is not [var directory, var http, var peer, .., ""])
         {
-            return fallbackPort is { } port ? new HttpEndpoint(false, server with { Port = port }, "")
-                : throw new CommandException("no HTTP address was reported: the port requires "
-                    + $"{(tls is null ? "TLS" : "a trusted client certificate")}, is not a client port, or belongs to an older release "
-                    + "(see --tls-authority and --http)");
+            return fallbackPort is { } port
+                ? new HttpEndpoint(false, server with { Port = port }, "")
+                : throw new CommandException(
+                    "no HTTP address was reported: the port requires "
+                        + $"{(tls is null ? "TLS" : "a trusted client certificate")}, is not a client port, or belongs to an older release "
+                        + "(see --tls-authority and --http)"
+                );
         }
         if (HttpEndpoint.Parse(http, out _) is not { } bound)
             throw new CommandException("the member has no HTTP port, which this command needs (see the setting http)");
         string? firstFailure = null;
         foreach (var candidate in Candidates(bound, server, remote, peer).Distinct())
         {
-            if (await CheckAsync(candidate, directory) is not { } failure) return candidate;
+            if (await CheckAsync(candidate, directory) is not { } failure)
+                return candidate;
             firstFailure ??= failure;
         }
-        throw new CommandException($"the member serves HTTP at {bound}{(bound.IsLoopback ? ", only for its own machine" : "")}, "
-            + $"which cannot be used from here: {firstFailure}");
+        throw new CommandException(
+            $"the member serves HTTP at {bound}{(bound.IsLoopback ? ", only for its own machine" : "")}, "
+                + $"which cannot be used from here: {firstFailure}"
+        );
     }
 
     /// <summary>Prefers the host that the user gave, because it is known to be reachable, and to match the certificate.</summary>
     private static IEnumerable<HttpEndpoint> Candidates(HttpEndpoint bound, Address server, IPAddress remote, string peer)
     {
         if (bound.Address.Host is "0.0.0.0" or "::" || bound.Address.Host == remote.ToString())
-            yield return bound with { Address = bound.Address with { Host = server.Host } };
+            yield return bound with
+            {
+                Address = bound.Address with { Host = server.Host },
+            };
         if (HttpEndpoint.Parse(HttpEndpoint.Reachable(bound.ToString(), peer), out _) is { Address.Host: not ("0.0.0.0" or "::") } listed)
             yield return listed;
     }
@@ -91,7 +105,8 @@ internal sealed class HttpDiscovery(HttpTargets settings, SslClientAuthenticatio
         {
             await socket.ConnectAsync(server.Host, server.Port, timeout.Token);
             var remote = ((IPEndPoint)socket.RemoteEndPoint!).Address;
-            await using Stream stream = tls is null ? new NetworkStream(socket)
+            await using Stream stream = tls is null
+                ? new NetworkStream(socket)
                 : await TlsHandshake.ConnectAsync(socket, server.Host, tls, timeout.Token);
             await stream.WriteAsync(HttpAddressPort.Magic.ToArray(), timeout.Token);
             byte[] response = new byte[MaxResponseBytes];

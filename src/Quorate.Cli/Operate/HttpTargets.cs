@@ -7,7 +7,10 @@ namespace Quorate.Cli.Operate;
 
 /// <summary>The HTTP addresses of the members to contact, with the headers and TLS options for each request.</summary>
 internal sealed record HttpTargets(
-    IReadOnlyList<HttpEndpoint> Addresses, IReadOnlyList<(string Name, string Value)> Headers, SslClientAuthenticationOptions Tls)
+    IReadOnlyList<HttpEndpoint> Addresses,
+    IReadOnlyList<(string Name, string Value)> Headers,
+    SslClientAuthenticationOptions Tls
+)
 {
     /// <summary>Gets the members in --servers whose HTTP addresses were not found.</summary>
     public IReadOnlyList<(string Server, string Reason)> Failures { get; init; } = [];
@@ -17,7 +20,8 @@ internal sealed record HttpTargets(
 
     public void AddHeaders(HttpRequestMessage request)
     {
-        foreach (var (name, value) in Headers) request.Headers.TryAddWithoutValidation(name, value);
+        foreach (var (name, value) in Headers)
+            request.Headers.TryAddWithoutValidation(name, value);
     }
 }
 
@@ -32,11 +36,18 @@ internal sealed class HttpCommandOptions
         DefaultValueFactory = null,
     };
 
-    private readonly Option<string> _http = Flag.WithDefault("--http", "HOST:PORT[/PREFIX],...", $"127.0.0.1:{DefaultPort}",
-        "HTTP addresses of one or more members, instead of --servers");
+    private readonly Option<string> _http = Flag.WithDefault(
+        "--http",
+        "HOST:PORT[/PREFIX],...",
+        $"127.0.0.1:{DefaultPort}",
+        "HTTP addresses of one or more members, instead of --servers"
+    );
 
-    private readonly Option<string[]> _header = Flag.Repeated("--header", "NAME:VALUE",
-        "Header to send with each request, for example for authorization");
+    private readonly Option<string[]> _header = Flag.Repeated(
+        "--header",
+        "NAME:VALUE",
+        "Header to send with each request, for example for authorization"
+    );
 
     private readonly TlsFlags _tls;
 
@@ -61,7 +72,8 @@ internal sealed class HttpCommandOptions
         var shell = _servers.IsGiven(parsed) ? null : Shell;
         bool hasServers = shell is not null || _servers.IsGiven(parsed) || ServersOption.Variable is not null;
         string? http = parsed.GetResult(_http) is { Implicit: false } || !hasServers ? parsed.GetValue(_http) : shell?.Http;
-        if (http is not null) return settings with { Addresses = MemberHttpClient.Parse(http) };
+        if (http is not null)
+            return settings with { Addresses = MemberHttpClient.Parse(http) };
         var cluster = shell?.Cluster ?? _servers.Parse(parsed, _tls);
         settings = settings with { Tls = tls ?? cluster.Tls ?? new() };
         var discovery = new HttpDiscovery(settings, cluster.Tls, shell is null ? null : DefaultPort);
@@ -72,7 +84,8 @@ internal sealed class HttpCommandOptions
     {
         int colon = text.IndexOf(':', StringComparison.Ordinal);
         string name = colon < 0 ? "" : text[..colon].Trim();
-        return name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') ? (name, text[(colon + 1)..].Trim())
+        return name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
+            ? (name, text[(colon + 1)..].Trim())
             : throw new CommandException($"--header: '{text}' is not NAME:VALUE");
     }
 }

@@ -17,8 +17,12 @@ namespace Quorate.Cli.Operate;
 internal static class MemberHttpClient
 {
     public static IReadOnlyList<HttpEndpoint> Parse(string text) =>
-        [.. text.Split(',').Select(part =>
-            HttpEndpoint.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--http: '{part}': {reason}"))];
+        [
+            .. text.Split(',')
+                .Select(part =>
+                    HttpEndpoint.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--http: '{part}': {reason}")
+                ),
+        ];
 
     /// <summary>Gets a member's status and its raw JSON. Throws <see cref="CommandException"/> if the member does not respond.</summary>
     public static async Task<(MemberStatus Status, string Json)> StatusAsync(HttpTargets targets, HttpEndpoint place)
@@ -36,16 +40,19 @@ internal static class MemberHttpClient
         while (toAsk.First is { Value: var given })
         {
             toAsk.RemoveFirst();
-            if (!asked.Add(given)) continue;
+            if (!asked.Add(given))
+                continue;
             try
             {
                 // Probe first, so that a change is never posted to another service at a mistyped address.
                 var place = (await FindAsync(targets, given)).Place;
                 asked.Add(place);
                 var (code, body) = await PostAsync(targets, place, path);
-                if (code == HttpStatusCode.OK) return;
+                if (code == HttpStatusCode.OK)
+                    return;
                 last = $"{place}: {ErrorOf(body)}";
-                if (LeaderOf(body) is { } leader) toAsk.AddFirst(leader);
+                if (LeaderOf(body) is { } leader)
+                    toAsk.AddFirst(leader);
             }
             catch (CommandException unreachable) when (toAsk.Count > 0)
             {
@@ -65,10 +72,12 @@ internal static class MemberHttpClient
             {
                 var place = (await FindAsync(targets, given)).Place;
                 var (code, body) = await SendAsync(targets, HttpMethod.Get, place, path, null);
-                if (code == HttpStatusCode.OK) return body;
-                last = code == HttpStatusCode.NotFound
-                    ? $"{place}: {path} was not found: the member runs an older release, a standalone ring or a register group"
-                    : $"{place}: {ErrorOf(body)}";
+                if (code == HttpStatusCode.OK)
+                    return body;
+                last =
+                    code == HttpStatusCode.NotFound
+                        ? $"{place}: {path} was not found: the member runs an older release, a standalone ring or a register group"
+                        : $"{place}: {ErrorOf(body)}";
             }
             catch (CommandException unreachable)
             {
@@ -106,15 +115,17 @@ internal static class MemberHttpClient
         foreach (var place in places)
         {
             var (code, body) = await SendAsync(targets, HttpMethod.Get, place, "/api/status", null);
-            if (code == HttpStatusCode.OK && Read(body, ApiJson.Default.MemberStatus) is { } status) return (place, status, body);
+            if (code == HttpStatusCode.OK && Read(body, ApiJson.Default.MemberStatus) is { } status)
+                return (place, status, body);
             if (code == HttpStatusCode.ServiceUnavailable && Read(body, ApiJson.Default.ApiError) is { Error.Length: > 0 })
                 return (place, null, body);
             if (code is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
                 throw new CommandException($"{place}: {(int)code}: the application requires authorization (see --header)", 1);
-            if (said.Length == 0) said = $"{(int)code}{(code == HttpStatusCode.OK ? " without a member status" : "")}";
+            if (said.Length == 0)
+                said = $"{(int)code}{(code == HttpStatusCode.OK ? " without a member status" : "")}";
         }
-        string elsewhere = given.Prefix.Length > 0 ? ""
-            : "; a member that is embedded in an application may have a prefix: --http HOST:PORT/PREFIX";
+        string elsewhere =
+            given.Prefix.Length > 0 ? "" : "; a member that is embedded in an application may have a prefix: --http HOST:PORT/PREFIX";
         throw new CommandException($"{given}: not the HTTP address of a member: {said}{elsewhere}", 1);
     }
 
@@ -122,7 +133,8 @@ internal static class MemberHttpClient
     private static async Task<(HttpStatusCode Code, string Body)> PostAsync(HttpTargets targets, HttpEndpoint place, string path)
     {
         var answer = await SendAsync(targets, HttpMethod.Post, place, path, null);
-        if (RequiredOperatorKey(answer.Code, answer.Body) is not { } key) return answer;
+        if (RequiredOperatorKey(answer.Code, answer.Body) is not { } key)
+            return answer;
         return await SendAsync(targets, HttpMethod.Post, place, path, key);
     }
 
@@ -135,7 +147,8 @@ internal static class MemberHttpClient
     {
         try
         {
-            if (Path.GetFileName(file) != OperatorKey.FileName || !File.Exists(file)) return null;
+            if (Path.GetFileName(file) != OperatorKey.FileName || !File.Exists(file))
+                return null;
             string text = File.ReadAllText(file).Trim();
             return OperatorKey.IsKey(text) ? text : null;
         }
@@ -146,14 +159,26 @@ internal static class MemberHttpClient
     }
 
     private static async Task<(HttpStatusCode Code, string Body)> SendAsync(
-        HttpTargets targets, HttpMethod method, HttpEndpoint place, string path, string? key)
+        HttpTargets targets,
+        HttpMethod method,
+        HttpEndpoint place,
+        string path,
+        string? key
+    )
     {
         var timeout = TimeSpan.FromSeconds(3);
-        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = timeout, SslOptions = targets.Tls };
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            AllowAutoRedirect = false,
+            ConnectTimeout = timeout,
+            SslOptions = targets.Tls,
+        };
         using var client = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(15) };
         using var request = new HttpRequestMessage(method, place.UriOf(path));
         targets.AddHeaders(request);
-        if (key is not null) request.Headers.Add(OperatorKey.Header, key);
+        if (key is not null)
+            request.Headers.Add(OperatorKey.Header, key);
         try
         {
             using var response = await client.SendAsync(request);
@@ -183,7 +208,8 @@ internal static class MemberHttpClient
     private static HttpEndpoint? LeaderOf(string body) =>
         Read(body, ApiJson.Default.ApiError) is { LeaderHttp: { Length: > 0 } where } ? HttpEndpoint.Parse(where, out _) : null;
 
-    private static T? Read<T>(string body, JsonTypeInfo<T> type) where T : class
+    private static T? Read<T>(string body, JsonTypeInfo<T> type)
+        where T : class
     {
         try
         {

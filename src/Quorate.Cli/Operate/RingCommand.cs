@@ -15,34 +15,43 @@ internal static class RingCommand
     {
         var http = Flag.WithDefault("--http", "HOST:PORT", "127.0.0.1:8080", "HTTP address of the member");
         var json = Flag.Switch("--json", "Print each delivery as a line of JSON");
-        var command = new Command("ring",
+        var command = new Command(
+            "ring",
             "Send and receive messages on a standalone Totem ring. Prints messages and configuration changes as they are delivered, and "
-                + "sends each line of standard input, until you press Ctrl-C. Requires `serve --protocol totem --totem agreed`.")
-                { http, json };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
+                + "sends each line of standard input, until you press Ctrl-C. Requires `serve --protocol totem --totem agreed`."
+        )
         {
-            if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member])
-                throw new CommandException("--http: specify exactly one member");
-            var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
-            using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-            var where = member.UriOf("/ring");
-            var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            try
+            http,
+            json,
+        };
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
             {
-                using var response = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled);
-                if (!response.IsSuccessStatusCode)
-                    throw new CommandException(
-                        $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)", 1);
-                // A read of standard input cannot be canceled, so it runs on a background thread.
-                new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
-                await await Task.WhenAny(ShowAsync(response, parsed.GetValue(json), cancelled), failed.Task);
-            }
-            catch (Exception error) when (error is HttpRequestException or IOException)
-            {
-                throw new CommandException($"{member}: {error.Message}", 1);
-            }
-            throw new CommandException($"{member}: the connection was closed", 1);
-        }));
+                if (MemberHttpClient.Parse(parsed.GetValue(http)!) is not [var member])
+                    throw new CommandException("--http: specify exactly one member");
+                var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(3) };
+                using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+                var where = member.UriOf("/ring");
+                var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                try
+                {
+                    using var response = await client.GetAsync(where, HttpCompletionOption.ResponseHeadersRead, cancelled);
+                    if (!response.IsSuccessStatusCode)
+                        throw new CommandException(
+                            $"{member}: the member does not run a standalone ring (serve --protocol totem --storage memory --totem agreed)",
+                            1
+                        );
+                    // A read of standard input cannot be canceled, so it runs on a background thread.
+                    new Thread(() => Send(client, where, failed)) { IsBackground = true, Name = "input" }.Start();
+                    await await Task.WhenAny(ShowAsync(response, parsed.GetValue(json), cancelled), failed.Task);
+                }
+                catch (Exception error) when (error is HttpRequestException or IOException)
+                {
+                    throw new CommandException($"{member}: {error.Message}", 1);
+                }
+                throw new CommandException($"{member}: the connection was closed", 1);
+            })
+        );
         return command;
     }
 
@@ -54,18 +63,20 @@ internal static class RingCommand
     }
 
     /// <summary>Formats a delivery as one line, without control characters.</summary>
-    internal static string Format(RingLine line) => line.Kind switch
-    {
-        "message" => $"{line.From}: {DataOutput.Sanitize(line.Text!)}",
-        "ring" => $"-- ring {line.Ring}: members {string.Join(", ", line.Members!)}",
-        _ => $"-- transitional configuration: {string.Join(", ", line.Members!)}",
-    };
+    internal static string Format(RingLine line) =>
+        line.Kind switch
+        {
+            "message" => $"{line.From}: {DataOutput.Sanitize(line.Text!)}",
+            "ring" => $"-- ring {line.Ring}: members {string.Join(", ", line.Members!)}",
+            _ => $"-- transitional configuration: {string.Join(", ", line.Members!)}",
+        };
 
     private static (HttpStatusCode Code, string Body) Post(HttpClient client, Uri where, string line, string? key)
     {
         using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(line));
         using var request = new HttpRequestMessage(HttpMethod.Post, where) { Content = content };
-        if (key is not null) request.Headers.Add(OperatorKey.Header, key);
+        if (key is not null)
+            request.Headers.Add(OperatorKey.Header, key);
         using var answer = client.Send(request);
         using var said = new StreamReader(answer.Content.ReadAsStream());
         return (answer.StatusCode, said.ReadToEnd());
@@ -81,7 +92,8 @@ internal static class RingCommand
                 var (code, body) = Post(client, where, line, key);
                 if (key is null && (key = MemberHttpClient.RequiredOperatorKey(code, body)) is not null)
                     (code, body) = Post(client, where, line, key);
-                if (code != HttpStatusCode.OK) Program.Fail($"the line was not sent: {body.Trim()}");
+                if (code != HttpStatusCode.OK)
+                    Program.Fail($"the line was not sent: {body.Trim()}");
             }
         }
         catch (Exception error) when (error is HttpRequestException or IOException or ObjectDisposedException)

@@ -11,36 +11,44 @@ internal static class StatusCommand
     {
         var json = Flag.Switch("--json", "Print JSON instead of tables");
         var verbose = Flag.Switch("--verbose", "Include protocol details");
-        var safeToStop = Flag.Switch("--safe-to-stop",
-            "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1");
+        var safeToStop = Flag.Switch(
+            "--safe-to-stop",
+            "Only check whether the member can be stopped without affecting any group; exit with 0 if so, otherwise with 1"
+        );
         var command = new Command("status", "Show the status of a member and its cluster.") { json, verbose, safeToStop };
         var http = new HttpCommandOptions(command);
-        command.SetAction(parsed => Interrupt.Run(async _ =>
-        {
-            var targets = http.Of(parsed);
-            bool passed = targets.Failures.Count == 0;
-            bool asksStop = parsed.GetValue(safeToStop);
-            if (asksStop && targets.Count > 1)
-                throw new CommandException("--safe-to-stop checks one member at a time: give --servers or --http a single address");
-            foreach (var (server, reason) in targets.Failures) Program.Fail($"{server}: {reason}");
-            foreach (var place in targets.Addresses)
+        command.SetAction(parsed =>
+            Interrupt.Run(async _ =>
             {
-                try
+                var targets = http.Of(parsed);
+                bool passed = targets.Failures.Count == 0;
+                bool asksStop = parsed.GetValue(safeToStop);
+                if (asksStop && targets.Count > 1)
+                    throw new CommandException("--safe-to-stop checks one member at a time: give --servers or --http a single address");
+                foreach (var (server, reason) in targets.Failures)
+                    Program.Fail($"{server}: {reason}");
+                foreach (var place in targets.Addresses)
                 {
-                    var (status, text) = await MemberHttpClient.StatusAsync(targets, place);
-                    if (parsed.GetValue(json)) Console.Write(text);
-                    else if (asksStop) Console.WriteLine(StatusText.SafeToStop(status));
-                    else Show(status, parsed.GetValue(verbose));
-                    passed &= asksStop ? status.SafeToStop == true : status.Serving;
+                    try
+                    {
+                        var (status, text) = await MemberHttpClient.StatusAsync(targets, place);
+                        if (parsed.GetValue(json))
+                            Console.Write(text);
+                        else if (asksStop)
+                            Console.WriteLine(StatusText.SafeToStop(status));
+                        else
+                            Show(status, parsed.GetValue(verbose));
+                        passed &= asksStop ? status.SafeToStop == true : status.Serving;
+                    }
+                    catch (CommandException silent) when (targets.Addresses.Count > 1)
+                    {
+                        passed = false;
+                        Program.Fail(silent.Message); // continue with the other members
+                    }
                 }
-                catch (CommandException silent) when (targets.Addresses.Count > 1)
-                {
-                    passed = false;
-                    Program.Fail(silent.Message); // continue with the other members
-                }
-            }
-            return passed ? 0 : 1;
-        }));
+                return passed ? 0 : 1;
+            })
+        );
         return command;
     }
 
@@ -48,17 +56,21 @@ internal static class StatusCommand
     {
         Console.WriteLine(status.Summary);
         var about = new Table().Border(TableBorder.Rounded).HideHeaders().AddColumns("", "");
-        foreach (var (name, value) in StatusText.About(status, verbose)) about.AddRow(new Text(name), new Text(value));
+        foreach (var (name, value) in StatusText.About(status, verbose))
+            about.AddRow(new Text(name), new Text(value));
         AnsiConsole.Write(about);
         var members = new Table().Border(TableBorder.Rounded).AddColumns(StatusText.Columns(status));
-        foreach (var m in status.Members) members.AddRow(StatusText.Row(status, m).Select(text => new Text(text)));
+        foreach (var m in status.Members)
+            members.AddRow(StatusText.Row(status, m).Select(text => new Text(text)));
         AnsiConsole.Write(members);
         if (status.Groups.Count > 0)
         {
             var groups = new Table().Border(TableBorder.Rounded).AddColumns(StatusText.GroupColumns);
-            foreach (var g in status.Groups) groups.AddRow(StatusText.Row(g).Select(text => new Text(text)));
+            foreach (var g in status.Groups)
+                groups.AddRow(StatusText.Row(g).Select(text => new Text(text)));
             AnsiConsole.Write(groups);
         }
-        if (StatusText.Hint(status) is { } hint) Console.WriteLine(hint);
+        if (StatusText.Hint(status) is { } hint)
+            Console.WriteLine(hint);
     }
 }

@@ -20,62 +20,92 @@ internal static class StatusText
         }
         if (s.Protocol == "caspaxos")
         {
-            yield return ("registers", $"{Text(s.Nodes)} stored on this member, {Text(s.DataBytes)} bytes; "
-                + $"{Text(s.Applied)} records written, storage {s.Storage}");
+            yield return (
+                "registers",
+                $"{Text(s.Nodes)} stored on this member, {Text(s.DataBytes)} bytes; "
+                    + $"{Text(s.Applied)} records written, storage {s.Storage}"
+            );
             yield return ("group", $"membership changed {Text(s.Epoch)} times{(s.Change.Length > 0 ? "; " + s.Change : "")}");
             yield return ("cluster", VersionOf(s, verbose));
             yield break;
         }
-        if (HasLeader(s)) yield return (s.Protocol == "pbft" ? "primary" : "leader", LeaderOf(s));
-        if (s.ClusterMayFail is { } mayFail) yield return ("redundancy", $"{MayFail(mayFail)}; {SafeToStop(s)}");
-        yield return ("log", $"committed {Text(s.Commit)}, applied {Text(s.Applied)}, zxid {s.Zxid}, storage {s.Storage}"
-            + DiskFullText(s) + DamageOf(s));
-        yield return ("clients", $"{Text(s.Connections)} connections to {s.ZooKeeper}, {Text(s.Watches)} watches; "
-            + $"{Text(s.Sessions)} sessions in the cluster");
+        if (HasLeader(s))
+            yield return (s.Protocol == "pbft" ? "primary" : "leader", LeaderOf(s));
+        if (s.ClusterMayFail is { } mayFail)
+            yield return ("redundancy", $"{MayFail(mayFail)}; {SafeToStop(s)}");
+        yield return (
+            "log",
+            $"committed {Text(s.Commit)}, applied {Text(s.Applied)}, zxid {s.Zxid}, storage {s.Storage}" + DiskFullText(s) + DamageOf(s)
+        );
+        yield return (
+            "clients",
+            $"{Text(s.Connections)} connections to {s.ZooKeeper}, {Text(s.Watches)} watches; "
+                + $"{Text(s.Sessions)} sessions in the cluster"
+        );
         if (s.DefaultGroupBytes is { } inDefault)
             yield return ("data", DataOf(s, inDefault) + (s.Serving ? "" : " (may be incomplete while this member is not serving)"));
         yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
-        if (s.CertificateExpiry is { } expiry) yield return ("TLS", CertificateOf(s, expiry));
+        if (s.CertificateExpiry is { } expiry)
+            yield return ("TLS", CertificateOf(s, expiry));
         yield return ("cluster", VersionOf(s, verbose));
-        if (verbose) yield return (s.Protocol, ProtocolDetails(s));
+        if (verbose)
+            yield return (s.Protocol, ProtocolDetails(s));
     }
 
     /// <summary>Describes whether the member can be stopped now and, if not, why.</summary>
-    public static string SafeToStop(MemberStatus s) => s.SafeToStop switch
-    {
-        true => $"member {Text(s.Id)} is safe to stop",
-        false => $"member {Text(s.Id)} is not safe to stop: {s.WhyNotSafeToStop}",
-        null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, "
-            + "a register group or a standalone ring",
-    };
+    public static string SafeToStop(MemberStatus s) =>
+        s.SafeToStop switch
+        {
+            true => $"member {Text(s.Id)} is safe to stop",
+            false => $"member {Text(s.Id)} is not safe to stop: {s.WhyNotSafeToStop}",
+            null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, "
+                + "a register group or a standalone ring",
+        };
 
-    private static string DataOf(MemberStatus s, long inDefault) => s.Groups.Count == 0 ? Bytes(inDefault)
-        : (s.Groups.Any(g => g.DataBytes is null) ? "at least " : "")
-            + $"{Bytes(inDefault + s.Groups.Sum(g => g.DataBytes ?? 0))}, {Bytes(inDefault)} of it in the default group";
+    private static string DataOf(MemberStatus s, long inDefault) =>
+        s.Groups.Count == 0
+            ? Bytes(inDefault)
+            : (s.Groups.Any(g => g.DataBytes is null) ? "at least " : "")
+                + $"{Bytes(inDefault + s.Groups.Sum(g => g.DataBytes ?? 0))}, {Bytes(inDefault)} of it in the default group";
 
     private static string CertificateOf(MemberStatus s, DateTimeOffset expiry)
     {
         var left = expiry - DateTimeOffset.Parse(s.Time, CultureInfo.InvariantCulture);
-        string when = left < TimeSpan.Zero ? "has EXPIRED" : "expires in " + (left.TotalDays >= 2 ? $"{Text(left.Days)} days"
-            : left.TotalHours >= 2 ? $"{Text((long)left.TotalHours)} hours" : $"{Text((long)left.TotalMinutes)} min");
+        string when =
+            left < TimeSpan.Zero
+                ? "has EXPIRED"
+                : "expires in "
+                    + (
+                        left.TotalDays >= 2 ? $"{Text(left.Days)} days"
+                        : left.TotalHours >= 2 ? $"{Text((long)left.TotalHours)} hours"
+                        : $"{Text((long)left.TotalMinutes)} min"
+                    );
         return string.Create(CultureInfo.InvariantCulture, $"a certificate {when} ({expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC)");
     }
 
-    private static string MayFail(int members) => members switch
-    {
-        < 0 => "not fully available",
-        0 => "no member may fail",
-        1 => "1 member may fail",
-        _ => $"{Text(members)} members may fail",
-    };
+    private static string MayFail(int members) =>
+        members switch
+        {
+            < 0 => "not fully available",
+            0 => "no member may fail",
+            1 => "1 member may fail",
+            _ => $"{Text(members)} members may fail",
+        };
 
     public static string[] Columns(MemberStatus s) =>
-    [
-        "member", "peer address", .. HasLabels(s) ? s_labels : [], IsStandaloneRing(s) ? "on the ring" : "votes", "state", "applied",
-        .. ReportsFreeSpace(s) ? s_freeSpace : [], "http",
-    ];
+        [
+            "member",
+            "peer address",
+            .. HasLabels(s) ? s_labels : [],
+            IsStandaloneRing(s) ? "on the ring" : "votes",
+            "state",
+            "applied",
+            .. ReportsFreeSpace(s) ? s_freeSpace : [],
+            "http",
+        ];
 
-    private static readonly string[] s_freeSpace = ["free space"], s_labels = ["labels"];
+    private static readonly string[] s_freeSpace = ["free space"],
+        s_labels = ["labels"];
 
     private static bool HasLabels(MemberStatus s) => s.Members.Any(m => m.Labels.Length > 0);
 
@@ -83,25 +113,36 @@ internal static class StatusText
     private static bool ReportsFreeSpace(MemberStatus s) => s.Members.Any(m => m.FreeBytes is not null);
 
     public static string[] Row(MemberStatus s, MemberView m) =>
-    [
-        Text(m.Id) + (m.Id != s.Leader || !HasLeader(s) ? "" : s.Protocol == "pbft" ? " primary" : " leader"),
-        m.Address.Length == 0 ? "none" : m.Address,
-        .. HasLabels(s) ? new[] { m.Labels } : [],
-        m.Voter ? "yes" : IsStandaloneRing(s) ? "no" : "learner",
-        StateOf(s, m),
-        m.Applied is { } applied ? Text(applied) + (m.Lags == true ? $", {Text(m.Behind ?? 0)} behind" : "") : Unknown,
-        .. ReportsFreeSpace(s) ? new[] { (m.FreeBytes is { } free ? Bytes(free) : Unknown) + (m.LowSpace ? ", FULL" : "") } : [],
-        m.Http.Length == 0 ? "none" : m.Http,
-    ];
+        [
+            Text(m.Id)
+                + (
+                    m.Id != s.Leader || !HasLeader(s) ? ""
+                    : s.Protocol == "pbft" ? " primary"
+                    : " leader"
+                ),
+            m.Address.Length == 0 ? "none" : m.Address,
+            .. HasLabels(s) ? new[] { m.Labels } : [],
+            m.Voter ? "yes"
+            : IsStandaloneRing(s) ? "no"
+            : "learner",
+            StateOf(s, m),
+            m.Applied is { } applied ? Text(applied) + (m.Lags == true ? $", {Text(m.Behind ?? 0)} behind" : "") : Unknown,
+            .. ReportsFreeSpace(s) ? new[] { (m.FreeBytes is { } free ? Bytes(free) : Unknown) + (m.LowSpace ? ", FULL" : "") } : [],
+            m.Http.Length == 0 ? "none" : m.Http,
+        ];
 
     public static string[] GroupColumns { get; } = ["group", "state", "partitions", "held here", "led here", "data", "problems"];
 
     public static string[] Row(GroupStatus g) =>
-    [
-        g.Name, g.Condition + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""), Text(g.Partitions), Text(g.Held), Text(g.Led),
-        g.DataBytes is { } bytes ? Bytes(bytes) : Unknown,
-        string.Join("; ", new[] { UnavailableText(g), g.Trouble }.Where(t => t.Length > 0)),
-    ];
+        [
+            g.Name,
+            g.Condition + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""),
+            Text(g.Partitions),
+            Text(g.Held),
+            Text(g.Led),
+            g.DataBytes is { } bytes ? Bytes(bytes) : Unknown,
+            string.Join("; ", new[] { UnavailableText(g), g.Trouble }.Where(t => t.Length > 0)),
+        ];
 
     private static string UnavailableText(GroupStatus g) =>
         g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "is" : "are")} unavailable on this member";
@@ -110,25 +151,31 @@ internal static class StatusText
     public static string? Hint(MemberStatus s)
     {
         bool IsComplete(MemberView m) => !m.Linked || (m.Applied is not null && (m.FreeBytes is not null || !ReportsFreeSpace(s)));
-        if (IsStandaloneRing(s) || s.Members.All(IsComplete)) return null;
+        if (IsStandaloneRing(s) || s.Members.All(IsComplete))
+            return null;
         return s.Members.FirstOrDefault(m => m.Id == s.Leader && m.Id != s.Id && m.Http.Length > 0) is { } leader
             ? $"?: not known to this member; ask the leader: quorate status --http {leader.Http}"
             : "?: not known to this member; ask the member itself: quorate status --http HOST:PORT";
     }
 
-    private static string RoleOf(MemberStatus s) => s.Role == "removed"
-        ? "removed from the cluster: stop it, or add it again"
-        : (IsStandaloneRing(s) ? $"standalone ring ({s.Protocol})" : s.Role) + (s.Serving ? ", serving" : ", not serving");
+    private static string RoleOf(MemberStatus s) =>
+        s.Role == "removed"
+            ? "removed from the cluster: stop it, or add it again"
+            : (IsStandaloneRing(s) ? $"standalone ring ({s.Protocol})" : s.Role) + (s.Serving ? ", serving" : ", not serving");
 
     private static string LeaderOf(MemberStatus s)
     {
-        string who = s.Leader == 0 ? "none known" : s.Leader == s.Id ? "this member" : "member " + Text(s.Leader);
+        string who =
+            s.Leader == 0 ? "none known"
+            : s.Leader == s.Id ? "this member"
+            : "member " + Text(s.Leader);
         return s.Protocol == "pbft" ? who : string.Create(CultureInfo.InvariantCulture, $"{who}, term {s.Term}");
     }
 
     private static string StateOf(MemberStatus s, MemberView m)
     {
-        if (m.Linked) return "connected";
+        if (m.Linked)
+            return "connected";
         string since = m.Since.Length > 0 ? " since " + ClusterSummary.FormatTime(m.Since, s.Time) : "";
         return "missing" + since + (m.Why.Length > 0 ? ": " + m.Why : "");
     }
@@ -137,7 +184,9 @@ internal static class StatusText
     {
         string[] full = [.. s.Members.Where(m => m.LowSpace || (m.Id == s.Id && s.LowSpace)).Select(m => Text(m.Id))];
         string at = full.Length > 0 ? $" at member {string.Join(", ", full)}" : "";
-        return s.WritesRefused ? $", DISK FULL: writes are rejected{at}" : full.Length > 0 ? $", DISK FULL{at}" : "";
+        return s.WritesRefused ? $", DISK FULL: writes are rejected{at}"
+            : full.Length > 0 ? $", DISK FULL{at}"
+            : "";
     }
 
     private static string DamageOf(MemberStatus s) =>
@@ -164,7 +213,8 @@ internal static class StatusText
         string[] units = ["bytes", "kB", "MB", "GB", "TB", "PB"];
         double size = count;
         int unit = 0;
-        for (; size >= 1000 && unit < units.Length - 1; unit++) size /= 1000;
+        for (; size >= 1000 && unit < units.Length - 1; unit++)
+            size /= 1000;
         size = Math.Round(size, unit > 0 && size < 10 ? 1 : 0);
         return string.Create(CultureInfo.InvariantCulture, $"{size} {units[unit]}");
     }

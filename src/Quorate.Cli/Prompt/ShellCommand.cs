@@ -18,19 +18,29 @@ internal static class ShellCommand
 
     public static Command Create()
     {
-        var command = new Command("shell",
+        var command = new Command(
+            "shell",
             "Run commands interactively over one connection. Enter them without the leading `quorate`. Commands can also be piped in; the "
-                + "exit code is then that of the last command.");
+                + "exit code is then that of the last command."
+        );
         var options = new ClientCommandOptions(command, hasJson: false);
-        var http = Flag.Optional<string?>("--http", "HOST:PORT[/PREFIX],...",
-            "HTTP address for the commands `status`, `members` and `transfer-leadership`; default: those of the members in --servers");
+        var http = Flag.Optional<string?>(
+            "--http",
+            "HOST:PORT[/PREFIX],...",
+            "HTTP address for the commands `status`, `members` and `transfer-leadership`; default: those of the members in --servers"
+        );
         command.Options.Add(http);
-        command.SetAction(parsed => options.RunAsync(parsed, client =>
-        {
-            ClientCommandOptions.SharedClient = client;
-            HttpCommandOptions.Shell = (parsed.GetValue(http), options.AddressesOf(parsed));
-            return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null));
-        }).GetAwaiter().GetResult());
+        command.SetAction(parsed =>
+            options
+                .RunAsync(parsed, client =>
+                {
+                    ClientCommandOptions.SharedClient = client;
+                    HttpCommandOptions.Shell = (parsed.GetValue(http), options.AddressesOf(parsed));
+                    return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null));
+                })
+                .GetAwaiter()
+                .GetResult()
+        );
         return command;
     }
 
@@ -39,17 +49,27 @@ internal static class ShellCommand
     {
         var root = Root();
         var terminal = new Terminal("quorate> ", text => Complete(root, text));
-        if (piped is null) Console.WriteLine("Type help for a list of commands, or exit to quit.");
-        for (int code = 0; ;)
+        if (piped is null)
+            Console.WriteLine("Type help for a list of commands, or exit to quit.");
+        for (int code = 0; ; )
         {
-            if ((piped ?? terminal.Read)() is not { } line) return code;
+            if ((piped ?? terminal.Read)() is not { } line)
+                return code;
             switch (ShellWords.Split(line))
             {
-                case null: code = Program.Fail("unterminated quote: " + line); break;
-                case []: break;
-                case ["exit" or "quit"]: return code;
-                case ["history"]: code = Show(terminal.History); break;
-                case var words: code = Run(root, ShellWords.AsCommand(words)); break;
+                case null:
+                    code = Program.Fail("unterminated quote: " + line);
+                    break;
+                case []:
+                    break;
+                case ["exit" or "quit"]:
+                    return code;
+                case ["history"]:
+                    code = Show(terminal.History);
+                    break;
+                case var words:
+                    code = Run(root, ShellWords.AsCommand(words));
+                    break;
             }
         }
     }
@@ -59,7 +79,8 @@ internal static class ShellCommand
         if (words is [var name, ..] && !HasCommand(root, name) && HasCommand(Program.Root(), name))
             return Program.Fail($"{name} is not available in the shell. Exit the shell and run `quorate {name}`");
         int code = Program.Run(root, words);
-        if (words is ["--help"]) Console.WriteLine(BuiltInHelp);
+        if (words is ["--help"])
+            Console.WriteLine(BuiltInHelp);
         return code;
     }
 
@@ -67,19 +88,36 @@ internal static class ShellCommand
         root.Subcommands.Any(command => command.Name == name || command.Aliases.Contains(name));
 
     /// <summary>Creates the shell's command tree, which contains only commands that contact a running cluster.</summary>
-    private static Command Root() => Program.WithExamples(new Command("quorate", "Commands for a running cluster.")
-    {
-        new System.CommandLine.Help.HelpOption(), MapCommand.Create(), CounterCommand.Create(), LockCommand.Create(),
-            HolderCommand.Create(), QueueCommand.Create(), PrimitiveCommands.List(), PrimitiveCommands.Delete(),
-        MessageCommands.Publish(), MessageCommands.Subscribe(),
-        SessionsCommand.Create(), BreakCommand.Create(),
-        StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(), RingCommand.Create(), TransferCommand.Create(),
-    }, ExamplesOf);
+    private static Command Root() =>
+        Program.WithExamples(
+            new Command("quorate", "Commands for a running cluster.")
+            {
+                new System.CommandLine.Help.HelpOption(),
+                MapCommand.Create(),
+                CounterCommand.Create(),
+                LockCommand.Create(),
+                HolderCommand.Create(),
+                QueueCommand.Create(),
+                PrimitiveCommands.List(),
+                PrimitiveCommands.Delete(),
+                MessageCommands.Publish(),
+                MessageCommands.Subscribe(),
+                SessionsCommand.Create(),
+                BreakCommand.Create(),
+                StatusCommand.Create(),
+                MembersCommand.Create(),
+                GroupsCommand.Create(),
+                RingCommand.Create(),
+                TransferCommand.Create(),
+            },
+            ExamplesOf
+        );
 
     /// <summary>Returns the examples without the program name.</summary>
-    private static IEnumerable<string> ExamplesOf(string path) => path == "quorate"
-        ? ["map put settings color blue", "lock build -- make", "status"]
-        : Examples.Of(path).Select(static line => line.Replace("quorate ", "", StringComparison.Ordinal));
+    private static IEnumerable<string> ExamplesOf(string path) =>
+        path == "quorate"
+            ? ["map put settings color blue", "lock build -- make", "status"]
+            : Examples.Of(path).Select(static line => line.Replace("quorate ", "", StringComparison.Ordinal));
 
     private static IReadOnlyList<string> Complete(Command root, string text)
     {
@@ -89,7 +127,8 @@ internal static class ShellCommand
 
     private static int Show(List<string> history)
     {
-        for (int i = 0; i < history.Count; i++) Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{i + 1,4}  {history[i]}"));
+        for (int i = 0; i < history.Count; i++)
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{i + 1, 4}  {history[i]}"));
         return 0;
     }
 }

@@ -9,7 +9,8 @@ internal static class ShellWords
     public static string[]? Split(string line)
     {
         var words = new List<string>();
-        if (line.TrimStart().StartsWith('#')) return [];
+        if (line.TrimStart().StartsWith('#'))
+            return [];
         var word = new StringBuilder();
         char quote = '\0';
         bool begun = false;
@@ -17,29 +18,36 @@ internal static class ShellWords
         {
             char c = line[i];
             bool escapes = c == '\\' && quote != '\'' && i + 1 < line.Length && (quote == '\0' || line[i + 1] is '"' or '\\');
-            if (escapes) word.Append(line[++i]);
-            else if (quote != '\0' && c == quote) quote = '\0';
-            else if (quote == '\0' && c is ('"' or '\'')) quote = c;
+            if (escapes)
+                word.Append(line[++i]);
+            else if (quote != '\0' && c == quote)
+                quote = '\0';
+            else if (quote == '\0' && c is ('"' or '\''))
+                quote = c;
             else if (quote == '\0' && char.IsWhiteSpace(c))
             {
-                if (begun) words.Add(word.ToString());
+                if (begun)
+                    words.Add(word.ToString());
                 word.Clear();
                 begun = false;
                 continue;
             }
-            else word.Append(c);
+            else
+                word.Append(c);
             begun = true;
         }
-        if (begun) words.Add(word.ToString());
+        if (begun)
+            words.Add(word.ToString());
         return quote == '\0' ? [.. words] : null;
     }
 
     /// <summary>Rewrites the aliases <c>lock acquire</c>, <c>watch map</c> and <c>help</c> to the actual commands.</summary>
-    public static string[] AsCommand(string[] words) => words switch
-    {
-        ["lock", "acquire", not "--", ..] => ["lock", .. words[2..]],
-        ["watch", "map", ..] => ["map", "watch", .. words[2..]],
-        ["help", ..] => [.. words[1..], "--help"],
-        _ => words,
-    };
+    public static string[] AsCommand(string[] words) =>
+        words switch
+        {
+            ["lock", "acquire", not "--", ..] => ["lock", .. words[2..]],
+            ["watch", "map", ..] => ["map", "watch", .. words[2..]],
+            ["help", ..] => [.. words[1..], "--help"],
+            _ => words,
+        };
 }

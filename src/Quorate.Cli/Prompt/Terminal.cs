@@ -19,12 +19,17 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
             {
                 Draw(line);
                 var end = line.Press(Console.ReadKey(intercept: true));
-                if (line.Choices.Count > 0) Console.WriteLine($"\r\n{string.Join("  ", line.Choices)}");
-                if (end == LineEnd.None) continue;
+                if (line.Choices.Count > 0)
+                    Console.WriteLine($"\r\n{string.Join("  ", line.Choices)}");
+                if (end == LineEnd.None)
+                    continue;
                 Console.WriteLine(end == LineEnd.Dropped ? "^C" : "");
-                if (end == LineEnd.Last) return null;
-                if (end == LineEnd.Dropped) line = new LineEdit(History, complete);
-                else return AddToHistory(line.Text);
+                if (end == LineEnd.Last)
+                    return null;
+                if (end == LineEnd.Dropped)
+                    line = new LineEdit(History, complete);
+                else
+                    return AddToHistory(line.Text);
             }
         }
         finally
@@ -35,7 +40,8 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
 
     private string AddToHistory(string line)
     {
-        if (line.Length > 0 && (History.Count == 0 || History[^1] != line)) History.Add(line);
+        if (line.Length > 0 && (History.Count == 0 || History[^1] != line))
+            History.Add(line);
         return line;
     }
 
@@ -43,7 +49,8 @@ internal sealed class Terminal(string prompt, Func<string, IReadOnlyList<string>
     private void Draw(LineEdit line)
     {
         int room = Math.Max((Console.WindowWidth > 0 ? Console.WindowWidth : 80) - prompt.Length - 1, 10);
-        int first = Math.Max(line.Cursor - room + 1, 0), length = Math.Min(line.Text.Length - first, room);
+        int first = Math.Max(line.Cursor - room + 1, 0),
+            length = Math.Min(line.Text.Length - first, room);
         Console.Write($"\r{prompt}{line.Text.Substring(first, length)}{ClearRest}\r\e[{prompt.Length + line.Cursor - first}C");
     }
 }

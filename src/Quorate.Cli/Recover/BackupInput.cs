@@ -14,7 +14,8 @@ internal static class BackupInput
     {
         if (file == "-")
         {
-            return Console.IsInputRedirected ? Console.OpenStandardInput()
+            return Console.IsInputRedirected
+                ? Console.OpenStandardInput()
                 : throw new CommandException("standard input is a terminal. Pipe the backup into the command, or name its file");
         }
         if (Directory.Exists(file))
@@ -36,9 +37,16 @@ internal static class BackupInput
         try
         {
             string path = Path.GetTempFileName();
-            copy = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None, bufferSize: 0,
-                OperatingSystem.IsWindows() ? FileOptions.DeleteOnClose : FileOptions.None);
-            if (!OperatingSystem.IsWindows()) File.Delete(path);
+            copy = new FileStream(
+                path,
+                FileMode.Open,
+                FileAccess.ReadWrite,
+                FileShare.None,
+                bufferSize: 0,
+                OperatingSystem.IsWindows() ? FileOptions.DeleteOnClose : FileOptions.None
+            );
+            if (!OperatingSystem.IsWindows())
+                File.Delete(path);
             pipe.CopyTo(copy);
             copy.Position = 0;
             return copy;
@@ -46,8 +54,11 @@ internal static class BackupInput
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             copy?.Dispose();
-            throw new CommandException($"cannot buffer the backup in {Path.GetTempPath()}: {failure.Message.TrimEnd('.')}. "
-                + "Set TMPDIR to a directory with enough space, or name a file", 1);
+            throw new CommandException(
+                $"cannot buffer the backup in {Path.GetTempPath()}: {failure.Message.TrimEnd('.')}. "
+                    + "Set TMPDIR to a directory with enough space, or name a file",
+                1
+            );
         }
     }
 }

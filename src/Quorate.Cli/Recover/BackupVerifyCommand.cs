@@ -17,13 +17,16 @@ internal static class BackupVerifyCommand
         var json = Flag.Switch("--json", "Print the result as JSON");
         var command = new Command("verify", "Check that a backup can be restored, and show what it contains. No cluster is needed.")
         {
-            file, json,
+            file,
+            json,
         };
         command.SetAction(parsed =>
         {
             var contents = Verify(parsed.GetValue(file)!);
-            if (parsed.GetValue(json)) DataOutput.WriteLine(writer => WriteJson(writer, contents));
-            else Console.WriteLine("The backup is intact.\n" + Describe(contents));
+            if (parsed.GetValue(json))
+                DataOutput.WriteLine(writer => WriteJson(writer, contents));
+            else
+                Console.WriteLine("The backup is intact.\n" + Describe(contents));
             return 0;
         });
         return command;
@@ -32,17 +35,27 @@ internal static class BackupVerifyCommand
     public static string Describe(BackupContents contents)
     {
         int width = contents.Groups.Max(static g => g.Name.Length);
-        var rows = contents.Groups.Select(g => string.Create(CultureInfo.InvariantCulture,
-            $"  {g.Name.PadRight(width)}  {g.Protocol,-14}  {g.Storage,-7}  {g.Partitions,10}  {g.Entries,12:#,0}  {g.Bytes,14:#,0}"));
-        return DataOutput.Sanitize(string.Create(CultureInfo.InvariantCulture, $"""
-              taken    {RecoverText.Time(contents.Header.Time.ToUnixTimeMilliseconds())}
-              cluster  {ClusterIds.Format(contents.Header.ClusterId)}, protocol {contents.Header.Protocol}
-              file     {contents.FileBytes:#,0} bytes
-              znodes   {contents.Znodes:#,0} ({contents.ZnodeBytes:#,0} bytes)
+        var rows = contents.Groups.Select(g =>
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {g.Name.PadRight(width)}  {g.Protocol, -14}  {g.Storage, -7}  {g.Partitions, 10}  {g.Entries, 12:#,0}  {g.Bytes, 14:#,0}"
+            )
+        );
+        return DataOutput.Sanitize(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"""
+                  taken    {RecoverText.Time(contents.Header.Time.ToUnixTimeMilliseconds())}
+                  cluster  {ClusterIds.Format(contents.Header.ClusterId)}, protocol {contents.Header.Protocol}
+                  file     {contents.FileBytes:#,0} bytes
+                  znodes   {contents.Znodes:#,0} ({contents.ZnodeBytes:#,0} bytes)
 
-              {"group".PadRight(width)}  protocol        storage  partitions       entries           bytes
-            {string.Join('\n', rows)}
-            """), "\r\n");
+                  {"group".PadRight(width)}  protocol        storage  partitions       entries           bytes
+                {string.Join('\n', rows)}
+                """
+            ),
+            "\r\n"
+        );
     }
 
     public static void WriteJson(Utf8JsonWriter json, BackupContents contents)

@@ -22,8 +22,10 @@ internal static class PartitionChoice
     {
         var group = survivor.Groups!.Catalog.Groups.FirstOrDefault(g => g.Name == name)
             ?? throw new CommandException(
-                $"--group {name}: the group is unknown to this member. To recover the default group, omit --group");
-        if (LostQuorum.Validate(group) is { } unfit) throw new CommandException($"--group {name}: {unfit}");
+                $"--group {name}: the group is unknown to this member. To recover the default group, omit --group"
+            );
+        if (LostQuorum.Validate(group) is { } unfit)
+            throw new CommandException($"--group {name}: {unfit}");
         var all = survivor.Groups.All.Where(p => p.Group.Name == name).ToList();
         if (numbers.Except(all.Select(static p => p.Row.Number)).ToList() is [var unknown, ..])
             throw new CommandException($"--partition {unknown}: group {name} has no such partition");
@@ -35,9 +37,13 @@ internal static class PartitionChoice
                 ?? (numbers.Length == 0 ? ValidateLastCopy(survivor, partition) : null);
             if (reason is not null && numbers.Length > 0)
                 throw new CommandException($"{head} cannot be recovered: {reason}. Nothing was changed");
-            if (reason is null) chosen.Add(partition);
-            Console.WriteLine(reason is not null ? $"{head} is left unchanged: {reason}"
-                : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}");
+            if (reason is null)
+                chosen.Add(partition);
+            Console.WriteLine(
+                reason is not null
+                    ? $"{head} is left unchanged: {reason}"
+                    : $"{head} has lost its quorum; last write here: {RecoverText.Time(partition.Copy!.Sessions.Table.LogTimeMillis)}"
+            );
         }
         return chosen.Count > 0 ? chosen : throw new CommandException($"no partition of {name} can be recovered here. Nothing was changed");
     }
@@ -45,5 +51,6 @@ internal static class PartitionChoice
     private static string? ValidateLastCopy(Survivor survivor, SurvivingPartition partition) =>
         string.Join(", ", LostQuorum.OtherCopies(survivor, partition).Select(static id => id.Value)) is { Length: > 0 } others
             ? $"it has lost its quorum, but other members ({others}) have a copy too. Writes that exist only in those copies would be "
-                + "lost. To recover from this member's copy anyway, select the partition with --partition" : null;
+                + "lost. To recover from this member's copy anyway, select the partition with --partition"
+            : null;
 }

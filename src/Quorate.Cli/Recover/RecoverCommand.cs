@@ -18,31 +18,56 @@ internal static class RecoverCommand
     public static Command Create()
     {
         var data = Flag.Required<string>("--data", "DIR", "Data directory of a surviving member, which must be stopped");
-        var also = Flag.Optional<string[]>("--also", "DIR",
-            "Data directory of another surviving member; each partition uses the most recent copy. May be repeated");
+        var also = Flag.Optional<string[]>(
+            "--also",
+            "DIR",
+            "Data directory of another surviving member; each partition uses the most recent copy. May be repeated"
+        );
         var empty = Flag.Switch("--begin-empty", "If no copy of a partition survives, restart that partition empty");
         var storage = Flag.Optional<string?>("--storage", "disk|mapped", "Storage level to recover, if DIR contains both");
         var damage = Flag.Switch("--accept-damage", "Continue even if the log is damaged; all entries after the damage are lost");
         var (above, high) = (AboveOption(), HighTokenOption());
-        var group = Flag.Optional<string?>("--group", "NAME",
-            "Recover only this group's partitions that have lost their quorum; the other members keep running");
+        var group = Flag.Optional<string?>(
+            "--group",
+            "NAME",
+            "Recover only this group's partitions that have lost their quorum; the other members keep running"
+        );
         var partition = Flag.Optional<int[]>("--partition", "N", "With --group, recover only this partition. May be repeated");
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
-        var command = new Command("recover", "Recover from the permanent loss of a quorum, or from a copied data directory. Creates a "
-            + "new cluster from the data of one member. Shows what it found before asking for confirmation, and keeps the old data.")
+        var command = new Command(
+            "recover",
+            "Recover from the permanent loss of a quorum, or from a copied data directory. Creates a "
+                + "new cluster from the data of one member. Shows what it found before asking for confirmation, and keeps the old data."
+        )
         {
-            data, also, empty, storage, damage, above, high, group, partition, yes,
+            data,
+            also,
+            empty,
+            storage,
+            damage,
+            above,
+            high,
+            group,
+            partition,
+            yes,
         };
         command.SetAction(parsed =>
         {
-            if (parsed.GetValue(storage) is { } level) CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
+            if (parsed.GetValue(storage) is { } level)
+                CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
             long token = parsed.GetValue(above);
             CheckAbove(token, parsed.GetValue(high));
-            var request = new RecoveryRequest(Path.GetFullPath(parsed.GetValue(data)!),
+            var request = new RecoveryRequest(
+                Path.GetFullPath(parsed.GetValue(data)!),
                 [.. parsed.GetValue(also)!.Select(Path.GetFullPath)],
                 parsed.GetValue(storage) is { } named ? Enum.Parse<StorageLevel>(named, ignoreCase: true) : null,
-                parsed.GetValue(damage), parsed.GetValue(empty), parsed.GetValue(yes), token, parsed.GetValue(group),
-                parsed.GetValue(partition)!);
+                parsed.GetValue(damage),
+                parsed.GetValue(empty),
+                parsed.GetValue(yes),
+                token,
+                parsed.GetValue(group),
+                parsed.GetValue(partition)!
+            );
             try
             {
                 return Run(request);
@@ -55,30 +80,47 @@ internal static class RecoverCommand
         return command;
     }
 
-    internal static Option<long> AboveOption() => Flag.Optional<long>("--above", "TOKEN",
-        "Highest fencing token, version or generated ID in use; new values in every group will be greater");
+    internal static Option<long> AboveOption() =>
+        Flag.Optional<long>(
+            "--above",
+            "TOKEN",
+            "Highest fencing token, version or generated ID in use; new values in every group will be greater"
+        );
 
-    internal static Option<bool> HighTokenOption() => Flag.Switch("--accept-high-token",
-        "Allow an --above value of 2^61 or more; use only if the cluster has issued such a token");
+    internal static Option<bool> HighTokenOption() =>
+        Flag.Switch("--accept-high-token", "Allow an --above value of 2^61 or more; use only if the cluster has issued such a token");
 
     /// <summary>Keeps an estimate from using up the range of tokens, so that a later recovery can still name the real ones.</summary>
     internal static void CheckAbove(long token, bool acceptsHigh)
     {
         if (token is < 0 or > RecoveryEpochs.LargestToken)
-            throw new CommandException($"--above {token}: the value must be from 0 to {RecoveryEpochs.LargestToken}. Pass the highest " +
-                "token in use, not the highest possible one: skipped tokens can never be used again");
+            throw new CommandException(
+                $"--above {token}: the value must be from 0 to {RecoveryEpochs.LargestToken}. Pass the highest "
+                    + "token in use, not the highest possible one: skipped tokens can never be used again"
+            );
         if (token > RecoveryEpochs.LargestEstimate && !acceptsHigh)
-            throw new CommandException($"--above {token}: a value of 2^61 or more leaves few tokens for later recoveries. Pass the " +
-                "highest token in use. If the cluster really issued this token, add --accept-high-token");
+            throw new CommandException(
+                $"--above {token}: a value of 2^61 or more leaves few tokens for later recoveries. Pass the "
+                    + "highest token in use. If the cluster really issued this token, add --accept-high-token"
+            );
     }
 
     private sealed record RecoveryRequest(
-        string Data, string[] Also, StorageLevel? Level, bool AcceptsDamage, bool BeginsEmpty, bool Yes, long Above, string? Group,
-        int[] Partitions);
+        string Data,
+        string[] Also,
+        StorageLevel? Level,
+        bool AcceptsDamage,
+        bool BeginsEmpty,
+        bool Yes,
+        long Above,
+        string? Group,
+        int[] Partitions
+    );
 
     private static int Run(RecoveryRequest request)
     {
-        if (request.Group is null && request.Partitions.Length > 0) throw new CommandException("--partition needs --group");
+        if (request.Group is null && request.Partitions.Length > 0)
+            throw new CommandException("--partition needs --group");
         if (request.Group is not null && (request.Also.Length > 0 || request.BeginsEmpty))
             throw new CommandException("--also and --begin-empty apply only to a new cluster, and cannot be used with --group");
         using var wakeup = new AutoResetEvent(false);
@@ -88,20 +130,30 @@ internal static class RecoverCommand
         var options = Survivor.Find(disk, request.Data, request.Level);
         using var held = MemberStore.Hold(disk, options);
         using var survivor = Read(disk, options, notes);
-        foreach (string directory in request.Also) survivors.Add(disk, directory, survivor, notes);
+        foreach (string directory in request.Also)
+            survivors.Add(disk, directory, survivor, notes);
         Console.WriteLine(RecoverText.Found(survivor));
         string groups = request.Group is null ? GroupsText.Found(survivor.Groups!) : "";
-        if (groups.Length > 0) Console.WriteLine(groups);
+        if (groups.Length > 0)
+            Console.WriteLine(groups);
         if (survivor.Damage.Count > 0 && !request.AcceptsDamage)
-            throw new CommandException(string.Create(CultureInfo.InvariantCulture,
-                $"{survivor.Damage[0]}. Nothing was changed. Try the directory of another member, or pass --accept-damage to discard "
-                + $"the {survivor.DiscardedEntries:#,0} entries from the damage onward"));
-        if (request.Group is not null) return RecoverPartitions(request, survivor, disk, wakeup);
-        if (!request.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing) throw new CommandException(missing);
+            throw new CommandException(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{survivor.Damage[0]}. Nothing was changed. Try the directory of another member, or pass --accept-damage to discard "
+                        + $"the {survivor.DiscardedEntries:#,0} entries from the damage onward"
+                )
+            );
+        if (request.Group is not null)
+            return RecoverPartitions(request, survivor, disk, wakeup);
+        if (!request.BeginsEmpty && GroupsText.Missing(survivor.Groups!) is { Length: > 0 } missing)
+            throw new CommandException(missing);
         Console.WriteLine(RecoverText.Consequences(survivor, request.Above));
-        if (!request.Yes) UserConfirmation.Require("", "nothing was changed");
+        if (!request.Yes)
+            UserConfirmation.Require("", "nothing was changed");
         using var cluster = new NewCluster(survivor, disk, new SystemSeed(), notes, request.Above);
-        while (!cluster.Poll(BootClock.Now())) wakeup.WaitOne(10);
+        while (!cluster.Poll(BootClock.Now()))
+            wakeup.WaitOne(10);
         Console.WriteLine(RecoverText.Done(survivor, cluster));
         return 0;
     }
@@ -110,17 +162,24 @@ internal static class RecoverCommand
     {
         var partitions = PartitionChoice.Of(survivor, request.Group!, request.Partitions);
         Console.WriteLine(PartitionChoice.Consequences);
-        if (!request.Yes) UserConfirmation.Require("", "nothing was changed");
+        if (!request.Yes)
+            UserConfirmation.Require("", "nothing was changed");
         using var recovered = new RecoveredPartitions(survivor, partitions, request.Above, disk, new SystemSeed(), new WarningLog());
-        while (!recovered.Poll(BootClock.Now())) wakeup.WaitOne(10);
+        while (!recovered.Poll(BootClock.Now()))
+            wakeup.WaitOne(10);
         Console.WriteLine($"Done. Start member {survivor.Self.Value} as usual; the other members keep their data directories.");
         Console.WriteLine(RecoverText.AfterPartitions(request.Above));
         return 0;
     }
 
     private static Survivor Read(FileDisk disk, StorageOptions options, WarningLog notes) =>
-        Survivor.Read(disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), notes, new GroupReader(
-            static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
+        Survivor.Read(
+            disk,
+            options,
+            new PartitionStateMachine(views: CatalogedViews.Instance),
+            notes,
+            new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine())
+        );
 
     /// <summary>The survivors that --also names. Their group partitions are read, and their directories are not modified.</summary>
     private sealed class OtherSurvivors : IDisposable
@@ -136,14 +195,17 @@ internal static class RecoverCommand
             if (other.ClusterId != survivor.ClusterId)
                 throw new CommandException($"--also {directory} belongs to a different cluster than {survivor.Storage.DataDirectory}");
             if (other.Position > survivor.Position)
-                Console.Error.WriteLine($"member {other.Self.Value} is more up to date than member {survivor.Self.Value}: consider --data "
-                    + $"{directory} --also {survivor.Storage.DataDirectory}");
+                Console.Error.WriteLine(
+                    $"member {other.Self.Value} is more up to date than member {survivor.Self.Value}: consider --data "
+                        + $"{directory} --also {survivor.Storage.DataDirectory}"
+                );
             survivor.Groups!.Add(other.Groups!);
         }
 
         public void Dispose()
         {
-            while (_open.TryPop(out var open)) open.Dispose();
+            while (_open.TryPop(out var open))
+                open.Dispose();
         }
     }
 
@@ -152,7 +214,8 @@ internal static class RecoverCommand
     {
         public void Log(LogEvent kind, int level, string text)
         {
-            if (level >= 2) Console.Error.WriteLine(text);
+            if (level >= 2)
+                Console.Error.WriteLine(text);
         }
     }
 }

@@ -21,32 +21,50 @@ internal static class RestoreCommand
         var id = Flag.Optional<string?>("--id", "N", "This member's ID, which must be the lowest in --members; default: 1");
         var members = Flag.Optional<string?>("--members", "ID=HOST:PORT,...", "Members of the new cluster; default: only this member");
         var (above, high) = (RecoverCommand.AboveOption(), RecoverCommand.HighTokenOption());
-        var lease = Flag.Optional<int>("--max-lease", "SECONDS",
-            "Longest HTTP lease or session timeout of the old cluster; the new one refuses clients for at least this long");
+        var lease = Flag.Optional<int>(
+            "--max-lease",
+            "SECONDS",
+            "Longest HTTP lease or session timeout of the old cluster; the new one refuses clients for at least this long"
+        );
         var raft = Flag.Switch("--as-raft", "Create a Raft cluster, whichever protocol the backup has; required for pbft");
         var json = Flag.Switch("--json", "Print the result as JSON");
-        var command = new Command("restore", "Create a new cluster from a backup file. Run it at one member only; the others start with "
-            + "empty data directories. It reads the same environment variables as `quorate serve`.")
+        var command = new Command(
+            "restore",
+            "Create a new cluster from a backup file. Run it at one member only; the others start with "
+                + "empty data directories. It reads the same environment variables as `quorate serve`."
+        )
         {
-            file, data, id, members, above, high, lease, raft, json,
+            file,
+            data,
+            id,
+            members,
+            above,
+            high,
+            lease,
+            raft,
+            json,
         };
         var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
             RecoverCommand.CheckAbove(parsed.GetValue(above), parsed.GetValue(high));
-            var flags = new[] { data, id, members }.Where(flag => parsed.GetValue(flag) is not null)
+            var flags = new[] { data, id, members }
+                .Where(flag => parsed.GetValue(flag) is not null)
                 .Select(flag => new GivenSetting(flag.Name[2..], parsed.GetValue(flag)!, flag.Name));
             var settings = sources.Load(parsed, flags);
             if (settings.Zoo is null && parsed.GetValue(data) is null)
                 throw new CommandException("restore needs --data DIR or --zoo-cfg FILE");
             var restore = new ClusterRestore(settings.Valid())
             {
-                Above = parsed.GetValue(above), MaxLeaseMillis = parsed.GetInRange(lease, 0, LongestLeaseSeconds) * 1000,
+                Above = parsed.GetValue(above),
+                MaxLeaseMillis = parsed.GetInRange(lease, 0, LongestLeaseSeconds) * 1000,
                 AsRaft = parsed.GetValue(raft),
             };
             var (contents, cluster) = Run(restore, parsed.GetValue(file)!);
-            if (parsed.GetValue(json)) PrintJson(restore, contents, cluster);
-            else Print(restore, contents, cluster);
+            if (parsed.GetValue(json))
+                PrintJson(restore, contents, cluster);
+            else
+                Print(restore, contents, cluster);
             return 0;
         });
         return command;
@@ -71,8 +89,11 @@ internal static class RestoreCommand
         }
         catch (Exception failure) when (failure is DiskException or IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"cannot restore into {restore.Target.Data}: "
-                + $"{failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}. Fix the cause, and run the command again", 1);
+            throw new CommandException(
+                $"cannot restore into {restore.Target.Data}: "
+                    + $"{failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}. Fix the cause, and run the command again",
+                1
+            );
         }
     }
 
@@ -81,11 +102,17 @@ internal static class RestoreCommand
         var settings = restore.Settings;
         string storage = settings.Storage == "disk" ? "" : " --storage " + settings.Storage;
         string protocol = restore.ProtocolFor(contents) == BootstrapRecord.Raft ? "" : " --protocol " + contents.Header.Protocol;
-        string others = settings.ParseMembers().Count == 1 ? "" : "\nStart the other members with EMPTY data directories:\n"
-            + $"    quorate serve --id N --data DIR --members {settings.Members}{protocol}{storage}";
-        string start = settings.Compatibility.DataDir.Length == 0 ? $"quorate serve --data {restore.Target.Data}{storage}{others}"
-            : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after emptying their quorate directories.";
-        Console.WriteLine($"""
+        string others =
+            settings.ParseMembers().Count == 1
+                ? ""
+                : "\nStart the other members with EMPTY data directories:\n"
+                    + $"    quorate serve --id N --data DIR --members {settings.Members}{protocol}{storage}";
+        string start =
+            settings.Compatibility.DataDir.Length == 0
+                ? $"quorate serve --data {restore.Target.Data}{storage}{others}"
+                : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after emptying their quorate directories.";
+        Console.WriteLine(
+            $"""
             Restored this backup as the new cluster {ClusterIds.Format(cluster)}:
             {BackupVerifyCommand.Describe(contents)}
 
@@ -94,18 +121,20 @@ internal static class RestoreCommand
 
               - Clients are refused until old locks have timed out: for maxSessionTimeout (40 s by default), or --max-lease if longer.
               - {RecoverText.Tokens(restore.Above)}
-            """);
+            """
+        );
         if (contents.Groups.Any(static g => g.Storage == GroupRow.Memory))
             Console.WriteLine("  - Gossip and memory groups are loaded once. A restart loses them until another member has a copy.");
     }
 
-    private static void PrintJson(ClusterRestore restore, BackupContents contents, ulong cluster) => DataOutput.WriteLine(json =>
-    {
-        json.WriteString("cluster", ClusterIds.Format(cluster));
-        json.WriteNumber("id", restore.Settings.Id);
-        json.WriteString("data", restore.Target.Data);
-        json.WriteStartObject("backup");
-        BackupVerifyCommand.WriteJson(json, contents);
-        json.WriteEndObject();
-    });
+    private static void PrintJson(ClusterRestore restore, BackupContents contents, ulong cluster) =>
+        DataOutput.WriteLine(json =>
+        {
+            json.WriteString("cluster", ClusterIds.Format(cluster));
+            json.WriteNumber("id", restore.Settings.Id);
+            json.WriteString("data", restore.Target.Data);
+            json.WriteStartObject("backup");
+            BackupVerifyCommand.WriteJson(json, contents);
+            json.WriteEndObject();
+        });
 }

@@ -10,7 +10,8 @@ internal sealed record LoadedSettings(QuorateOptions Options, ZooConfiguration? 
     /// <summary>Returns the options. Throws <see cref="CommandException"/> with all problems if there are any.</summary>
     public QuorateOptions Valid()
     {
-        if (Problems.Count == 0) return Options;
+        if (Problems.Count == 0)
+            return Options;
         // A misspelled key is often the cause of a problem.
         var unknown = (Zoo?.Entries ?? []).Where(static e => e.Status == ZooStatus.Unknown).Take(5).Select(static e => e.Message);
         throw new CommandException(string.Join("\n  ", Problems.Concat(unknown)));

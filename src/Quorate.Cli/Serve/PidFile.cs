@@ -9,8 +9,10 @@ internal sealed class PidFile(string path) : IDisposable
     /// <summary>Creates the file, or returns null if the path is empty.</summary>
     public static PidFile? Write(string path)
     {
-        if (path.Length == 0) return null;
-        string id = Environment.ProcessId.ToString(CultureInfo.InvariantCulture), part = path + "." + id;
+        if (path.Length == 0)
+            return null;
+        string id = Environment.ProcessId.ToString(CultureInfo.InvariantCulture),
+            part = path + "." + id;
         try
         {
             File.WriteAllText(part, id + "\n");

@@ -11,40 +11,72 @@ internal static class ServeCommand
     /// <summary>The settings that have their own option. All settings can be passed with --set.</summary>
     private static readonly string[] s_flags =
     [
-        "id", "members", "keys", "data", "zookeeper", "http", "peer", "protocol", "election", "totem", "storage",
-        "secureClientPort", "tlsCertificate", "tlsKey", "tlsPassword", "tlsAuthority", "tlsClients", "tlsMembers", "users", "auditLog",
-        "record", "recordSize", "recordKey", "logLevel", "logFormat", "pidFile",
+        "id",
+        "members",
+        "keys",
+        "data",
+        "zookeeper",
+        "http",
+        "peer",
+        "protocol",
+        "election",
+        "totem",
+        "storage",
+        "secureClientPort",
+        "tlsCertificate",
+        "tlsKey",
+        "tlsPassword",
+        "tlsAuthority",
+        "tlsClients",
+        "tlsMembers",
+        "users",
+        "auditLog",
+        "record",
+        "recordSize",
+        "recordKey",
+        "logLevel",
+        "logFormat",
+        "pidFile",
     ];
 
     public static Command Create()
     {
-        var command = new Command("serve", "Run a cluster member. By default it stores data in ./quorate-data, and listens on "
-            + "127.0.0.1:2181 for clients and on 127.0.0.1:8080 for HTTP.");
+        var command = new Command(
+            "serve",
+            "Run a cluster member. By default it stores data in ./quorate-data, and listens on "
+                + "127.0.0.1:2181 for clients and on 127.0.0.1:8080 for HTTP."
+        );
         var flags = new List<(string Key, Option<string?> Option)>();
         foreach (string key in s_flags)
         {
             var setting = Settings.Find(key)!;
             flags.Add((key, Flag.Optional<string?>(FlagOf(key), setting.Value, HelpOf(setting))));
         }
-        var import = Flag.Switch("--import",
-            "Form the cluster from the data and sessions of the stopped ZooKeeper server that --zoo-cfg describes; safe to leave on");
+        var import = Flag.Switch(
+            "--import",
+            "Form the cluster from the data and sessions of the stopped ZooKeeper server that --zoo-cfg describes; safe to leave on"
+        );
         var labels = Settings.Find("labels")!;
         var label = Flag.Repeated("--label", "KEY=VALUE", HelpOf(labels), "--labels");
         var parent = new Option<bool>("--until-input-ends")
         {
-            Description = "Stop when standard input is closed; for members that run as child processes", Hidden = true,
+            Description = "Stop when standard input is closed; for members that run as child processes",
+            Hidden = true,
         };
-        foreach (var (_, option) in flags) command.Options.Add(option);
-        foreach (var option in new Option[] { label, import, parent }) command.Options.Add(option);
+        foreach (var (_, option) in flags)
+            command.Options.Add(option);
+        foreach (var option in new Option[] { label, import, parent })
+            command.Options.Add(option);
         var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
-            var given =
-                flags.Where(f => parsed.GetValue(f.Option) is not null).Select(f => new GivenSetting(f.Key, parsed.GetValue(f.Option)!,
-                f.Option.Name));
+            var given = flags
+                .Where(f => parsed.GetValue(f.Option) is not null)
+                .Select(f => new GivenSetting(f.Key, parsed.GetValue(f.Option)!, f.Option.Name));
             if (parsed.GetValue(label) is { Length: > 0 } said)
                 given = given.Append(new GivenSetting(labels.Name, string.Join(',', said), label.Name));
-            if (parsed.GetValue(import)) given = given.Append(new GivenSetting("import", "true", import.Name));
+            if (parsed.GetValue(import))
+                given = given.Append(new GivenSetting("import", "true", import.Name));
             var settings = sources.Load(parsed, given).Valid();
             return Server.Run(settings, parsed.GetValue(parent));
         });
@@ -58,5 +90,9 @@ internal static class ServeCommand
         "--" + string.Concat(setting.Select(c => char.IsAsciiLetterUpper(c) ? "-" + char.ToLowerInvariant(c) : c.ToString()));
 
     public static IEnumerable<KeyValuePair<string, string>> Environment() =>
-        System.Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(e => new KeyValuePair<string, string>((string)e.Key, (string?)e.Value ?? "")).OrderBy(e => e.Key, StringComparer.Ordinal);
+        System
+            .Environment.GetEnvironmentVariables()
+            .Cast<DictionaryEntry>()
+            .Select(e => new KeyValuePair<string, string>((string)e.Key, (string?)e.Value ?? ""))
+            .OrderBy(e => e.Key, StringComparer.Ordinal);
 }

@@ -25,39 +25,51 @@ internal sealed class ServeLog(QuorateOptions options) : ILogger
         _ => LogLevel.Information,
     };
 
-    public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= _min;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?,
-        string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
-        if (IsEnabled(logLevel)) Write(state is LogState note ? note.At : DateTimeOffset.UtcNow, logLevel, eventId,
-            formatter(state, exception));
+        if (IsEnabled(logLevel))
+            Write(state is LogState note ? note.At : DateTimeOffset.UtcNow, logLevel, eventId, formatter(state, exception));
     }
 
     /// <summary>Writes the line that scripts wait for, at any log level. In the text format it has no prefix.</summary>
     public void Ready(string text)
     {
-        if (options.LogFormat == "json") Write(DateTimeOffset.UtcNow, LogLevel.Information, new EventId((int)LogEvent.Serving, "Ready"),
-            text);
-        else Output.Line(text);
+        if (options.LogFormat == "json")
+            Write(DateTimeOffset.UtcNow, LogLevel.Information, new EventId((int)LogEvent.Serving, "Ready"), text);
+        else
+            Output.Line(text);
     }
 
     private void Write(DateTimeOffset at, LogLevel logLevel, EventId eventId, string text)
     {
-        string level =
-            logLevel switch { LogLevel.Debug or LogLevel.Trace => "debug", LogLevel.Information => "info", LogLevel.Warning => "warn",
-            _ => "error" };
+        string level = logLevel switch
+        {
+            LogLevel.Debug or LogLevel.Trace => "debug",
+            LogLevel.Information => "info",
+            LogLevel.Warning => "warn",
+            _ => "error",
+        };
         string time = at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        Output.Line(options.LogFormat == "json" ? Json(time, level, eventId, text) : $"{time} {level,-5} {Printable(text)}");
+        Output.Line(options.LogFormat == "json" ? Json(time, level, eventId, text) : $"{time} {level, -5} {Printable(text)}");
     }
 
     /// <summary>Returns the text as one line, with control characters escaped: it may contain names that any client can choose.</summary>
     internal static string Printable(string text)
     {
         text = text.ReplaceLineEndings(" ");
-        return !text.Any(IsControl) ? text
+        return !text.Any(IsControl)
+            ? text
             : string.Concat(text.Select(static c => IsControl(c) ? "\\u" + ((int)c).ToString("x4", CultureInfo.InvariantCulture) : $"{c}"));
     }
 

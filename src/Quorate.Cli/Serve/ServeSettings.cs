@@ -14,14 +14,25 @@ internal static class ServeSettings
     public static QuorateOptions Defaults => new() { Http = "127.0.0.1:8080", HttpChanges = "anyone" };
 
     /// <summary>Reads and validates the settings. Throws <see cref="CommandException"/> if they are invalid.</summary>
-    public static QuorateOptions Read(string? configFile, IEnumerable<KeyValuePair<string, string>> environment, IEnumerable<string> sets,
-        IEnumerable<GivenSetting> flags, string? zooCfg = null) => Load(configFile, environment, sets, flags, zooCfg).Valid();
+    public static QuorateOptions Read(
+        string? configFile,
+        IEnumerable<KeyValuePair<string, string>> environment,
+        IEnumerable<string> sets,
+        IEnumerable<GivenSetting> flags,
+        string? zooCfg = null
+    ) => Load(configFile, environment, sets, flags, zooCfg).Valid();
 
     /// <summary>Reads the settings and collects their problems. Throws <see cref="CommandException"/> if a source is unreadable.</summary>
-    public static LoadedSettings Load(string? configFile, IEnumerable<KeyValuePair<string, string>> environment, IEnumerable<string> sets,
-        IEnumerable<GivenSetting> flags, string? zooCfg)
+    public static LoadedSettings Load(
+        string? configFile,
+        IEnumerable<KeyValuePair<string, string>> environment,
+        IEnumerable<string> sets,
+        IEnumerable<GivenSetting> flags,
+        string? zooCfg
+    )
     {
-        if (zooCfg is "") throw new CommandException("--zoo-cfg: the value is empty; specify ZooKeeper's configuration file");
+        if (zooCfg is "")
+            throw new CommandException("--zoo-cfg: the value is empty; specify ZooKeeper's configuration file");
         var options = Defaults;
         var variables = environment.ToDictionary();
         var image = new ImageVariables(variables);
@@ -31,14 +42,19 @@ internal static class ServeSettings
         {
             var layers = new Layers(configFile, configFile is null or "" ? null : ReadFile(configFile), [.. sets], [.. flags]);
             var chosen = variables.Where(variable => !image.IsOwnDefault(variable)).ToArray();
-            bool hasFile = zooCfg is not (null or "" or "none"), hasVariables = zooCfg is null or "" && image.DescribesServer;
+            bool hasFile = zooCfg is not (null or "" or "none"),
+                hasVariables = zooCfg is null or "" && image.DescribesServer;
             string? conflict = hasVariables ? FindOwnCluster(layers, variables, chosen) : null;
-            var zoo = hasFile || (hasVariables && conflict is null)
-                ? new ZooLayer(hasFile ? zooCfg : image.MountedFile, variables, options) : null;
+            var zoo =
+                hasFile || (hasVariables && conflict is null)
+                    ? new ZooLayer(hasFile ? zooCfg : image.MountedFile, variables, options)
+                    : null;
             zoo?.Apply();
             var reader = layers.Apply(options, zoo is null ? variables : chosen);
-            if (conflict is not null) reader.Add($"{image.MountedFile ?? ImageVariables.Origin}: ignored, because {conflict}");
-            if (zooCfg is "") reader.Add($"{EnvironmentSettings.ZooCfg} is empty, so it is ignored");
+            if (conflict is not null)
+                reader.Add($"{image.MountedFile ?? ImageVariables.Origin}: ignored, because {conflict}");
+            if (zooCfg is "")
+                reader.Add($"{EnvironmentSettings.ZooCfg} is empty, so it is ignored");
             zoo?.Conclude(reader);
             // Otherwise the HTTP port would bypass the permissions of the client port.
             bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
@@ -46,13 +62,16 @@ internal static class ServeSettings
                 options.HttpChanges = Hosting.AuthenticationSettings.DefaultHttpChanges(options);
             if (RestoreDirectory.MemberIn(options.Data) is var (id, protocol))
             {
-                if (!reader.IsGiven("id")) options.Id = id;
-                if (!reader.IsGiven("protocol")) options.Protocol = protocol;
+                if (!reader.IsGiven("id"))
+                    options.Id = id;
+                if (!reader.IsGiven("protocol"))
+                    options.Protocol = protocol;
             }
             reader.Finish();
             List<string> problems = [.. zoo?.Zoo.Problems ?? []];
             bool isPortReported = problems.Count > 0 && options is { ZooKeeper: "none", SecureClientPort: "" };
-            if (!isPortReported && reader.FindError(name => zoo?.Zoo.SourceOf(name)) is { } wrong) problems.Add(wrong);
+            if (!isPortReported && reader.FindError(name => zoo?.Zoo.SourceOf(name)) is { } wrong)
+                problems.Add(wrong);
             return new LoadedSettings(options, zoo?.Zoo, problems);
         }
         catch (QuorateConfigurationException error)
@@ -65,7 +84,8 @@ internal static class ServeSettings
     public static GivenSetting Parse(string set)
     {
         int equals = set.IndexOf('=', StringComparison.Ordinal);
-        if (equals > 0) return new GivenSetting(set[..equals].Trim(), set[(equals + 1)..], "--set");
+        if (equals > 0)
+            return new GivenSetting(set[..equals].Trim(), set[(equals + 1)..], "--set");
         // What follows the name may be a password.
         string name = string.Concat(set.TakeWhile(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'));
         throw new CommandException($"--set {name}{(name == set ? "" : "...")}: must be KEY=VALUE, as in --set tickTime=500");
@@ -100,7 +120,8 @@ internal static class ServeSettings
         public SettingsReader Apply(QuorateOptions options, IEnumerable<KeyValuePair<string, string>> variables)
         {
             var reader = new SettingsReader(options);
-            if (ConfigFile is "") reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty, so no settings file is read");
+            if (ConfigFile is "")
+                reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty, so no settings file is read");
             else if (ConfigFile is not null)
             {
                 var (inside, outside) = JsonSettings.Read(Json!, ConfigFile);
@@ -108,7 +129,8 @@ internal static class ServeSettings
                 reader.Ignore(outside);
             }
             reader.Apply(EnvironmentSettings.Of(variables), isOurs: false);
-            foreach (string set in Sets) reader.Apply([Parse(set)]);
+            foreach (string set in Sets)
+                reader.Apply([Parse(set)]);
             reader.Apply(Flags);
             return reader;
         }

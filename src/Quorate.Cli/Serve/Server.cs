@@ -24,7 +24,8 @@ internal static class Server
     public static int Run(QuorateOptions options, bool untilInputEnds)
     {
         using var interrupt = new Interrupt();
-        if (untilInputEnds) StopWhenInputCloses(interrupt);
+        if (untilInputEnds)
+            StopWhenInputCloses(interrupt);
         return RunAsync(options, interrupt).GetAwaiter().GetResult();
     }
 
@@ -35,9 +36,11 @@ internal static class Server
         {
             options.Notices = given;
             var ended = await RunOnceAsync(options, interrupt);
-            if (ended is null) return 0;
+            if (ended is null)
+                return 0;
             bool beginsAnew = ended is DiskException { Failure: DiskFailure.OlderCopy } && !interrupt.Token.IsCancellationRequested;
-            if (!beginsAnew) return Program.Fail(ended.Message.ReplaceLineEndings(" "), 1);
+            if (!beginsAnew)
+                return Program.Fail(ended.Message.ReplaceLineEndings(" "), 1);
         }
     }
 
@@ -48,10 +51,12 @@ internal static class Server
     {
         var stop = interrupt.Token;
         var http = options.Http is "" or "none" ? (HttpEndpoint?)null : HttpEndpoint.Parse(options.Http, out _);
-        if (http is { } address && Listening.Refusal("http", address.Address) is { } refusal) throw new CommandException(refusal);
+        if (http is { } address && Listening.Refusal("http", address.Address) is { } refusal)
+            throw new CommandException(refusal);
         MonitoringPorts.Check(options);
         var certificates = http is { Tls: true } ? ReadCertificates(options) : null;
-        using var reload = certificates is null ? null
+        using var reload = certificates is null
+            ? null
             : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
         var log = new ServeLog(options);
         var member = Create(options, log);
@@ -61,7 +66,8 @@ internal static class Server
         MemberRunner.Of(member).ImportCancellation = stop;
         using var pid = PidFile.Write(options.PidFile);
         // The HTTP server starts in parallel with the member.
-        var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, events), CancellationToken.None)
+        var opening = http is { } at
+            ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, events), CancellationToken.None)
             : null;
         var interrupted = Task.Delay(Timeout.Infinite, stop);
         HttpServer? httpServer = null;
@@ -70,11 +76,13 @@ internal static class Server
         try
         {
             // The member advertises its HTTP address, so port 0 must be bound first.
-            if (http is { } where) member.Http = where.Address.Port == 0 ? (await opening!).Bound : where.ToString();
+            if (http is { } where)
+                member.Http = where.Address.Port == 0 ? (await opening!).Bound : where.ToString();
             member.Start();
             OperatorKey.Prepare(options);
             httpServer = opening is null ? null : await opening;
-            if (monitoring is not null) await monitoring.StartAsync();
+            if (monitoring is not null)
+                await monitoring.StartAsync();
             await Task.WhenAny(member.Ready, member.Ended, interrupted);
             if (member.Ready.IsCompleted && !stop.IsCancellationRequested)
                 log.Ready(ReadyLine(options, member, httpServer) + monitoring?.Bound);
@@ -94,7 +102,8 @@ internal static class Server
         }
         finally
         {
-            if (stop.IsCancellationRequested) lifecycle.Stopping(interrupt.Reason);
+            if (stop.IsCancellationRequested)
+                lifecycle.Stopping(interrupt.Reason);
             var closing = monitoring?.DisposeAsync().AsTask() ?? Task.CompletedTask;
             ended = await StopAsync(member, httpServer ?? await OpenedAsync(opening));
             await closing;
@@ -130,7 +139,8 @@ internal static class Server
     /// <summary>Returns the HTTP server that a failed start left open, or null if the server itself failed to start.</summary>
     private static async Task<HttpServer?> OpenedAsync(Task<HttpServer>? opening)
     {
-        if (opening is null) return null;
+        if (opening is null)
+            return null;
         await Task.WhenAny(opening);
         return opening.IsCompletedSuccessfully ? opening.Result : null;
     }
@@ -140,17 +150,23 @@ internal static class Server
         var stopped = member.StopAsync();
         if (await Task.WhenAny(stopped, Task.Delay(s_stopTimeout)) != stopped)
             return new TimeoutException("the member did not stop in time; all acknowledged writes are on disk");
-        if (httpServer is not null) await httpServer.DisposeAsync();
+        if (httpServer is not null)
+            await httpServer.DisposeAsync();
         await member.DisposeAsync();
         return await member.Ended;
     }
 
     /// <summary>Stops the member when standard input is closed, so that it does not outlive its parent process.</summary>
-    private static void StopWhenInputCloses(Interrupt interrupt) => new Thread(() =>
-    {
-        byte[] drop = new byte[256];
-        using var input = Console.OpenStandardInput();
-        while (input.Read(drop) > 0) { }
-        interrupt.Raise("the parent process exited");
-    }) { IsBackground = true, Name = "input" }.Start();
+    private static void StopWhenInputCloses(Interrupt interrupt) =>
+        new Thread(() =>
+        {
+            byte[] drop = new byte[256];
+            using var input = Console.OpenStandardInput();
+            while (input.Read(drop) > 0) { }
+            interrupt.Raise("the parent process exited");
+        })
+        {
+            IsBackground = true,
+            Name = "input",
+        }.Start();
 }

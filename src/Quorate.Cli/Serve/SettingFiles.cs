@@ -19,22 +19,30 @@ internal sealed class SettingFiles : IEventLog
     public static IReadOnlyList<string> Check(QuorateOptions options)
     {
         var room = new WindowCapacity(
-            options.EntryBytes, options.EntryBytes, options.SegmentBytes, WindowCapacity.ShrinksWith(options.Protocol));
+            options.EntryBytes,
+            options.EntryBytes,
+            options.SegmentBytes,
+            WindowCapacity.ShrinksWith(options.Protocol)
+        );
         bool hasLog = GroupProtocol.Names.Contains(options.Protocol) && !options.IsRingAlone;
-        if (hasLog && room.Validate(options.ParseMembers().Count) is { } tooSmall) throw new CommandException(tooSmall);
+        if (hasLog && room.Validate(options.ParseMembers().Count) is { } tooSmall)
+            throw new CommandException(tooSmall);
         var notes = new SettingFiles();
         try
         {
             MemberTls.Open(options, notes)?.CheckOwnName();
-            if (options.Users.Length > 0) _ = new UsersFile(options.Users, notes, static action => action());
+            if (options.Users.Length > 0)
+                _ = new UsersFile(options.Users, notes, static action => action());
             _ = AuthenticationSettings.Open(options, notes);
-            if (options.Keys.Length > 0) _ = KeyedIdentity.ReadGroup(options);
+            if (options.Keys.Length > 0)
+                _ = KeyedIdentity.ReadGroup(options);
         }
         catch (QuorateConfigurationException wrong)
         {
             throw new CommandException(wrong.Message);
         }
-        if (options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase)) _ = OfHttps(options);
+        if (options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase))
+            _ = OfHttps(options);
         string? folder = options.AuditLog.Length > 0 ? Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) : null;
         if (folder is not null && !AuditLog.IsInDataDirectory(options) && !Directory.Exists(folder))
             throw new CommandException($"auditLog: the directory {folder} does not exist: create it, or name another file");
@@ -68,6 +76,7 @@ internal sealed class SettingFiles : IEventLog
 
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        if (level >= 2) _warnings.Add(text);
+        if (level >= 2)
+            _warnings.Add(text);
     }
 }

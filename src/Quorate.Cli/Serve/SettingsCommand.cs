@@ -14,15 +14,23 @@ internal static class SettingsCommand
     {
         var word = new Argument<string?>("WORD")
         {
-            Description = "Show only settings whose name or description contains this word", Arity = ArgumentArity.ZeroOrOne,
+            Description = "Show only settings whose name or description contains this word",
+            Arity = ArgumentArity.ZeroOrOne,
         };
         var import = Flag.Switch("--import", "Check the settings as for `serve --import`; nothing is imported");
         var json = Flag.Switch("--json", "Print the result as JSON");
         var markdown = new Option<bool>("--markdown") { Description = "Print the settings table of the documentation", Hidden = true };
-        var command = new Command("settings",
+        var command = new Command(
+            "settings",
             "List all settings and their effective values. The values are those that `serve` would use in the current environment. "
-            + "With --zoo-cfg, show how each line is understood, and exit with 2 if `serve` would refuse the configuration.")
-            { word, import, json, markdown };
+                + "With --zoo-cfg, show how each line is understood, and exit with 2 if `serve` would refuse the configuration."
+        )
+        {
+            word,
+            import,
+            json,
+            markdown,
+        };
         var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
@@ -32,15 +40,18 @@ internal static class SettingsCommand
                 return 0;
             }
             var loaded = sources.Load(parsed, parsed.GetValue(import) ? [new GivenSetting("import", "true", import.Name)] : []);
-            if (loaded.Zoo is not null || parsed.GetValue(json)) return Report(loaded, parsed.GetValue(word) ?? "", parsed.GetValue(json));
+            if (loaded.Zoo is not null || parsed.GetValue(json))
+                return Report(loaded, parsed.GetValue(word) ?? "", parsed.GetValue(json));
             var options = loaded.Valid();
             var warnings = sources.IsGiven(parsed) ? SettingFiles.Check(options) : [];
             var table = new Table().Border(TableBorder.None).AddColumns("setting", "value", "format", "description");
             foreach (var setting in Settings.All.Where(s => Has(s, parsed.GetValue(word) ?? "")))
                 table.AddRow([.. new[] { setting.Name, setting.Show(options), setting.Value, setting.About }.Select(Markup.Escape)]);
-            if (table.Rows.Count == 0) throw new CommandException($"no setting matches '{parsed.GetValue(word)}'", 1);
+            if (table.Rows.Count == 0)
+                throw new CommandException($"no setting matches '{parsed.GetValue(word)}'", 1);
             AnsiConsole.Write(table);
-            foreach (string line in options.Notices.Select(static n => n.Text).Concat(warnings)) Console.WriteLine(line);
+            foreach (string line in options.Notices.Select(static n => n.Text).Concat(warnings))
+                Console.WriteLine(line);
             return 0;
         });
         return command;
@@ -52,7 +63,8 @@ internal static class SettingsCommand
         var page = new StringBuilder("| setting | default | what it is for |\n|---|---|---|\n");
         foreach (var setting in Settings.All)
         {
-            string value = setting.Get(ServeSettings.Defaults), about = setting.About + FormatHint(setting);
+            string value = setting.Get(ServeSettings.Defaults),
+                about = setting.About + FormatHint(setting);
             page.Append(CultureInfo.InvariantCulture, $"| {setting.Name} | {(value.Length > 0 ? $"`{value}`" : "none")} | ");
             page.Append(about.Replace("|", "\\|", StringComparison.Ordinal)).Append(" |\n");
         }
@@ -79,26 +91,34 @@ internal static class SettingsCommand
             }
             catch (Exception error) when (error is CommandException or QuorateConfigurationException)
             {
-                if (!problems.Contains(error.Message)) problems.Add(error.Message);
+                if (!problems.Contains(error.Message))
+                    problems.Add(error.Message);
             }
         }
         var lines = (loaded.Zoo?.Entries ?? []).Where(line => line.Name.Contains(word, StringComparison.OrdinalIgnoreCase));
-        var shown = Settings.All.Where(s => word.Length > 0 ? Has(s, word)
-            : isJson || s.Name is "id" or "zookeeper" or "tickTime" || s.Get(options) != s.Get(ServeSettings.Defaults));
+        var shown = Settings.All.Where(s =>
+            word.Length > 0
+                ? Has(s, word)
+                : isJson || s.Name is "id" or "zookeeper" or "tickTime" || s.Get(options) != s.Get(ServeSettings.Defaults)
+        );
         var report = new SettingsReport(loaded with { Problems = problems }, [.. lines], [.. shown], [.. warnings]);
-        if (isJson) report.PrintJson();
-        else report.Print();
-        foreach (string problem in problems) Program.Fail(problem);
+        if (isJson)
+            report.PrintJson();
+        else
+            report.Print();
+        foreach (string problem in problems)
+            Program.Fail(problem);
         return problems.Count == 0 ? 0 : Program.UsageError;
     }
 
-    private static string FormatHint(Setting setting) => setting.Value switch
-    {
-        "MS" => " (milliseconds, or with a unit, as in 2s or 5min)",
-        "BYTES" => " (bytes, or with a unit, as in 64MiB)",
-        var value when value.Contains('|', StringComparison.Ordinal) => $" (`{value}`)",
-        _ => "",
-    };
+    private static string FormatHint(Setting setting) =>
+        setting.Value switch
+        {
+            "MS" => " (milliseconds, or with a unit, as in 2s or 5min)",
+            "BYTES" => " (bytes, or with a unit, as in 64MiB)",
+            var value when value.Contains('|', StringComparison.Ordinal) => $" (`{value}`)",
+            _ => "",
+        };
 
     private static bool Has(Setting setting, string word) =>
         setting.Name.Contains(word, StringComparison.OrdinalIgnoreCase) || setting.About.Contains(word, StringComparison.OrdinalIgnoreCase);

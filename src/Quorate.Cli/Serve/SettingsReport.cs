@@ -17,29 +17,41 @@ internal sealed record SettingsReport(LoadedSettings Loaded, ZooEntry[] Lines, S
             Console.WriteLine(file.Key + ":");
             foreach (var line in file)
             {
-                string number = line.Source[file.Key.Length..].Split(' ')[^1], text = $"{line.Name}={line.ShownValue}";
-                Console.WriteLine(ZooEntry.Printable($"{number,4}  {StatusOf(line),-10}  {text,-44}  {line.Meaning}"));
+                string number = line.Source[file.Key.Length..].Split(' ')[^1],
+                    text = $"{line.Name}={line.ShownValue}";
+                Console.WriteLine(ZooEntry.Printable($"{number, 4}  {StatusOf(line), -10}  {text, -44}  {line.Meaning}"));
             }
         }
         Console.WriteLine("\nResulting settings:");
-        foreach (var setting in Shown) Console.WriteLine(ZooEntry.Printable($"  {setting.Name}={setting.Show(Loaded.Options)}"));
+        foreach (var setting in Shown)
+            Console.WriteLine(ZooEntry.Printable($"  {setting.Name}={setting.Show(Loaded.Options)}"));
         Console.WriteLine();
-        foreach (string warning in Warnings) Console.WriteLine("warning: " + warning);
-        if (Loaded.Problems.Count == 0) Console.WriteLine("`quorate serve` accepts this configuration.");
+        foreach (string warning in Warnings)
+            Console.WriteLine("warning: " + warning);
+        if (Loaded.Problems.Count == 0)
+            Console.WriteLine("`quorate serve` accepts this configuration.");
     }
 
-    public void PrintJson() => Console.WriteLine(new JsonObject
-    {
-        ["valid"] = Loaded.Problems.Count == 0,
-        ["lines"] = new JsonArray([.. Lines.Select(static line => new JsonObject
-        {
-            ["source"] = line.Source, ["key"] = line.Name, ["value"] = line.ShownValue, ["status"] = StatusOf(line),
-            ["meaning"] = line.Meaning,
-        })]),
-        ["settings"] = new JsonObject(Shown.Select(s => KeyValuePair.Create(s.Name, (JsonNode?)s.Show(Loaded.Options)))),
-        ["warnings"] = new JsonArray([.. Warnings.Select(static text => (JsonNode?)text)]),
-        ["problems"] = new JsonArray([.. Loaded.Problems.Select(static text => (JsonNode?)text)]),
-    }.ToJsonString(s_json));
+    public void PrintJson() =>
+        Console.WriteLine(
+            new JsonObject
+            {
+                ["valid"] = Loaded.Problems.Count == 0,
+                ["lines"] = new JsonArray([
+                    .. Lines.Select(static line => new JsonObject
+                    {
+                        ["source"] = line.Source,
+                        ["key"] = line.Name,
+                        ["value"] = line.ShownValue,
+                        ["status"] = StatusOf(line),
+                        ["meaning"] = line.Meaning,
+                    }),
+                ]),
+                ["settings"] = new JsonObject(Shown.Select(s => KeyValuePair.Create(s.Name, (JsonNode?)s.Show(Loaded.Options)))),
+                ["warnings"] = new JsonArray([.. Warnings.Select(static text => (JsonNode?)text)]),
+                ["problems"] = new JsonArray([.. Loaded.Problems.Select(static text => (JsonNode?)text)]),
+            }.ToJsonString(s_json)
+        );
 
     private static string StatusOf(ZooEntry line) =>
         line.Status == ZooStatus.NoEffect ? "no effect" : line.Status.ToString().ToLowerInvariant();

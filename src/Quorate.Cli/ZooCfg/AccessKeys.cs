@@ -3,13 +3,17 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>Applies the keys for authentication, ACLs and auditing.</summary>
 internal static class AccessKeys
 {
-    private const string Providers = "org.apache.zookeeper.server.auth.", Sasl = Providers + "SASLAuthenticationProvider";
+    private const string Providers = "org.apache.zookeeper.server.auth.",
+        Sasl = Providers + "SASLAuthenticationProvider";
 
     public static void Apply(ZooConfiguration zoo)
     {
-        if (zoo[ZooKeys.Jaas] is { } jaas) zoo.Set("jaasFile", JaasPath(jaas.Value), jaas.Key);
-        zoo.Options.Compatibility.JavaProperties = zoo.Entries.Where(static e => e.IsOption)
-            .GroupBy(static e => e.Name[2..]).ToDictionary(static same => same.Key, static same => same.Last().Value);
+        if (zoo[ZooKeys.Jaas] is { } jaas)
+            zoo.Set("jaasFile", JaasPath(jaas.Value), jaas.Key);
+        zoo.Options.Compatibility.JavaProperties = zoo
+            .Entries.Where(static e => e.IsOption)
+            .GroupBy(static e => e.Name[2..])
+            .ToDictionary(static same => same.Key, static same => same.Last().Value);
         zoo.Copy("sasl.serverconfig", "jaasSection");
         zoo.Copy("SASLAuthenticationProvider.superPassword", "saslSuperPassword");
         zoo.Copy("X509AuthenticationProvider.superUser", "x509SuperUser");
@@ -19,13 +23,16 @@ internal static class AccessKeys
         zoo.Set("checkAcls", zoo["skipACL"]?.Value != "yes", "skipACL");
         if (zoo["skipACL"] is { Value: not ("yes" or "no" or "false") } skip)
             skip.Mark(ZooStatus.NoEffect, "ACLs are checked, as in ZooKeeper, because the value is not 'yes'", isWarning: true);
-        if (zoo.Flag("audit.enable")) zoo.Set("auditLog", "audit.log", "audit.enable");
+        if (zoo.Flag("audit.enable"))
+            zoo.Set("auditLog", "audit.log", "audit.enable");
         ApplySuperUsers(zoo);
         ApplyRequiredSchemes(zoo);
         foreach (var provider in zoo.WithPrefix("authProvider."))
         {
-            if (provider.Value == Sasl) zoo.Set("saslAcls", true, provider.Key);
-            else if (provider.Value == Providers + "X509AuthenticationProvider") zoo.Set("x509", true, provider.Key);
+            if (provider.Value == Sasl)
+                zoo.Set("saslAcls", true, provider.Key);
+            else if (provider.Value == Providers + "X509AuthenticationProvider")
+                zoo.Set("x509", true, provider.Key);
             else if (provider.Value is not ("" or Providers + "DigestAuthenticationProvider" or Providers + "IPAuthenticationProvider"))
                 provider.Refuse($"the Java class '{provider.Value}' cannot be loaded; use the sasl, x509, digest or ip scheme instead");
         }
@@ -35,9 +42,12 @@ internal static class AccessKeys
     public static void Conclude(ZooConfiguration zoo, SettingsReader higher)
     {
         var options = zoo.Options;
-        if (options.AuditLog.Length > 0 && !higher.IsGiven("auditLog")) options.AuditLog = Path.Join(options.Data, options.AuditLog);
-        if (options.Compatibility.JaasFile.Length > 0) return;
-        zoo.WithPrefix("authProvider.").FirstOrDefault(static e => e.Value == Sasl)
+        if (options.AuditLog.Length > 0 && !higher.IsGiven("auditLog"))
+            options.AuditLog = Path.Join(options.Data, options.AuditLog);
+        if (options.Compatibility.JaasFile.Length > 0)
+            return;
+        zoo.WithPrefix("authProvider.")
+            .FirstOrDefault(static e => e.Value == Sasl)
             ?.Warn($"no client can log in with SASL, because there is no JAAS file; add -D{ZooKeys.Jaas}=FILE to SERVER_JVMFLAGS");
     }
 
@@ -45,7 +55,8 @@ internal static class AccessKeys
     private static string JaasPath(string value)
     {
         string path = value.TrimStart('=');
-        if (!path.StartsWith("file:", StringComparison.Ordinal)) return path;
+        if (!path.StartsWith("file:", StringComparison.Ordinal))
+            return path;
         return Uri.TryCreate(path, UriKind.Absolute, out var url) ? url.LocalPath : Uri.UnescapeDataString(path["file:".Length..]);
     }
 
@@ -55,16 +66,25 @@ internal static class AccessKeys
         // ZooKeeper compares the whole value, so splitting it would grant privileges that ZooKeeper did not.
         foreach (var list in users.Where(static e => SettingValues.SplitList(e.Value) is not [var only] || only != e.Value))
             list.Mark(ZooStatus.NoEffect, "the value is not one user name; for several users, add superUser.1 and so on", isWarning: true);
-        zoo.Set("saslSuperUsers", string.Join(',', users.Where(static e => e.Status == ZooStatus.Honored).Select(static e => e.Value)),
-            [.. users.Select(static e => e.Key)]);
+        zoo.Set(
+            "saslSuperUsers",
+            string.Join(',', users.Where(static e => e.Status == ZooStatus.Honored).Select(static e => e.Value)),
+            [.. users.Select(static e => e.Key)]
+        );
     }
 
     private static void ApplyRequiredSchemes(ZooConfiguration zoo)
     {
-        const string sasl = "sessionRequireClientSASLAuth", enabled = "enforce.auth.enabled", schemes = "enforce.auth.schemes";
-        if (zoo.Flag(sasl)) zoo.Set("requiredAuthSchemes", "sasl", sasl, enabled, schemes);
-        else if (!zoo.Flag(enabled)) zoo.Ignore(schemes, $"{enabled} is not true");
-        else if (zoo[schemes] is { } list && list.Value.Any(char.IsLetter)) zoo.Set("requiredAuthSchemes", list.Value, enabled, schemes);
-        else zoo[enabled]!.Refuse($"no scheme is listed; set {schemes}");
+        const string sasl = "sessionRequireClientSASLAuth",
+            enabled = "enforce.auth.enabled",
+            schemes = "enforce.auth.schemes";
+        if (zoo.Flag(sasl))
+            zoo.Set("requiredAuthSchemes", "sasl", sasl, enabled, schemes);
+        else if (!zoo.Flag(enabled))
+            zoo.Ignore(schemes, $"{enabled} is not true");
+        else if (zoo[schemes] is { } list && list.Value.Any(char.IsLetter))
+            zoo.Set("requiredAuthSchemes", list.Value, enabled, schemes);
+        else
+            zoo[enabled]!.Refuse($"no scheme is listed; set {schemes}");
     }
 }

@@ -12,7 +12,8 @@ internal static class ConfigText
     /// <param name="encoding">The encoding of a file that is not marked as UTF-16.</param>
     public static string Read(string path, Encoding encoding)
     {
-        if (Directory.Exists(path)) throw new CommandException($"cannot read {path}: it is a directory; specify a file");
+        if (Directory.Exists(path))
+            throw new CommandException($"cannot read {path}: it is a directory; specify a file");
         try
         {
             using var file = File.OpenRead(path);

@@ -25,7 +25,8 @@ internal static class DirectoryKeys
     {
         var options = zoo.Options;
         string earlier = Path.Join(options.Compatibility.DataDir, Subdirectory);
-        if (higher.IsGiven("data") || zoo["dataLogDir"] is not { } log || earlier == options.Data || !IsInUse(earlier)) return;
+        if (higher.IsGiven("data") || zoo["dataLogDir"] is not { } log || earlier == options.Data || !IsInUse(earlier))
+            return;
         if (!IsInUse(options.Data))
         {
             log.Warn($"the data stays in {earlier}; to use this directory, stop the member and move that one to {options.Data}");
@@ -60,23 +61,27 @@ internal static class DirectoryKeys
     private static string DirectoryOf(ZooEntry entry)
     {
         string path = PathOf(entry);
-        string? surprise = entry.RawValue.Replace(@"\\", "", StringComparison.Ordinal).Contains('\\', StringComparison.Ordinal)
+        string? surprise =
+            entry.RawValue.Replace(@"\\", "", StringComparison.Ordinal).Contains('\\', StringComparison.Ordinal)
                 ? "a single backslash begins an escape"
             : entry.Value.AsSpan().ContainsAny("#\"$") ? "comments, quotes and variables are part of the value"
             : !entry.RawValue.All(char.IsAscii) ? "the file is read as ISO 8859-1"
             : !Path.IsPathRooted(entry.Value) ? "a relative path starts at the working directory"
             : null;
         entry.Mark(ZooStatus.Honored, $"ZooKeeper's files are in {path}");
-        if (surprise is not null) entry.Warn($"the directory is '{path}', because {surprise}, as in ZooKeeper");
+        if (surprise is not null)
+            entry.Warn($"the directory is '{path}', because {surprise}, as in ZooKeeper");
         return path;
     }
 
     /// <summary>Resolves the symbolic links in the path of an existing directory.</summary>
     private static string Resolve(string path)
     {
-        if (Path.GetDirectoryName(path) is not { } parent) return path;
+        if (Path.GetDirectoryName(path) is not { } parent)
+            return path;
         string resolved = Path.Join(Resolve(parent), Path.GetFileName(path));
         return new DirectoryInfo(resolved).LinkTarget is { } target
-            ? Resolve(Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, Path.GetDirectoryName(resolved)!))) : resolved;
+            ? Resolve(Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, Path.GetDirectoryName(resolved)!)))
+            : resolved;
     }
 }

@@ -21,12 +21,14 @@ internal static class JavaProperties
             string line = lines[i].TrimStart(s_blanks);
             if (logical.Length == 0)
             {
-                if (line is "" or ['#' or '!', ..]) continue;
+                if (line is "" or ['#' or '!', ..])
+                    continue;
                 first = i + 1;
             }
             bool continues = (line.Length - line.TrimEnd('\\').Length) % 2 == 1;
             logical.Append(continues ? line[..^1] : line);
-            if (logical.Length == 0 || (continues && i + 1 < lines.Length)) continue;
+            if (logical.Length == 0 || (continues && i + 1 < lines.Length))
+                continue;
             yield return Split(logical.ToString(), sourceOf(first));
             logical.Clear();
         }
@@ -35,12 +37,16 @@ internal static class JavaProperties
     private static ZooEntry Split(string line, string source)
     {
         int end = 0;
-        while (end < line.Length && line[end] is not ('=' or ':' or ' ' or '\t' or '\f')) end += line[end] == '\\' ? 2 : 1;
+        while (end < line.Length && line[end] is not ('=' or ':' or ' ' or '\t' or '\f'))
+            end += line[end] == '\\' ? 2 : 1;
         string rest = line[end..].TrimStart(s_blanks);
-        if (rest is ['=' or ':', ..]) rest = rest[1..];
-        string? key = Unescape(line[..end]), value = Unescape(rest);
+        if (rest is ['=' or ':', ..])
+            rest = rest[1..];
+        string? key = Unescape(line[..end]),
+            value = Unescape(rest);
         var entry = new ZooEntry(key ?? line[..end], value ?? "", source) { RawValue = rest };
-        if (key is null || value is null) entry.Refuse(@"\u must be followed by four hexadecimal digits; write a backslash as \\");
+        if (key is null || value is null)
+            entry.Refuse(@"\u must be followed by four hexadecimal digits; write a backslash as \\");
         return entry;
     }
 
@@ -49,12 +55,25 @@ internal static class JavaProperties
         var plain = new StringBuilder(text.Length);
         for (int i = 0; i < text.Length; i++)
         {
-            if (text[i] != '\\') plain.Append(text[i]);
-            else if (text[++i] != 'u') plain.Append(text[i] switch { 't' => '\t', 'n' => '\n', 'r' => '\r', 'f' => '\f', var c => c });
+            if (text[i] != '\\')
+                plain.Append(text[i]);
+            else if (text[++i] != 'u')
+                plain.Append(
+                    text[i] switch
+                    {
+                        't' => '\t',
+                        'n' => '\n',
+                        'r' => '\r',
+                        'f' => '\f',
+                        var c => c,
+                    }
+                );
             else
             {
-                if (i + 4 >= text.Length
-                    || !ushort.TryParse(text.AsSpan(i + 1, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code))
+                if (
+                    i + 4 >= text.Length
+                    || !ushort.TryParse(text.AsSpan(i + 1, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var code)
+                )
                     return null;
                 plain.Append((char)code);
                 i += 4;

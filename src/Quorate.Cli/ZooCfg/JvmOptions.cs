@@ -5,7 +5,15 @@ internal static class JvmOptions
 {
     /// <summary>The variables that hold options, in increasing precedence.</summary>
     public static readonly string[] Variables =
-        ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_OPTS", "JAVA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"];
+    [
+        "JAVA_TOOL_OPTIONS",
+        "JDK_JAVA_OPTIONS",
+        "KAFKA_OPTS",
+        "JAVA_OPTS",
+        "SERVER_JVMFLAGS",
+        "JVMFLAGS",
+        "_JAVA_OPTIONS",
+    ];
 
     private static readonly string[] s_scripts = ["environment", "zookeeper-env.sh", "java.env"];
 
@@ -13,10 +21,11 @@ internal static class JvmOptions
 
     /// <summary>Splits a variable into words. Removes the quotes around the value or a word, which an env file leaves in place.</summary>
     public static string[] Split(string value) =>
-    [
-        .. ConfigText.Words(value.AsSpan().Count('"') + value.AsSpan().Count('\'') == 2 ? SettingValues.Unquote(value) : value)
-            .Select(static word => SettingValues.Unquote(word).TrimStart(ShellLexer.Unset[0], '"', '\'')),
-    ];
+        [
+            .. ConfigText
+                .Words(value.AsSpan().Count('"') + value.AsSpan().Count('\'') == 2 ? SettingValues.Unquote(value) : value)
+                .Select(static word => SettingValues.Unquote(word).TrimStart(ShellLexer.Unset[0], '"', '\'')),
+        ];
 
     /// <summary>Adds the options of the environment and of the scripts in a directory. The lines of zoo.cfg must be added first.</summary>
     public static void Read(ZooConfiguration configuration, Dictionary<string, string> environment, string? directory)
@@ -27,8 +36,10 @@ internal static class JvmOptions
         {
             values["ZOOCFGDIR"] = directory;
             var scripts = s_scripts.Select(name => Path.Join(directory, name));
-            if (directory.StartsWith("/etc/zookeeper/", StringComparison.Ordinal)) scripts = scripts.Append("/etc/default/zookeeper");
-            foreach (string script in scripts.Where(File.Exists)) configuration.Try(() => shell.Read(script));
+            if (directory.StartsWith("/etc/zookeeper/", StringComparison.Ordinal))
+                scripts = scripts.Append("/etc/default/zookeeper");
+            foreach (string script in scripts.Where(File.Exists))
+                configuration.Try(() => shell.Read(script));
         }
         var inherited = WordsOf(environment);
         var final = WordsOf(values);
@@ -36,13 +47,17 @@ internal static class JvmOptions
         foreach (var (word, variable) in inherited.Except(final).Concat(final).Reverse().DistinctBy(static o => o.Word).Reverse())
         {
             string source = inherited.Contains((word, variable)) ? variable : shell.SourceOf(word) ?? variable;
-            if (IsOption(word)) configuration.Add(Parse(word, source));
-            else RefuseIfOpaque(configuration, word, source);
+            if (IsOption(word))
+                configuration.Add(Parse(word, source));
+            else
+                RefuseIfOpaque(configuration, word, source);
         }
         foreach (string word in shell.Candidates.Except(inherited.Concat(final).Select(static o => o.Word)))
         {
-            if (IsOption(word)) configuration.AddUncertain(Parse(word, shell.SourceOf(word)!));
-            else RefuseIfOpaque(configuration, word, shell.SourceOf(word)!);
+            if (IsOption(word))
+                configuration.AddUncertain(Parse(word, shell.SourceOf(word)!));
+            else
+                RefuseIfOpaque(configuration, word, shell.SourceOf(word)!);
         }
     }
 
@@ -57,11 +72,16 @@ internal static class JvmOptions
 
     private static void RefuseIfOpaque(ZooConfiguration configuration, string word, string source)
     {
-        if (word.StartsWith('@') || word.StartsWith(ShellLexer.Computed[0])
-            || word.StartsWith("-XX:VMOptionsFile", StringComparison.Ordinal))
+        if (
+            word.StartsWith('@')
+            || word.StartsWith(ShellLexer.Computed[0])
+            || word.StartsWith("-XX:VMOptionsFile", StringComparison.Ordinal)
+        )
         {
-            configuration.Refuse($"{source}: JVM options come from a command or an argument file, so a security setting could be "
-                + "missed; write the options themselves there");
+            configuration.Refuse(
+                $"{source}: JVM options come from a command or an argument file, so a security setting could be "
+                    + "missed; write the options themselves there"
+            );
         }
     }
 }

@@ -3,7 +3,8 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>Applies the addresses of the client ports, the AdminServer and the Prometheus port.</summary>
 internal static class PortKeys
 {
-    private const string AllInterfaces = "0.0.0.0", Metrics = "org.apache.zookeeper.metrics.";
+    private const string AllInterfaces = "0.0.0.0",
+        Metrics = "org.apache.zookeeper.metrics.";
 
     public static void Apply(ZooConfiguration zoo, ServerLine? own)
     {
@@ -31,8 +32,12 @@ internal static class PortKeys
         if (options is { ZooKeeper: "none", SecureClientPort: "" } && zoo["clientPort"] is null)
             zoo.Refuse($"{zoo.Origin}: there is no client port; set clientPort, or end this server's line with ;PORT");
         RefuseSharedPorts(zoo);
-        if (Quorate.Http.HttpEndpoint.Parse(options.Http, out _) is not { } http
-            || Address.Parse(options.Compatibility.AdminServer, out _) is not { } admin || !Overlap(admin, http.Address)) return;
+        if (
+            Quorate.Http.HttpEndpoint.Parse(options.Http, out _) is not { } http
+            || Address.Parse(options.Compatibility.AdminServer, out _) is not { } admin
+            || !Overlap(admin, http.Address)
+        )
+            return;
         higher.Add($"the AdminServer is disabled, because 'http' uses its port {admin.Port}; change http or admin.serverPort");
         options.Compatibility.AdminServer = "";
     }
@@ -55,9 +60,15 @@ internal static class PortKeys
     private static bool IsWildcard(Address address) => address.Host is AllInterfaces or "::";
 
     /// <summary>Compares two addresses without resolving names, because two names can refer to one host.</summary>
-    private static bool Contradicts(Address given, Address listed) => given.Port != listed.Port
-        || (!IsWildcard(given) && !IsWildcard(listed) && System.Net.IPAddress.TryParse(given.Host, out var first)
-            && System.Net.IPAddress.TryParse(listed.Host, out var second) && !first.Equals(second));
+    private static bool Contradicts(Address given, Address listed) =>
+        given.Port != listed.Port
+        || (
+            !IsWildcard(given)
+            && !IsWildcard(listed)
+            && System.Net.IPAddress.TryParse(given.Host, out var first)
+            && System.Net.IPAddress.TryParse(listed.Host, out var second)
+            && !first.Equals(second)
+        );
 
     private static void ApplyAdminServer(ZooConfiguration zoo)
     {
@@ -68,7 +79,8 @@ internal static class PortKeys
             zoo.Ignore("admin.", "the AdminServer is disabled", except: static e => e.Key == enable);
             return;
         }
-        if (zoo[enable] is { IsTrue: false } unclear) unclear.Warn("the AdminServer is enabled, because the value is not 'false'");
+        if (zoo[enable] is { IsTrue: false } unclear)
+            unclear.Warn("the AdminServer is enabled, because the value is not 'false'");
         var address = AddressOf(zoo, "admin.serverAddress", "admin.serverPort", 8080)!.Value;
         zoo.Set("adminServer", address, enable, "admin.serverAddress", "admin.serverPort");
         zoo.Copy("admin.commandURL", "adminServerPath");
@@ -76,7 +88,8 @@ internal static class PortKeys
 
     private static void ApplyMetrics(ZooConfiguration zoo)
     {
-        const string host = "metricsProvider.httpHost", port = "metricsProvider.httpPort";
+        const string host = "metricsProvider.httpHost",
+            port = "metricsProvider.httpPort";
         var provider = zoo["metricsProvider.className"];
         if (provider?.Value == Metrics + "prometheus.PrometheusMetricsProvider")
         {
@@ -93,13 +106,18 @@ internal static class PortKeys
         var host = zoo[hostKey];
         if ((zoo.Number(portKey, 0, ushort.MaxValue) ?? defaultPort) is not { } port)
         {
-            if (zoo[portKey] is null) host?.Refuse($"{portKey} is not set; add it, or remove this line");
+            if (zoo[portKey] is null)
+                host?.Refuse($"{portKey} is not set; add it, or remove this line");
             return null;
         }
         // Java resolves an empty host name to the loopback address.
-        string name = host is null ? AllInterfaces : host.Value.Length == 0 ? "127.0.0.1" : host.Value.Trim('[', ']');
+        string name =
+            host is null ? AllInterfaces
+            : host.Value.Length == 0 ? "127.0.0.1"
+            : host.Value.Trim('[', ']');
         var address = new Address(name, (int)port);
-        if (Address.Parse(address.ToString(), out _) is null) host!.Refuse($"'{host.Value}' is not a host name or an IP address");
+        if (Address.Parse(address.ToString(), out _) is null)
+            host!.Refuse($"'{host.Value}' is not a host name or an IP address");
         return address;
     }
 }

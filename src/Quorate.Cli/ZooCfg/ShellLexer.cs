@@ -14,7 +14,8 @@ internal sealed partial class ShellLexer(string text, Func<string, string?> valu
     public const string Unset = "\uE001";
 
     private const string Operators = "\n;&|()";
-    private int _at, _counted;
+    private int _at,
+        _counted;
 
     /// <summary>Gets the line on which the latest token begins.</summary>
     public int Line { get; private set; } = 1;
@@ -27,16 +28,21 @@ internal sealed partial class ShellLexer(string text, Func<string, string?> valu
         _at += Space().Match(text, _at).Length;
         Line += text.AsSpan(_counted, _at - _counted).Count('\n');
         _counted = _at;
-        if (_at == text.Length) return null;
-        if (Operators.Contains(text[_at], StringComparison.Ordinal)) return (text[_at++].ToString(), true);
+        if (_at == text.Length)
+            return null;
+        if (Operators.Contains(text[_at], StringComparison.Ordinal))
+            return (text[_at++].ToString(), true);
         var word = new StringBuilder();
         bool isQuoted = false;
         while (_at < text.Length && (isQuoted || !(Operators + " \t").Contains(text[_at], StringComparison.Ordinal)))
         {
             char c = text[_at++];
-            if (c == '"') isQuoted = !isQuoted;
-            else word.Append(Piece(c, isQuoted));
-            if (word.Length > ConfigText.MaxBytes) throw new FormatException("a value is larger than 1 MiB");
+            if (c == '"')
+                isQuoted = !isQuoted;
+            else
+                word.Append(Piece(c, isQuoted));
+            if (word.Length > ConfigText.MaxBytes)
+                throw new FormatException("a value is larger than 1 MiB");
         }
         return isQuoted ? throw new FormatException("the closing \" is missing") : (word.ToString(), false);
     }
@@ -45,34 +51,43 @@ internal sealed partial class ShellLexer(string text, Func<string, string?> valu
     {
         switch (c)
         {
-            case '\'' when !isQuoted: return Until('\'', '\'');
+            case '\'' when !isQuoted:
+                return Until('\'', '\'');
             case '`':
                 Until('`', '`');
                 return Computed;
             case '\\' when _at < text.Length:
                 char escaped = text[_at++];
-                return escaped == '\n' ? "" : isQuoted && escaped is not ('$' or '`' or '"' or '\\') ? "\\" + escaped : escaped.ToString();
+                return escaped == '\n' ? ""
+                    : isQuoted && escaped is not ('$' or '`' or '"' or '\\') ? "\\" + escaped
+                    : escaped.ToString();
             case '$' when _at < text.Length && text[_at] is '(' or '{':
-                if (text[_at++] == '{') return Expand(Until('{', '}'));
+                if (text[_at++] == '{')
+                    return Expand(Until('{', '}'));
                 Until('(', ')');
                 return Computed;
             case '$' when Name().Match(text, _at) is { Success: true } name:
                 _at += name.Length;
                 return valueOf(name.Value) ?? Unset;
-            case '$' when !isQuoted: return Computed;
-            default: return c.ToString();
+            case '$' when !isQuoted:
+                return Computed;
+            default:
+                return c.ToString();
         }
     }
 
     /// <summary>Expands NAME, NAME:-DEFAULT and NAME:+ALTERNATIVE, with or without the colon.</summary>
     private string Expand(string expression)
     {
-        if (Expansion().Match(expression) is not { Success: true } parts) return $"{Computed} {expression.Split('=', 2)[^1].Trim('"')}";
+        if (Expansion().Match(expression) is not { Success: true } parts)
+            return $"{Computed} {expression.Split('=', 2)[^1].Trim('"')}";
         string? value = valueOf(parts.Groups["name"].Value);
-        if (!parts.Groups["sign"].Success) return value ?? Unset;
+        if (!parts.Groups["sign"].Success)
+            return value ?? Unset;
         bool isSet = value is not null && (value.Length > 0 || !parts.Groups["colon"].Success);
         string other = new ShellLexer($"\"{parts.Groups["other"].Value.Replace("\"", "", StringComparison.Ordinal)}\"", valueOf)
-            .Next()!.Value.Text;
+            .Next()!
+            .Value.Text;
         return parts.Groups["sign"].Value == "-" ? (isSet ? value! : other) : (isSet ? other : "");
     }
 
@@ -81,8 +96,12 @@ internal sealed partial class ShellLexer(string text, Func<string, string?> valu
         const int maxDepth = 16;
         for (int start = _at, depth = 1; _at < text.Length && depth <= maxDepth; _at++)
         {
-            depth += text[_at] == close ? -1 : text[_at] == open ? 1 : 0;
-            if (depth == 0) return text[start.._at++];
+            depth +=
+                text[_at] == close ? -1
+                : text[_at] == open ? 1
+                : 0;
+            if (depth == 0)
+                return text[start.._at++];
         }
         throw new FormatException($"the closing {close} is missing");
     }

@@ -26,8 +26,10 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
     /// <summary>Reads a script. Throws <see cref="CommandException"/> if it cannot be understood.</summary>
     public void Read(string path, bool isConditional = false)
     {
-        if (isConditional && !File.Exists(path)) return;
-        if (++_files > MaxFiles) throw new CommandException($"cannot read {path}: the scripts include more than {MaxFiles} files");
+        if (isConditional && !File.Exists(path))
+            return;
+        if (++_files > MaxFiles)
+            throw new CommandException($"cannot read {path}: the scripts include more than {MaxFiles} files");
         var lexer = new ShellLexer(ConfigText.Read(path, Encoding.UTF8).ReplaceLineEndings("\n"), ValueOf);
         try
         {
@@ -42,7 +44,8 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
     private void ReadCommands(ShellLexer lexer, string path, int depth)
     {
         string? command = null;
-        bool isChained = false, hasWords = false;
+        bool isChained = false,
+            hasWords = false;
         int parentheses = 0;
         while (lexer.Next() is var (word, isOperator))
         {
@@ -50,13 +53,22 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
             string source = $"{path} line {lexer.Line}";
             if (isOperator)
             {
-                parentheses = Math.Max(0, parentheses + (word == "(" ? 1 : word == ")" ? -1 : 0));
+                parentheses = Math.Max(
+                    0,
+                    parentheses
+                        + (
+                            word == "(" ? 1
+                            : word == ")" ? -1
+                            : 0
+                        )
+                );
                 isChained = word is "&" or "|" || (isChained && !hasWords);
                 command = null;
             }
             else if (word == "{" || (command is null && word is "if" or "case" or "for" or "while" or "until" or "return" or "exit"))
                 depth++;
-            else if (command is null && word is "fi" or "esac" or "done" or "}") depth--;
+            else if (command is null && word is "fi" or "esac" or "done" or "}")
+                depth--;
             else if (command is null or "export" or "declare" or "readonly" && Assignment().Match(word) is { Success: true } parts)
             {
                 string name = parts.Groups["name"].Value;
@@ -64,7 +76,8 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
             }
             else if (command is "." or "source")
                 Read(ShellLexer.IsKnown(word) ? word : throw new FormatException("write the included file's full path"), isConditional);
-            else if (command is "unset") Assign(word, "", source, isConditional);
+            else if (command is "unset")
+                Assign(word, "", source, isConditional);
             else if (command is "read" or "mapfile" or "readarray" && !JvmOptions.IsOption(word))
                 Assign(word, ShellLexer.Computed, source, isConditional);
             else if (word is not ("then" or "else" or "do"))
@@ -82,8 +95,10 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
         string[] words = Record(value, source);
         bool isForServer = JvmOptions.Variables.Contains(name);
         // What looks like a later assignment may be none, as in a here-document, so replaced options are kept too.
-        if (name != "CLIENT_JVMFLAGS") _candidates.AddRange(words.Where(word => isForServer || JvmOptions.IsOption(word)));
-        if (!isConditional) values[name] = value;
+        if (name != "CLIENT_JVMFLAGS")
+            _candidates.AddRange(words.Where(word => isForServer || JvmOptions.IsOption(word)));
+        if (!isConditional)
+            values[name] = value;
         else if (!isForServer)
             values[name] = value.Contains(ShellLexer.Computed, StringComparison.Ordinal) ? ShellLexer.Computed : ShellLexer.Unset;
     }
@@ -93,8 +108,10 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
         string[] words = JvmOptions.Split(value);
         foreach (string word in words)
         {
-            if (JvmOptions.IsOption(word)) _sources.TryAdd(word, source);
-            else _sources[word] = source;
+            if (JvmOptions.IsOption(word))
+                _sources.TryAdd(word, source);
+            else
+                _sources[word] = source;
         }
         return words;
     }

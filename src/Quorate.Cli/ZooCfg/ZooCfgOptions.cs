@@ -7,17 +7,24 @@ namespace Quorate.Cli.ZooCfg;
 /// <summary>The options with which a command reads a member's settings as <c>serve</c> does.</summary>
 internal sealed class ZooCfgOptions
 {
-    private readonly Option<string?> _zooCfg = Flag.Optional<string?>("--zoo-cfg", "FILE",
-        $"ZooKeeper's configuration file, which all other settings override; default: {EnvironmentSettings.ZooCfg}");
+    private readonly Option<string?> _zooCfg = Flag.Optional<string?>(
+        "--zoo-cfg",
+        "FILE",
+        $"ZooKeeper's configuration file, which all other settings override; default: {EnvironmentSettings.ZooCfg}"
+    );
 
     private readonly Option<string?> _config = Flag.Optional<string?>("--config", "FILE", "JSON settings file");
 
-    private readonly Option<string[]> _set = Flag.Repeated("--set", "KEY=VALUE",
-        "Set any setting listed by `quorate settings`; if a key is repeated, the last value wins");
+    private readonly Option<string[]> _set = Flag.Repeated(
+        "--set",
+        "KEY=VALUE",
+        "Set any setting listed by `quorate settings`; if a key is repeated, the last value wins"
+    );
 
     public ZooCfgOptions(Command command)
     {
-        foreach (var option in new Option[] { _zooCfg, _config, _set }) command.Options.Add(option);
+        foreach (var option in new Option[] { _zooCfg, _config, _set })
+            command.Options.Add(option);
     }
 
     /// <summary>Returns whether the command line has any of these options.</summary>
@@ -35,6 +42,12 @@ internal sealed class ZooCfgOptions
         return loaded.Options;
     }
 
-    public LoadedSettings Load(ParseResult parsed, IEnumerable<GivenSetting> flags) => ServeSettings.Load(
-        parsed.GetValue(_config), ServeCommand.Environment(), parsed.GetValue(_set) ?? [], flags, parsed.GetValue(_zooCfg));
+    public LoadedSettings Load(ParseResult parsed, IEnumerable<GivenSetting> flags) =>
+        ServeSettings.Load(
+            parsed.GetValue(_config),
+            ServeCommand.Environment(),
+            parsed.GetValue(_set) ?? [],
+            flags,
+            parsed.GetValue(_zooCfg)
+        );
 }

@@ -53,7 +53,8 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
     public void Add(ZooEntry entry)
     {
         _entries.Add(entry);
-        if (!Classify(entry)) return;
+        if (!Classify(entry))
+            return;
         var (winner, loser) = (entry, this[entry.Key]);
         if (loser is { IsOption: false } && entry.Name.StartsWith(ZooEntry.PropertyPrefix, StringComparison.Ordinal))
             (winner, loser) = (loser, winner);
@@ -64,12 +65,16 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
     /// <summary>Adds an option that a script mentions, but may or may not pass to the server.</summary>
     public void AddUncertain(ZooEntry entry)
     {
-        if (!Classify(entry) || entry.Row!.Kind == ZooKeyKind.NoEffect) return;
+        if (!Classify(entry) || entry.Row!.Kind == ZooKeyKind.NoEffect)
+            return;
         _entries.Add(entry);
-        const string reason = "the script is not run, so it is unknown whether this option applies; "
+        const string reason =
+            "the script is not run, so it is unknown whether this option applies; "
             + "put it into SERVER_JVMFLAGS without a condition, or remove it";
-        if (this[entry.Key] is { IsOption: false } line) entry.Mark(ZooStatus.Overridden, $"replaced by {line.Source}");
-        else entry.Mark(entry.Row.Protects ? ZooStatus.Refused : ZooStatus.NoEffect, reason, isWarning: true);
+        if (this[entry.Key] is { IsOption: false } line)
+            entry.Mark(ZooStatus.Overridden, $"replaced by {line.Source}");
+        else
+            entry.Mark(entry.Row.Protects ? ZooStatus.Refused : ZooStatus.NoEffect, reason, isWarning: true);
     }
 
     /// <summary>Assigns one of Quorate's settings, and records which keys determine it.</summary>
@@ -79,13 +84,15 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
         // Settings remove one pair of quotes, and quotes in zoo.cfg are part of the value.
         if (setting.Put(Options, string.Create(CultureInfo.InvariantCulture, $"\"{value}\"")) is { } wrong)
             Refuse($"{name} ({Origin}): the value {wrong}");
-        foreach (var entry in keys.Select(key => this[key]).OfType<ZooEntry>()) _assigned.Add((entry, setting));
+        foreach (var entry in keys.Select(key => this[key]).OfType<ZooEntry>())
+            _assigned.Add((entry, setting));
     }
 
     /// <summary>Assigns the value of a key to a setting, if the key is present.</summary>
     public void Copy(string key, string setting)
     {
-        if (this[key] is { } entry) Set(setting, entry.Value, key);
+        if (this[key] is { } entry)
+            Set(setting, entry.Value, key);
     }
 
     /// <summary>Records that the keys with a prefix are not used.</summary>
@@ -98,23 +105,32 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
     /// <summary>Reads a Boolean. ZooKeeper rejects other words for its main keys, and takes them as false for the rest.</summary>
     public bool Flag(string key, bool fallback = false)
     {
-        if (this[key] is not { } entry) return fallback;
-        if (entry.IsTrue || entry.IsFalse) return entry.IsTrue;
-        if (entry.Row!.Scope == ZooKeyScope.File) entry.Refuse(Invalid(entry, "true or false"));
-        else entry.Warn(Invalid(entry, "true or false") + "; it counts as false, as in ZooKeeper");
+        if (this[key] is not { } entry)
+            return fallback;
+        if (entry.IsTrue || entry.IsFalse)
+            return entry.IsTrue;
+        if (entry.Row!.Scope == ZooKeyScope.File)
+            entry.Refuse(Invalid(entry, "true or false"));
+        else
+            entry.Warn(Invalid(entry, "true or false") + "; it counts as false, as in ZooKeeper");
         return false;
     }
 
     /// <summary>Reads a number. A Java property may be hexadecimal or octal, and is ignored with a warning if it is invalid.</summary>
     public long? Number(string key, long min = int.MinValue, long max = int.MaxValue)
     {
-        if (this[key] is not { } entry) return null;
+        if (this[key] is not { } entry)
+            return null;
         bool isStrict = entry.Row!.Scope == ZooKeyScope.File;
         long? number = isStrict ? JavaNumbers.Parse(entry.Value) : JavaNumbers.Decode(entry.Value);
-        if (number >= min && number <= max) return number;
-        if (number is not null) entry.Refuse(Invalid(entry, $"a number from {min} to {max}"));
-        else if (isStrict) entry.Refuse(Invalid(entry, "a number"));
-        else entry.Mark(ZooStatus.NoEffect, Invalid(entry, "a number") + "; the default applies, as in ZooKeeper", isWarning: true);
+        if (number >= min && number <= max)
+            return number;
+        if (number is not null)
+            entry.Refuse(Invalid(entry, $"a number from {min} to {max}"));
+        else if (isStrict)
+            entry.Refuse(Invalid(entry, "a number"));
+        else
+            entry.Mark(ZooStatus.NoEffect, Invalid(entry, "a number") + "; the default applies, as in ZooKeeper", isWarning: true);
         return null;
     }
 
@@ -124,13 +140,17 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
         foreach (var (entry, setting) in _assigned.Where(static a => a.Entry.Status == ZooStatus.Honored))
         {
             string result = $"{setting.Name}={setting.Show(Options)}";
-            if (higher.IsGiven(setting.Name)) entry.Mark(ZooStatus.Overridden, $"replaced by Quorate's setting {result}");
-            else if (!entry.IsWarning) entry.Mark(ZooStatus.Honored, result);
+            if (higher.IsGiven(setting.Name))
+                entry.Mark(ZooStatus.Overridden, $"replaced by Quorate's setting {result}");
+            else if (!entry.IsWarning)
+                entry.Mark(ZooStatus.Honored, result);
         }
         foreach (var entry in _effective.Values)
         {
-            if (entry.Row!.Refuses?.Invoke(entry, Options) == true) entry.Refuse(entry.Row.About);
-            else if (entry.Row.Warns?.Invoke(entry) == true) entry.Warn("no effect: " + entry.Row.About);
+            if (entry.Row!.Refuses?.Invoke(entry, Options) == true)
+                entry.Refuse(entry.Row.About);
+            else if (entry.Row.Warns?.Invoke(entry) == true)
+                entry.Warn("no effect: " + entry.Row.About);
             else if (entry.Row.Kind == ZooKeyKind.Honored && entry.IsOption && !ShellLexer.IsKnown(entry.Value))
                 entry.Refuse("the value depends on a command, a condition or an unset variable; write the value itself");
             else if (entry is { Status: ZooStatus.Honored, Row.Scope: ZooKeyScope.Jvm } && entry.Name != "-D" + entry.Key)
@@ -138,11 +158,13 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
         }
         var notices = _entries.Where(static e => e.IsWarning).Select(static e => new SettingNotice(2, e.Message)).ToList();
         string[] unused = [.. _entries.Where(static e => e is { Status: ZooStatus.NoEffect, IsWarning: false }).Select(static e => e.Name)];
-        if (unused.Length > 0) notices.Add(new SettingNotice(1, $"{Origin}: no effect in Quorate: {string.Join(", ", unused.Distinct())}"));
+        if (unused.Length > 0)
+            notices.Add(new SettingNotice(1, $"{Origin}: no effect in Quorate: {string.Join(", ", unused.Distinct())}"));
         return notices;
     }
 
-    private static string Invalid(ZooEntry entry, string expected) => $"'{entry.ShownValue}' is not {expected}"
+    private static string Invalid(ZooEntry entry, string expected) =>
+        $"'{entry.ShownValue}' is not {expected}"
         + (entry.Value.Contains('#', StringComparison.Ordinal) ? " (a comment needs a line of its own)" : "");
 
     /// <summary>Finds the entry's row, and returns whether the entry is one that ZooKeeper reads.</summary>
@@ -153,20 +175,29 @@ internal sealed class ZooConfiguration(string origin, QuorateOptions options)
         if (row is null)
         {
             string? near = ZooKeys.Suggest(entry.Key);
-            string hint = near is not null ? $"; did you mean {near}?"
-                : Settings.Find(entry.Key) is { } own ? $"; for Quorate's setting, use --set {own.Name}=VALUE" : "";
-            if (isBare && near is null) entry.Mark(ZooStatus.NoEffect, "an option of the JVM or of a Java library");
-            else entry.Mark(ZooStatus.Unknown, "ignored, because it is not a ZooKeeper setting" + hint, isWarning: true);
+            string hint =
+                near is not null ? $"; did you mean {near}?"
+                : Settings.Find(entry.Key) is { } own ? $"; for Quorate's setting, use --set {own.Name}=VALUE"
+                : "";
+            if (isBare && near is null)
+                entry.Mark(ZooStatus.NoEffect, "an option of the JVM or of a Java library");
+            else
+                entry.Mark(ZooStatus.Unknown, "ignored, because it is not a ZooKeeper setting" + hint, isWarning: true);
             return false;
         }
-        if (row.Kind != ZooKeyKind.NoEffect && entry.IsOption
-            && (row.Scope == ZooKeyScope.File || (isBare && row.Scope != ZooKeyScope.Jvm)))
+        if (
+            row.Kind != ZooKeyKind.NoEffect
+            && entry.IsOption
+            && (row.Scope == ZooKeyScope.File || (isBare && row.Scope != ZooKeyScope.Jvm))
+        )
         {
             entry.Mark(ZooStatus.NoEffect, $"ignored, as in ZooKeeper; write {entry.Key} in zoo.cfg", isWarning: true);
             return false;
         }
-        entry.Mark(row.Kind == ZooKeyKind.Honored ? ZooStatus.Honored : ZooStatus.NoEffect,
-            row.Kind == ZooKeyKind.Security ? "not needed with this value and these settings" : row.About);
+        entry.Mark(
+            row.Kind == ZooKeyKind.Honored ? ZooStatus.Honored : ZooStatus.NoEffect,
+            row.Kind == ZooKeyKind.Security ? "not needed with this value and these settings" : row.About
+        );
         return true;
     }
 }

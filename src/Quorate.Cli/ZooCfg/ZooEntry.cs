@@ -22,8 +22,10 @@ internal sealed partial class ZooEntry(string name, string value, string source)
     public string Name { get; } = name;
 
     /// <summary>Gets the name as zoo.cfg spells it.</summary>
-    public string Key { get; } = name.StartsWith(PropertyPrefix, StringComparison.Ordinal) ? name[PropertyPrefix.Length..]
-        : name.StartsWith("-D", StringComparison.Ordinal) ? name[2..] : name;
+    public string Key { get; } =
+        name.StartsWith(PropertyPrefix, StringComparison.Ordinal) ? name[PropertyPrefix.Length..]
+        : name.StartsWith("-D", StringComparison.Ordinal) ? name[2..]
+        : name;
 
     public string Value { get; } = value;
 
@@ -56,7 +58,8 @@ internal sealed partial class ZooEntry(string name, string value, string source)
     /// <summary>Records the outcome. A refusal is final, and a warning is kept.</summary>
     public void Mark(ZooStatus status, string meaning, bool isWarning = false)
     {
-        if (Status == ZooStatus.Refused) return;
+        if (Status == ZooStatus.Refused)
+            return;
         Meaning = IsWarning && status != ZooStatus.Refused ? $"{Meaning}; {meaning}" : meaning;
         Status = status;
         IsWarning = status != ZooStatus.Refused && (IsWarning || isWarning);

@@ -7,7 +7,8 @@ namespace Quorate.Cli.ZooCfg;
 internal static class ZooKeys
 {
     public const string Jaas = "java.security.auth.login.config";
-    private const ZooKeyScope InFile = ZooKeyScope.File, InJvm = ZooKeyScope.Jvm;
+    private const ZooKeyScope InFile = ZooKeyScope.File,
+        InJvm = ZooKeyScope.Jvm;
 
     private static readonly ZooKey[] s_honored =
     [
@@ -23,12 +24,18 @@ internal static class ZooKeys
         Honored("reconfigEnabled", "sets `allowReconfig`", InFile),
         Honored("4lw.commands.whitelist extendedTypesEnabled enforceQuota", "sets the setting of the same name"),
         Honored("jute.maxbuffer", "sets the setting of the same name; a value above 8 MiB is lowered, with a warning", InJvm),
-        Honored("znode.container.checkIntervalMs znode.container.maxPerMinute znode.container.maxNeverUsedIntervalMs",
-            "sets the setting of the same name", InJvm),
+        Honored(
+            "znode.container.checkIntervalMs znode.container.maxPerMinute znode.container.maxNeverUsedIntervalMs",
+            "sets the setting of the same name",
+            InJvm
+        ),
         Protective("admin.enableServer admin.serverAddress", "sets `adminServer`; default: enabled on all interfaces"),
         Honored("admin.serverPort admin.commandURL", "sets `adminServer` and `adminServerPath`"),
-        Honored("metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort",
-            "sets `prometheus` if the class is the Prometheus provider; default: 0.0.0.0:7000", InFile),
+        Honored(
+            "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort",
+            "sets `prometheus` if the class is the Prometheus provider; default: 0.0.0.0:7000",
+            InFile
+        ),
         Protective("audit.enable", "if true, `auditLog` is audit.log in the data directory"),
         Honored("skipACL", "`yes`, and no other value, sets `checkAcls=false`"),
         Protective(Jaas, "sets `jaasFile`; a Kerberos login module stops the start", InJvm),
@@ -47,46 +54,76 @@ internal static class ZooKeys
         Protective(Ssl("keyStore.type trustStore.type"), "JKS, PKCS12 and PEM are recognized by content; any other type stops the start"),
         Protective(Ssl("clientAuth"), "whether the caller needs a certificate; default: need"),
         Protective(Ssl("protocol enabledProtocols ciphersuites"), "restricts the TLS versions and cipher suites"),
-        Protective(Ssl("hostnameVerification clientHostnameVerification allowReverseDnsLookup") + " fips-mode",
-            "controls how the host names in certificates are verified"),
+        Protective(
+            Ssl("hostnameVerification clientHostnameVerification allowReverseDnsLookup") + " fips-mode",
+            "controls how the host names in certificates are verified"
+        ),
     ];
 
     private static readonly ZooKey[] s_security =
     [
-        Security("quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl",
+        Security(
+            "quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl",
             "members cannot require SASL of each other; use mutual TLS (sslQuorum=true, or --tls-members), or set this to false",
             static (e, o) => !e.IsFalse && (o.PeerTlsFiles is null || o.Compatibility.TlsMembersClientAuth is "none" or "want"),
-            InFile),
-        Security("kerberos.* requireKerberosConfig security.auth_to_local",
+            InFile
+        ),
+        Security(
+            "kerberos.* requireKerberosConfig security.auth_to_local",
             "Kerberos is not supported; remove this setting, or specify a JAAS file with DigestLoginModule",
-            static (e, o) => IsOn(e) && o.Compatibility.JaasFile.Length == 0),
+            static (e, o) => IsOn(e) && o.Compatibility.JaasFile.Length == 0
+        ),
         Security(Ssl("crl ocsp"), "certificate revocation is not checked; set this to false to accept that", static (e, _) => IsOn(e)),
         Security(Ssl("context.supplier.class"), "a Java class cannot supply the TLS context; use key stores", static (e, _) => IsOn(e)),
-        Security("ssl.authProvider", "certificates are authenticated only by the x509 provider; remove this setting",
-            static (e, _) => e.Value != "x509"),
-        Security("DigestAuthenticationProvider.enabled", "the digest scheme cannot be disabled; remove this setting to accept that",
-            static (e, _) => !e.IsTrue),
-        Security("ensembleAuthName", "the name of the ensemble is not checked; remove this setting to accept that",
-            static (e, _) => IsOn(e)),
-        Security("admin.forceHttps admin.needClientAuth",
+        Security("ssl.authProvider", "certificates are authenticated only by the x509 provider; remove this setting", static (e, _) =>
+            e.Value != "x509"
+        ),
+        Security(
+            "DigestAuthenticationProvider.enabled",
+            "the digest scheme cannot be disabled; remove this setting to accept that",
+            static (e, _) => !e.IsTrue
+        ),
+        Security("ensembleAuthName", "the name of the ensemble is not checked; remove this setting to accept that", static (e, _) =>
+            IsOn(e)
+        ),
+        Security(
+            "admin.forceHttps admin.needClientAuth",
             "the AdminServer has no HTTPS; set admin.enableServer=false, or set this to false",
-            static (e, o) => IsOn(e) && o.Compatibility.AdminServer.Length > 0),
-        Security("metricsProvider.httpsPort metricsProvider.ssl.*",
+            static (e, o) => IsOn(e) && o.Compatibility.AdminServer.Length > 0
+        ),
+        Security(
+            "metricsProvider.httpsPort metricsProvider.ssl.*",
             "the Prometheus port has no HTTPS; remove this setting, or remove metricsProvider.className",
-            static (e, o) => IsOn(e) && e.Value != "-1" && o.Compatibility.Prometheus.Length > 0, InFile),
-        Security("audit.impl.class", "a custom audit logger cannot be loaded; remove this setting, and collect the file `auditLog`",
-            static (e, o) => IsOn(e) && o.AuditLog.Length > 0
-                && !e.Value.StartsWith("org.apache.zookeeper.audit.", StringComparison.Ordinal)),
-        Security("com.sun.net.ssl.checkRevocation java.security.properties jdk.tls.server.protocols jdk.tls.server.cipherSuites "
-            + "jdk.tls.namedGroups", "the JVM's TLS policy is not applied; replace it with ssl.enabledProtocols and ssl.ciphersuites",
-            static (e, o) => IsOn(e) && (o.TlsFiles ?? o.PeerTlsFiles) is not null, InJvm),
-        Security("javax.net.ssl.trustStore", "the JVM's trust store is not used for clients; set ssl.trustStore.location",
-            static (_, o) => o.TlsFiles is not null && o.TlsAuthority.Length == 0 && o.TlsClients != "none", InJvm),
+            static (e, o) => IsOn(e) && e.Value != "-1" && o.Compatibility.Prometheus.Length > 0,
+            InFile
+        ),
+        Security(
+            "audit.impl.class",
+            "a custom audit logger cannot be loaded; remove this setting, and collect the file `auditLog`",
+            static (e, o) =>
+                IsOn(e) && o.AuditLog.Length > 0 && !e.Value.StartsWith("org.apache.zookeeper.audit.", StringComparison.Ordinal)
+        ),
+        Security(
+            "com.sun.net.ssl.checkRevocation java.security.properties jdk.tls.server.protocols jdk.tls.server.cipherSuites "
+                + "jdk.tls.namedGroups",
+            "the JVM's TLS policy is not applied; replace it with ssl.enabledProtocols and ssl.ciphersuites",
+            static (e, o) => IsOn(e) && (o.TlsFiles ?? o.PeerTlsFiles) is not null,
+            InJvm
+        ),
+        Security(
+            "javax.net.ssl.trustStore",
+            "the JVM's trust store is not used for clients; set ssl.trustStore.location",
+            static (_, o) => o.TlsFiles is not null && o.TlsAuthority.Length == 0 && o.TlsClients != "none",
+            InJvm
+        ),
     ];
 
     private static readonly ZooKey[] s_noEffect =
     [
-        Missed("readonlymode.enabled", "a member without a quorum serves no clients") with { Scope = InJvm },
+        Missed("readonlymode.enabled", "a member without a quorum serves no clients") with
+        {
+            Scope = InJvm,
+        },
         Missed("localSessionsEnabled localSessionsUpgradingEnabled", "all sessions are replicated"),
         Missed("oraclePath", "there is no oracle, so a cluster of two members needs both"),
         Missed("emulate353TTLNodes", "the TTL format of ZooKeeper 3.5.3 is not supported"),
@@ -95,15 +132,20 @@ internal static class ZooKeys
         Missed("letAnySaslUserDoX", "SASL users have only the permissions that ACLs grant them"),
         Missed("requireClientAuthScheme", "ZooKeeper ignores this key too, so it requires no login; see sessionRequireClientSASLAuth"),
         Missed("quorum.auth.enableSasl", "members do not use SASL with each other; only TLS authenticates them"),
-        NoEffect("quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext quorum.auth.learner.loginContext "
-            + "quorum.auth.server.loginContext quorum.auth.kerberos.servicePrincipal", "members do not use SASL with each other"),
+        NoEffect(
+            "quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext quorum.auth.learner.loginContext "
+                + "quorum.auth.server.loginContext quorum.auth.kerberos.servicePrincipal",
+            "members do not use SASL with each other"
+        ),
         NoEffect("peerType", "the role in the server's own line decides, as in ZooKeeper"),
         NoEffect("portUnification", "the quorum port uses either TLS or plain text, as sslQuorum specifies"),
         NoEffect("client.certReload sslQuorumReloadCertFiles", "changed certificate files are always reloaded"),
         NoEffect("initLimit", "a member may take any time to catch up"),
         NoEffect("forceSync", "see `storage`"),
-        NoEffect("autopurge.purgeInterval autopurge.snapRetainCount snapCount",
-            "old files are deleted automatically; see `snapshotDueBytes`"),
+        NoEffect(
+            "autopurge.purgeInterval autopurge.snapRetainCount snapCount",
+            "old files are deleted automatically; see `snapshotDueBytes`"
+        ),
         NoEffect("sasl.client sasl.client.* sasl.clientconfig client.secure clientCnxnSocket request.timeout", "a setting of Java clients"),
     ];
 
@@ -116,8 +158,10 @@ internal static class ZooKeys
     public static string? Suggest(string key)
     {
         const int longest = 100;
-        string plain = ZooKeeperSettings.WithoutPrefix(key), number = string.Concat(key.Where(char.IsAsciiDigit).DefaultIfEmpty('1'));
-        return key.Length > longest ? null : Find(plain) is not null ? plain
+        string plain = ZooKeeperSettings.WithoutPrefix(key),
+            number = string.Concat(key.Where(char.IsAsciiDigit).DefaultIfEmpty('1'));
+        return key.Length > longest ? null
+            : Find(plain) is not null ? plain
             : Settings.Nearest(plain, All.SelectMany(static r => r.Names).Select(n => n.Replace("*", number, StringComparison.Ordinal)));
     }
 
@@ -128,7 +172,12 @@ internal static class ZooKeys
         foreach (var row in All)
         {
             string names = string.Join(", ", row.Names.Select(name => row.Scope == InJvm ? $"`-D{name}`" : $"`{name}`"));
-            string kind = row.Kind switch { ZooKeyKind.Honored => "honored", ZooKeyKind.Security => "security", _ => "no effect" };
+            string kind = row.Kind switch
+            {
+                ZooKeyKind.Honored => "honored",
+                ZooKeyKind.Security => "security",
+                _ => "no effect",
+            };
             table.Append(CultureInfo.InvariantCulture, $"| {names} | {kind} | {row.About} |\n");
         }
         return table.ToString();
@@ -149,11 +198,17 @@ internal static class ZooKeys
         new(names.Split(' '), ZooKeyKind.Honored, scope, about);
 
     private static ZooKey Protective(string names, string about, ZooKeyScope scope = default) =>
-        Honored(names, about, scope) with { Protects = true };
+        Honored(names, about, scope) with
+        {
+            Protects = true,
+        };
 
-    private static ZooKey Security(string names, string reason, Func<ZooEntry, QuorateOptions, bool> refuses,
-        ZooKeyScope scope = default) =>
-        new(names.Split(' '), ZooKeyKind.Security, scope, reason) { Refuses = refuses, Protects = true };
+    private static ZooKey Security(
+        string names,
+        string reason,
+        Func<ZooEntry, QuorateOptions, bool> refuses,
+        ZooKeyScope scope = default
+    ) => new(names.Split(' '), ZooKeyKind.Security, scope, reason) { Refuses = refuses, Protects = true };
 
     private static ZooKey NoEffect(string names, string about) => new(names.Split(' '), ZooKeyKind.NoEffect, default, about);
 

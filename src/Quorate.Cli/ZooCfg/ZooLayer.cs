@@ -13,14 +13,16 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
     /// <summary>Reads all sources, and assigns their values and ZooKeeper's defaults.</summary>
     public void Apply()
     {
-        var lines = file is null ? _image.Lines(Zoo)
+        var lines = file is null
+            ? _image.Lines(Zoo)
             : JavaProperties.Parse(ConfigText.Read(file, Encoding.Latin1), line => $"{file} line {line}");
         foreach (var line in lines)
         {
             // Any report about such a value would print the password.
             if (line.Value.Replace(" ", "", StringComparison.Ordinal).Contains("Store.password=", StringComparison.Ordinal))
                 Zoo.Refuse($"{line.Source}: the value of {line.Name} runs into the line of a password; remove the trailing backslash");
-            else Zoo.Add(line);
+            else
+                Zoo.Add(line);
         }
         JvmOptions.Read(Zoo, environment, file is null ? _image.ScriptDirectory : Path.GetDirectoryName(Path.GetFullPath(file)));
         DirectoryKeys.Apply(Zoo);
@@ -45,34 +47,47 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
     /// <summary>An ensemble may rely on ZooKeeper's tolerance of slow links and pauses, so the default of 150 ms is raised.</summary>
     private void ConcludeSyncLimit(SettingsReader higher)
     {
-        const string key = "syncLimit", setting = "electionTimeoutMs";
+        const string key = "syncLimit",
+            setting = "electionTimeoutMs";
         const int longestMillis = 1000;
-        if (Zoo.Number(key) is not { } ticks) return;
+        if (Zoo.Number(key) is not { } ticks)
+            return;
         var final = Zoo.Options;
         long millis = Math.Min(Math.Min(ticks * final.TickTime, longestMillis), final.LongestElectionTimeoutMs);
-        if (!final.UsesElectionTimeout) Zoo.Ignore(key, $"{final.Protocol} has no election timeout");
-        else Zoo.Set(setting, higher.IsGiven(setting) ? final.ElectionTimeoutMs : Math.Max(millis, final.ElectionTimeoutMs), key);
+        if (!final.UsesElectionTimeout)
+            Zoo.Ignore(key, $"{final.Protocol} has no election timeout");
+        else
+            Zoo.Set(setting, higher.IsGiven(setting) ? final.ElectionTimeoutMs : Math.Max(millis, final.ElectionTimeoutMs), key);
     }
 
     private void ApplyLimits()
     {
-        const string words = "4lw.commands.whitelist", buffer = "jute.maxbuffer";
+        const string words = "4lw.commands.whitelist",
+            buffer = "jute.maxbuffer";
         (string Key, long? Default)[] numbers =
         [
-            ("tickTime", 3000), ("maxClientCnxns", 60), ("minSessionTimeout", null), ("maxSessionTimeout", null),
-            ("znode.container.checkIntervalMs", null), ("znode.container.maxPerMinute", null),
+            ("tickTime", 3000),
+            ("maxClientCnxns", 60),
+            ("minSessionTimeout", null),
+            ("maxSessionTimeout", null),
+            ("znode.container.checkIntervalMs", null),
+            ("znode.container.maxPerMinute", null),
             ("znode.container.maxNeverUsedIntervalMs", null),
         ];
         foreach (var (key, fallback) in numbers)
-            if ((Zoo.Number(key, long.MinValue, long.MaxValue) ?? fallback) is { } number) Zoo.Set(key, number, key);
+            if ((Zoo.Number(key, long.MinValue, long.MaxValue) ?? fallback) is { } number)
+                Zoo.Set(key, number, key);
         Zoo.Set("extendedTypesEnabled", Zoo.Flag("extendedTypesEnabled"), "extendedTypesEnabled");
         Zoo.Set("enforceQuota", Zoo.Flag("enforceQuota"), "enforceQuota");
         // ZooKeeper splits only at commas, and an empty list would enable every command in Quorate.
-        var items = (Zoo[words]?.Value ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        var items = (Zoo[words]?.Value ?? "")
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .ToLookup(static word => word == "*" || word.All(char.IsAsciiLetter));
         Zoo.Set(words, string.Join(',', items[true].DefaultIfEmpty("srvr")), words);
-        foreach (string item in items[false]) Zoo[words]!.Warn($"'{item}' enables no command; write only names and commas");
-        if (Zoo.Number(buffer, 0, long.MaxValue) is not { } bytes) return;
+        foreach (string item in items[false])
+            Zoo[words]!.Warn($"'{item}' enables no command; write only names and commas");
+        if (Zoo.Number(buffer, 0, long.MaxValue) is not { } bytes)
+            return;
         Zoo.Set(buffer, Math.Min(bytes, Limits.MaxJuteBufferBytes), buffer);
         if (bytes > Limits.MaxJuteBufferBytes)
             Zoo[buffer]!.Warn($"lowered to Quorate's maximum of {Limits.MaxJuteBufferBytes} bytes; larger requests and znodes are refused");

@@ -21,7 +21,8 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
         var root = plan.Partitions[0].Source;
         var header = new BackupHeader(root.ClusterId, root.Protocol, started, plan.Partitions.Max(static partition => partition.Rules));
         await writer.WriteHeaderAsync(header, cancellationToken).ConfigureAwait(false);
-        foreach (var partition in plan.Partitions) await CopyAsync(partition, cancellationToken).ConfigureAwait(false);
+        foreach (var partition in plan.Partitions)
+            await CopyAsync(partition, cancellationToken).ConfigureAwait(false);
         var missing = new SortedSet<int>();
         foreach (var (name, epoch) in plan.GossipGroups)
         {
@@ -32,7 +33,10 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
         progress?.Report(new(_read, _read));
         return new QuorateBackupResult
         {
-            Time = started, Bytes = writer.BytesWritten, Partitions = plan.Partitions.Count, GossipGroups = plan.GossipGroups.Count,
+            Time = started,
+            Bytes = writer.BytesWritten,
+            Partitions = plan.Partitions.Count,
+            GossipGroups = plan.GossipGroups.Count,
             MissingGossipMembers = [.. missing],
         };
     }
@@ -40,15 +44,17 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
     private async Task CopyAsync(FrozenPartition partition, CancellationToken cancellationToken)
     {
         await writer.BeginPartitionAsync(partition.Number, partition.Snapshot, cancellationToken).ConfigureAwait(false);
-        for (bool isLast = false; !isLast;)
+        for (bool isLast = false; !isLast; )
         {
             long began = Stopwatch.GetTimestamp();
-            isLast = await partition.Source.RequestAsync(BackupFrame.Read, w => w.Int32(partition.Number), ReadSlices, cancellationToken)
+            isLast = await partition
+                .Source.RequestAsync(BackupFrame.Read, w => w.Int32(partition.Number), ReadSlices, cancellationToken)
                 .ConfigureAwait(false);
             foreach (var slice in _slices)
                 await writer.WriteSliceAsync(_received.Array.AsMemory(slice), cancellationToken).ConfigureAwait(false);
             Report();
-            if (IsPaced && !isLast) await PauseAsync(Stopwatch.GetElapsedTime(began), cancellationToken).ConfigureAwait(false);
+            if (IsPaced && !isLast)
+                await PauseAsync(Stopwatch.GetElapsedTime(began), cancellationToken).ConfigureAwait(false);
         }
         await writer.EndPartitionAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -97,23 +103,28 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
         bool isCaughtUp = true;
         do
         {
-            cursor = await link.RequestAsync(BackupFrame.ReadGossip, w =>
-            {
-                w.Text(name);
-                w.UInt32(epoch);
-                w.Sized(cursor);
-            }, (ref r) =>
-            {
-                isCaughtUp &= r.Bool();
-                _received.Clear();
-                _received.Bytes(r.Sized());
-                return r.Sized().ToArray();
-            }, cancellationToken).ConfigureAwait(false);
+            cursor = await link.RequestAsync(
+                    BackupFrame.ReadGossip,
+                    w =>
+                    {
+                        w.Text(name);
+                        w.UInt32(epoch);
+                        w.Sized(cursor);
+                    },
+                    (ref r) =>
+                    {
+                        isCaughtUp &= r.Bool();
+                        _received.Clear();
+                        _received.Bytes(r.Sized());
+                        return r.Sized().ToArray();
+                    },
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             var chunk = _received.Array.AsMemory(0, _received.Length);
             await writer.WriteGossipChunkAsync(name, chunk, cancellationToken).ConfigureAwait(false);
             Report();
-        }
-        while (cursor.Length > 0);
+        } while (cursor.Length > 0);
         return isCaughtUp;
     }
 

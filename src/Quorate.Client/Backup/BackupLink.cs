@@ -16,7 +16,8 @@ internal delegate T BackupDecoder<out T>(ref ByteReader response);
 /// </summary>
 internal sealed class BackupLink(string address) : IAsyncDisposable
 {
-    private const int ConnectMillis = 5_000, ResponseMillis = 2 * BackupWire.SyncMillis;
+    private const int ConnectMillis = 5_000,
+        ResponseMillis = 2 * BackupWire.SyncMillis;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly SemaphoreSlim _oneRequest = new(1);
@@ -38,29 +39,41 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     public async Task OpenAsync(QuorateClientOptions options, CancellationToken cancellationToken)
     {
         await GuardAsync(token => ConnectAsync(options, token), ConnectMillis, cancellationToken).ConfigureAwait(false);
-        await RequestAsync(BackupFrame.Hello, w =>
-        {
-            w.UInt16(BackupWire.Version);
-            w.Text(options.User);
-            w.Text(options.Password);
-        }, (ref r) =>
-        {
-            (ClusterId, Member, Protocol) = (r.UInt64(), r.Byte(), r.Text());
-            for (int left = r.Count(5); left > 0; left--) Members.Add((r.Byte(), r.Text()));
-            SupportsComplete = !r.AtEnd && r.Bool();
-            return true;
-        }, cancellationToken).ConfigureAwait(false);
+        await RequestAsync(
+                BackupFrame.Hello,
+                w =>
+                {
+                    w.UInt16(BackupWire.Version);
+                    w.Text(options.User);
+                    w.Text(options.Password);
+                },
+                (ref r) =>
+                {
+                    (ClusterId, Member, Protocol) = (r.UInt64(), r.Byte(), r.Text());
+                    for (int left = r.Count(5); left > 0; left--)
+                        Members.Add((r.Byte(), r.Text()));
+                    SupportsComplete = !r.AtEnd && r.Bool();
+                    return true;
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         _pinging = PingAsync();
     }
 
     public async Task<T> RequestAsync<T>(
-        BackupFrame kind, Action<ByteWriter>? fields, BackupDecoder<T> decode, CancellationToken cancellationToken)
+        BackupFrame kind,
+        Action<ByteWriter>? fields,
+        BackupDecoder<T> decode,
+        CancellationToken cancellationToken
+    )
     {
         await _oneRequest.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             _buffer.Clear();
-            if (kind == BackupFrame.Hello) _buffer.Bytes(BackupWire.Magic);
+            if (kind == BackupFrame.Hello)
+                _buffer.Bytes(BackupWire.Magic);
             int start = TypedFrames.Begin(_buffer, (byte)kind);
             fields?.Invoke(_buffer);
             TypedFrames.End(_buffer, start);
@@ -91,7 +104,8 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
             throw new InvalidDataException("the address is not in the form HOST:PORT");
         await _socket.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
         _stream = new NetworkStream(_socket);
-        if (options.Tls is { } tls) _stream = await TlsHandshake.ConnectAsync(_stream, host, tls, cancellationToken).ConfigureAwait(false);
+        if (options.Tls is { } tls)
+            _stream = await TlsHandshake.ConnectAsync(_stream, host, tls, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task ExchangeAsync(CancellationToken cancellationToken)
@@ -110,8 +124,10 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     {
         var r = new ByteReader(_buffer.Written);
         var code = (AnswerCode)r.Byte();
-        if (code == AnswerCode.NotAllowed) throw RefusalTexts.NotAllowed(r.Text());
-        if (code != AnswerCode.Done) throw Unavailable(r.Text());
+        if (code == AnswerCode.NotAllowed)
+            throw RefusalTexts.NotAllowed(r.Text());
+        if (code != AnswerCode.Done)
+            throw Unavailable(r.Text());
         var value = decode(ref r);
         return r.Ok ? value : throw Unavailable(Core.ClientLimits.UnreadableFrame);
     }
@@ -119,15 +135,23 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     /// <summary>Runs network I/O with a timeout. A failure is final, because a late response would be mistaken for the next one.</summary>
     private async Task GuardAsync(Func<CancellationToken, Task> io, int millis, CancellationToken cancellationToken)
     {
-        if (_failure is not null) throw Unavailable(_failure);
+        if (_failure is not null)
+            throw Unavailable(_failure);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(millis);
         try
         {
             await io(timeout.Token).ConfigureAwait(false);
         }
-        catch (Exception failed) when (failed is IOException or SocketException or TlsException or AuthenticationException
-            or InvalidDataException or OperationCanceledException)
+        catch (Exception failed)
+            when (failed
+                    is IOException
+                        or SocketException
+                        or TlsException
+                        or AuthenticationException
+                        or InvalidDataException
+                        or OperationCanceledException
+            )
         {
             _failure = failed switch
             {

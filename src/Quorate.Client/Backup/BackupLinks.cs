@@ -27,23 +27,37 @@ internal sealed class BackupLinks(QuorateClientOptions options) : IAsyncDisposab
         }
         var others = _links.SelectMany(static link => link.Members).Where(m => m.Address.Length > 0 && !Has(m.Id));
         await AddAsync(others.Select(static m => m.Address), cancellationToken).ConfigureAwait(false);
-        if (_links.Find(link => link.ClusterId != _links[0].ClusterId) is not { } foreign) return;
-        throw new QuorateException($"Cannot take a backup: {_links[0].Address} belongs to cluster {ClusterIds.Format(_links[0].ClusterId)} "
-            + $"and {foreign.Address} to cluster {ClusterIds.Format(foreign.ClusterId)}. List the members of one cluster.");
+        if (_links.Find(link => link.ClusterId != _links[0].ClusterId) is not { } foreign)
+            return;
+        throw new QuorateException(
+            $"Cannot take a backup: {_links[0].Address} belongs to cluster {ClusterIds.Format(_links[0].ClusterId)} "
+                + $"and {foreign.Address} to cluster {ClusterIds.Format(foreign.ClusterId)}. List the members of one cluster."
+        );
     }
 
     /// <summary>Reports a complete backup to the members. It never throws, because the backup is valid without the report.</summary>
     public async Task ReportCompleteAsync(TimeSpan elapsed)
     {
         using var timeout = new CancellationTokenSource(ReportMillis);
-        Task reports = Task.WhenAll(_links.Where(static link => link.SupportsComplete).Select(link =>
-            link.RequestAsync(BackupFrame.Complete, w => w.Int64((long)elapsed.TotalMilliseconds), static (ref _) => true, timeout.Token)));
+        Task reports = Task.WhenAll(
+            _links
+                .Where(static link => link.SupportsComplete)
+                .Select(link =>
+                    link.RequestAsync(
+                        BackupFrame.Complete,
+                        w => w.Int64((long)elapsed.TotalMilliseconds),
+                        static (ref _) => true,
+                        timeout.Token
+                    )
+                )
+        );
         await reports.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var link in _links) await link.DisposeAsync().ConfigureAwait(false);
+        foreach (var link in _links)
+            await link.DisposeAsync().ConfigureAwait(false);
     }
 
     private bool Has(int member) => _links.Exists(link => link.Member == member);
@@ -55,8 +69,10 @@ internal sealed class BackupLinks(QuorateClientOptions options) : IAsyncDisposab
         var failures = await Task.WhenAll(added.Select(link => TryOpenAsync(link, cancellationToken))).ConfigureAwait(false);
         foreach (var (link, failure) in added.Zip(failures))
         {
-            if (failure is not null) _failures.Add(failure);
-            else if (_links.Find(first => (first.ClusterId, first.Member) == (link.ClusterId, link.Member)) == link) continue;
+            if (failure is not null)
+                _failures.Add(failure);
+            else if (_links.Find(first => (first.ClusterId, first.Member) == (link.ClusterId, link.Member)) == link)
+                continue;
             _links.Remove(link);
             await link.DisposeAsync().ConfigureAwait(false);
         }

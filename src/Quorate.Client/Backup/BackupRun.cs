@@ -5,7 +5,8 @@ namespace Quorate.Client;
 /// <summary>Takes one backup, and starts it again after failures for as long as that can help (backup.md §6).</summary>
 internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string> servers, Stream destination)
 {
-    private const int MaxRewinds = 5, RetryMillis = 500;
+    private const int MaxRewinds = 5,
+        RetryMillis = 500;
 
     /// <summary>How long a partition may be unavailable, in session timeouts.</summary>
     private const int OutageTimeouts = 3;
@@ -35,7 +36,8 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
             }
             catch (QuorateUnavailableException failure)
             {
-                if (_start is not { } start || ++_rewinds > MaxRewinds) throw Failed(failure, "Discard the output, and try again.");
+                if (_start is not { } start || ++_rewinds > MaxRewinds)
+                    throw Failed(failure, "Discard the output, and try again.");
                 destination.SetLength(start);
                 destination.Position = start;
                 outage.Restart();
@@ -45,7 +47,10 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
     }
 
     private async Task<QuorateBackupResult> AttemptAsync(
-        BackupWriter writer, IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
+        BackupWriter writer,
+        IProgress<QuorateBackupProgress>? progress,
+        CancellationToken cancellationToken
+    )
     {
         var links = new BackupLinks(options);
         await using (links.ConfigureAwait(false))
@@ -59,7 +64,8 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
             // An earlier download may have failed because the data changed faster than it was read.
             var download = new BackupDownload(links, plan, writer, progress) { IsPaced = _rewinds == 0 };
             var result = await download.RunAsync(started, cancellationToken).ConfigureAwait(false);
-            if (Commit is null) return result;
+            if (Commit is null)
+                return result;
             Commit();
             await links.ReportCompleteAsync(clock.Elapsed).ConfigureAwait(false);
             return result;

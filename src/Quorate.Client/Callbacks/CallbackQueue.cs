@@ -7,19 +7,24 @@ namespace Quorate.Client;
 /// <param name="name">Names the thread, and what has failed.</param>
 internal sealed class CallbackQueue(string name)
 {
-    private const int Capacity = 16 * 1024, IdleMillis = 1_000;
+    private const int Capacity = 16 * 1024,
+        IdleMillis = 1_000;
     private readonly Queue<Action> _calls = new();
-    private bool _isRunning, _hasFailed;
+    private bool _isRunning,
+        _hasFailed;
 
     /// <summary>Queues a call. Returns false, and drops it, if the queue is full.</summary>
     public bool TryPost(Action call)
     {
         lock (_calls)
         {
-            if (_calls.Count == Capacity) return false;
+            if (_calls.Count == Capacity)
+                return false;
             _calls.Enqueue(call);
-            if (_isRunning) Monitor.Pulse(_calls);
-            else new Thread(Run) { IsBackground = true, Name = "quorate-client-" + name }.UnsafeStart();
+            if (_isRunning)
+                Monitor.Pulse(_calls);
+            else
+                new Thread(Run) { IsBackground = true, Name = "quorate-client-" + name }.UnsafeStart();
             return _isRunning = true;
         }
     }
@@ -30,7 +35,8 @@ internal sealed class CallbackQueue(string name)
         var flushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_calls)
         {
-            if (!_isRunning || !TryPost(flushed.SetResult)) return;
+            if (!_isRunning || !TryPost(flushed.SetResult))
+                return;
         }
         await flushed.Task.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -38,7 +44,8 @@ internal sealed class CallbackQueue(string name)
     /// <summary>Reports an exception of the application's code that has no caller to receive it.</summary>
     public void Report(Exception failure)
     {
-        if (_hasFailed) return;
+        if (_hasFailed)
+            return;
         _hasFailed = true;
         TryPost(() => Console.Error.WriteLine($"Quorate: the application's {name} threw an exception, which is ignored: {failure}"));
     }
@@ -62,7 +69,8 @@ internal sealed class CallbackQueue(string name)
     {
         lock (_calls)
         {
-            if (_calls.Count == 0) Monitor.Wait(_calls, IdleMillis);
+            if (_calls.Count == 0)
+                Monitor.Wait(_calls, IdleMillis);
             _isRunning = _calls.TryDequeue(out var call);
             return call;
         }

@@ -12,8 +12,10 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (_logger is null && level < Error) return;
-        if (!_queue.TryPost(() => Write(kind, level, text))) Interlocked.Increment(ref _dropped);
+        if (_logger is null && level < Error)
+            return;
+        if (!_queue.TryPost(() => Write(kind, level, text)))
+            Interlocked.Increment(ref _dropped);
     }
 
     /// <summary>Completes when the events so far are written, or after a second if the logger blocks.</summary>
@@ -23,8 +25,16 @@ internal sealed class ClientLog(ILoggerFactory? factory) : IEventLog
     {
         if (Interlocked.Exchange(ref _dropped, 0) is > 0 and var dropped)
             text += $" ({dropped} events were dropped: the logger is too slow)";
-        var severity = level switch { 0 => LogLevel.Debug, 1 => LogLevel.Information, 2 => LogLevel.Warning, _ => LogLevel.Error };
-        if (_logger is null) Console.Error.WriteLine("Quorate: " + text);
-        else _logger.Log(severity, new EventId((int)kind, kind.ToString()), text, null, static (line, _) => line);
+        var severity = level switch
+        {
+            0 => LogLevel.Debug,
+            1 => LogLevel.Information,
+            2 => LogLevel.Warning,
+            _ => LogLevel.Error,
+        };
+        if (_logger is null)
+            Console.Error.WriteLine("Quorate: " + text);
+        else
+            _logger.Log(severity, new EventId((int)kind, kind.ToString()), text, null, static (line, _) => line);
     }
 }

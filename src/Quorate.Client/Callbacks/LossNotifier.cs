@@ -17,7 +17,8 @@ internal sealed class LossNotifier(IEventLog eventLog)
         lock (_pending)
         {
             _pending.Enqueue((lost, then));
-            if (!_isSupervised) Start(Supervise);
+            if (!_isSupervised)
+                Start(Supervise);
             _isSupervised = true;
         }
     }
@@ -30,8 +31,10 @@ internal sealed class LossNotifier(IEventLog eventLog)
         {
             lock (_pending)
             {
-                if (!(_isSupervised = _pending.Count > 0)) return;
-                if (seen == -1 || seen == _taken) Start(CancelAll);
+                if (!(_isSupervised = _pending.Count > 0))
+                    return;
+                if (seen == -1 || seen == _taken)
+                    Start(CancelAll);
                 seen = _taken;
             }
         }

@@ -6,7 +6,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class AnswerGate : SynchronizationContext
 {
-    [ThreadStatic] private static AnswerGate? t_gate;
+    [ThreadStatic]
+    private static AnswerGate? t_gate;
 
     private readonly object _gate = new();
     private readonly Action _open;
@@ -17,7 +18,8 @@ internal sealed class AnswerGate : SynchronizationContext
     /// <summary>Blocks until the answer is complete, so that a later await does not suspend.</summary>
     public static void Wait(in ValueTask<bool> answer)
     {
-        if (answer.IsCompleted) return;
+        if (answer.IsCompleted)
+            return;
         var gate = t_gate ??= new AnswerGate();
         gate._isOpen = false;
         var outer = Current;
@@ -48,7 +50,8 @@ internal sealed class AnswerGate : SynchronizationContext
     {
         lock (_gate)
         {
-            while (!_isOpen) Monitor.Wait(_gate);
+            while (!_isOpen)
+                Monitor.Wait(_gate);
         }
     }
 }

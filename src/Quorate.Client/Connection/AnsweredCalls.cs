@@ -17,7 +17,9 @@ internal sealed class AnsweredCalls(ClientLoop loop)
 
     /// <summary>When <see cref="Dispatch"/> must be called at the latest.</summary>
     public long NextWake =>
-        _turn is not null ? 0 : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros : Instant.Never;
+        _turn is not null ? 0
+        : _dispatched.TryPeek(out var oldest) ? oldest.DispatchedAt + MaxDelayMicros
+        : Instant.Never;
 
     public void Add(IThreadPoolWorkItem call)
     {
@@ -30,10 +32,13 @@ internal sealed class AnsweredCalls(ClientLoop loop)
         while (_dispatched.TryPeek(out var oldest) && (oldest.IsDone || now - oldest.DispatchedAt >= MaxDelayMicros))
         {
             _dispatched.Dequeue();
-            if (oldest.IsDone) Free(oldest);
-            else oldest.DispatchIndividually();
+            if (oldest.IsDone)
+                Free(oldest);
+            else
+                oldest.DispatchIndividually();
         }
-        if (_turn is not { } turn) return;
+        if (_turn is not { } turn)
+            return;
         _turn = null;
         turn.DispatchedAt = now;
         if (turn.Calls.Count > 1)
@@ -49,8 +54,10 @@ internal sealed class AnsweredCalls(ClientLoop loop)
     /// <summary>Dispatches all remaining calls when the client's thread exits.</summary>
     public void End()
     {
-        if (_turn is { } turn) _dispatched.Enqueue(turn);
-        while (_dispatched.TryDequeue(out var remaining)) remaining.DispatchIndividually();
+        if (_turn is { } turn)
+            _dispatched.Enqueue(turn);
+        while (_dispatched.TryDequeue(out var remaining))
+            remaining.DispatchIndividually();
     }
 
     private void Free(AnsweredTurn turn)
@@ -66,11 +73,13 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     /// <summary>The number of callers that are resumed before the loop is woken for their next requests.</summary>
     private const int CallersPerWakeup = 64;
 
-    [ThreadStatic] private static AnsweredTurn? t_current;
+    [ThreadStatic]
+    private static AnsweredTurn? t_current;
 
     private int _next;
     private bool _owesWakeup;
-    private volatile bool _isLate, _isDone;
+    private volatile bool _isLate,
+        _isDone;
 
     public List<IThreadPoolWorkItem> Calls { get; } = [];
 
@@ -82,7 +91,8 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
     /// <summary>Returns true if the current thread will wake this loop soon, so that the caller need not.</summary>
     public static bool WillWake(ClientLoop loop)
     {
-        if (t_current is not { } turn || !turn.IsOf(loop)) return false;
+        if (t_current is not { } turn || !turn.IsOf(loop))
+            return false;
         turn._owesWakeup = true;
         Interlocked.MemoryBarrier(); // the loop sets _isLate before it looks for work, so one side sees the other
         return !turn._isLate;
@@ -109,7 +119,8 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
         for (int resumed = 1, next; (next = Interlocked.Increment(ref _next) - 1) < Calls.Count; resumed++)
         {
             Calls[next].Execute();
-            if (resumed % CallersPerWakeup == 0) WakeIfNeeded();
+            if (resumed % CallersPerWakeup == 0)
+                WakeIfNeeded();
         }
         t_current = null;
         WakeIfNeeded();
@@ -120,7 +131,8 @@ internal sealed class AnsweredTurn(ClientLoop loop) : IThreadPoolWorkItem
 
     private void WakeIfNeeded()
     {
-        if (!_owesWakeup) return;
+        if (!_owesWakeup)
+            return;
         _owesWakeup = false;
         loop.Wake();
     }

@@ -11,7 +11,8 @@ namespace Quorate.Client;
 /// </summary>
 internal static class Blocking
 {
-    [ThreadStatic] private static bool t_isActive;
+    [ThreadStatic]
+    private static bool t_isActive;
 
     /// <summary>Gets whether the current thread is inside <see cref="Run"/>.</summary>
     public static bool IsActive => t_isActive;
@@ -36,6 +37,7 @@ internal static class Blocking
     /// </summary>
     public static void Wait(Task answer)
     {
-        if (t_isActive) answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+        if (t_isActive)
+            answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
     }
 }

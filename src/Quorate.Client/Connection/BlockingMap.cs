@@ -14,16 +14,21 @@ internal sealed class BlockingMap
     /// <summary>The time after which the calls of an adapter fail, unless it is configured otherwise.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(1);
 
-    private const int MaxKeyBytes = 1024, KeptChars = 64;
+    private const int MaxKeyBytes = 1024,
+        KeptChars = 64;
     private readonly DataRows _rows;
     private readonly KeyFormat<string> _keys = KeyFormats.Of<string>();
 
     public BlockingMap(QuorateClient client, string group, string name, TimeSpan timeout)
     {
-        var connected = client as ConnectedClient ?? throw new NotSupportedException(
-            $"{client.GetType()} does not support synchronous calls. In tests, use QuorateInMemory.Start() instead.");
-        _rows = (connected.GetGroup(group) as ConnectedGroup ?? connected.DefaultGroup).RowsOf(PrimitiveKind.Map,
-            name).FailingFast(timeout);
+        var connected =
+            client as ConnectedClient
+            ?? throw new NotSupportedException(
+                $"{client.GetType()} does not support synchronous calls. In tests, use QuorateInMemory.Start() instead."
+            );
+        _rows = (connected.GetGroup(group) as ConnectedGroup ?? connected.DefaultGroup)
+            .RowsOf(PrimitiveKind.Map, name)
+            .FailingFast(timeout);
     }
 
     /// <summary>Begins a call whose bytes start with the key. What is written after it is the value.</summary>
@@ -41,7 +46,8 @@ internal sealed class BlockingMap
     {
         var call = Begin(key, out _);
         call.Get(call.Bytes.Written);
-        if (await _rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false)) return call;
+        if (await _rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false))
+            return call;
         call.Recycle();
         return null;
     }
@@ -60,8 +66,10 @@ internal sealed class BlockingMap
         var entries = new List<Entry<string, byte[]>>();
         var map = new ConnectedMap<string, byte[]>(_rows.Client, _rows, _keys, KeyRange.All);
         await foreach (var entry in map.ReadDecodedAsync(cancellationToken).ConfigureAwait(false))
-            if (entry.Error is { } unreadable) LogSkipped(unreadable);
-            else entries.Add(entry.Value);
+            if (entry.Error is { } unreadable)
+                LogSkipped(unreadable);
+            else
+                entries.Add(entry.Value);
         return entries;
     }
 
@@ -69,20 +77,31 @@ internal sealed class BlockingMap
 
     /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
     public Task<bool> SetAsync(
-        DataCall call, int keyLength, long ttlMillis, DataCondition condition, CancellationToken cancellationToken) =>
-        ChangeAsync(call, SetOf(call, keyLength, ttlMillis) with { Condition = condition }, "set", cancellationToken);
+        DataCall call,
+        int keyLength,
+        long ttlMillis,
+        DataCondition condition,
+        CancellationToken cancellationToken
+    ) => ChangeAsync(call, SetOf(call, keyLength, ttlMillis) with { Condition = condition }, "set", cancellationToken);
 
     /// <summary>Writes like <see cref="SetAsync"/>, and evicts other entries to keep the map within a size limit.</summary>
     /// <returns><see langword="false"/> if more entries must be evicted first. The caller then repeats the write.</returns>
     /// <exception cref="QuorateUnavailableException">The attempts since <paramref name="beganAt"/> have used up the timeout.</exception>
     public async Task<bool> TrySetBoundedAsync(
-        DataCall call, int keyLength, long ttlMillis, long limit, long beganAt, CancellationToken cancellationToken)
+        DataCall call,
+        int keyLength,
+        long ttlMillis,
+        long limit,
+        long beganAt,
+        CancellationToken cancellationToken
+    )
     {
         call.Change(SetOf(call, keyLength, ttlMillis));
         call.Arguments.Int64(limit);
         bool isDone = await _rows.RunAsync(call, DataOperation.SetBounded, "set", cancellationToken).ConfigureAwait(false);
         call.Recycle();
-        return isDone || ClientClock.Micros() - beganAt < _rows.Timeout!.Value.TotalMicroseconds ? isDone
+        return isDone || ClientClock.Micros() - beganAt < _rows.Timeout!.Value.TotalMicroseconds
+            ? isDone
             : throw new QuorateUnavailableException($"Cannot write to {_rows}: it is still above its size limit. Retry to evict more.");
     }
 
@@ -90,11 +109,19 @@ internal sealed class BlockingMap
     public Task<bool> ExpireAfterAsync(string key, long version, long ttlMillis, CancellationToken cancellationToken)
     {
         var call = Begin(key, out _);
-        return ChangeAsync(call, new DataChange
-        {
-            Action = DataAction.Expire, Condition = DataCondition.HasVersion, Version = version, Key = call.Bytes.Written,
-            TtlMillis = ttlMillis,
-        }, "expire_after", cancellationToken);
+        return ChangeAsync(
+            call,
+            new DataChange
+            {
+                Action = DataAction.Expire,
+                Condition = DataCondition.HasVersion,
+                Version = version,
+                Key = call.Bytes.Written,
+                TtlMillis = ttlMillis,
+            },
+            "expire_after",
+            cancellationToken
+        );
     }
 
     public Task<bool> RemoveAsync(string key, CancellationToken cancellationToken)
@@ -105,11 +132,15 @@ internal sealed class BlockingMap
 
     public override string ToString() => _rows.ToString();
 
-    private DataChange SetOf(DataCall call, int keyLength, long ttlMillis) => new()
-    {
-        Action = DataAction.Set, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
-        Value = call.Bytes.Written[keyLength..], TtlMillis = ttlMillis,
-    };
+    private DataChange SetOf(DataCall call, int keyLength, long ttlMillis) =>
+        new()
+        {
+            Action = DataAction.Set,
+            Version = _keys.Family.Code,
+            Key = call.Bytes.Written[..keyLength],
+            Value = call.Bytes.Written[keyLength..],
+            TtlMillis = ttlMillis,
+        };
 
     private Task<bool> ChangeAsync(DataCall call, in DataChange change, string verb, CancellationToken cancellationToken)
     {
@@ -128,7 +159,8 @@ internal sealed class BlockingMap
     private static string Shorten(string key)
     {
         bool isLong = key.Length > MaxKeyBytes / 3 && Encoding.UTF8.GetByteCount(key) > MaxKeyBytes;
-        if (!isLong && ValidLength(key) == key.Length) return key;
+        if (!isLong && ValidLength(key) == key.Length)
+            return key;
         int kept = ValidLength(key.AsSpan(0, Math.Min(key.Length, KeptChars)));
 
         // Earlier releases stored long keys under the hash of their UTF-8, which cannot tell invalid characters apart.
@@ -140,8 +172,10 @@ internal sealed class BlockingMap
     private static int ValidLength(ReadOnlySpan<char> text)
     {
         int length = text.IndexOfAnyInRange('\uD800', '\uDFFF');
-        if (length < 0) return text.Length;
-        while (Rune.DecodeFromUtf16(text[length..], out _, out int used) == System.Buffers.OperationStatus.Done) length += used;
+        if (length < 0)
+            return text.Length;
+        while (Rune.DecodeFromUtf16(text[length..], out _, out int used) == System.Buffers.OperationStatus.Done)
+            length += used;
         return length;
     }
 }

@@ -9,17 +9,21 @@ namespace Quorate.Client;
 /// </summary>
 internal static unsafe partial class ClientClock
 {
-    private const int LinuxBootTime = 7, MacMonotonic = 6;
+    private const int LinuxBootTime = 7,
+        MacMonotonic = 6;
 
-    private static readonly int s_clock = OperatingSystem.IsLinux() || OperatingSystem.IsAndroid() ? LinuxBootTime
-        : OperatingSystem.IsMacOS() || OperatingSystem.IsIOS() || OperatingSystem.IsMacCatalyst() ? MacMonotonic : -1;
+    private static readonly int s_clock =
+        OperatingSystem.IsLinux() || OperatingSystem.IsAndroid() ? LinuxBootTime
+        : OperatingSystem.IsMacOS() || OperatingSystem.IsIOS() || OperatingSystem.IsMacCatalyst() ? MacMonotonic
+        : -1;
 
     public static long Micros()
     {
         if (s_clock >= 0)
         {
             Time time;
-            if (clock_gettime(s_clock, &time) == 0) return time.Seconds * 1_000_000L + time.Nanos / 1_000;
+            if (clock_gettime(s_clock, &time) == 0)
+                return time.Seconds * 1_000_000L + time.Nanos / 1_000;
         }
         return (long)((Int128)Stopwatch.GetTimestamp() * 1_000_000 / Stopwatch.Frequency);
     }
@@ -28,7 +32,8 @@ internal static unsafe partial class ClientClock
 
     private struct Time
     {
-        public nint Seconds, Nanos;
+        public nint Seconds,
+            Nanos;
     }
 
     [LibraryImport("libc")]

@@ -49,7 +49,8 @@ internal sealed class ClientLoop
     /// <summary>Wakes the loop. Any thread may call it after posting work for one of the loop's clients.</summary>
     public void OnWorkPosted()
     {
-        if (!AnsweredTurn.WillWake(this)) Wake();
+        if (!AnsweredTurn.WillWake(this))
+            Wake();
     }
 
     public void Wake() => _wakeup.Signal();
@@ -59,28 +60,36 @@ internal sealed class ClientLoop
 
     private void Run()
     {
-        while (!TryRetire()) Turn();
+        while (!TryRetire())
+            Turn();
         _answered.End();
         _wakeup.Dispose();
     }
 
     private bool TryRetire()
     {
-        if (_clients.Count > 0) return false;
-        lock (s_gate) return _slots == 0 && s_loops.Remove(this);
+        if (_clients.Count > 0)
+            return false;
+        lock (s_gate)
+            return _slots == 0 && s_loops.Remove(this);
     }
 
     private void Turn()
     {
         Wait();
-        while (_joining.TryDequeue(out var client)) _clients.Add(client);
+        while (_joining.TryDequeue(out var client))
+            _clients.Add(client);
         var now = ClientClock.Now();
-        foreach (var client in _clients) client.Receive(now, _sockets);
+        foreach (var client in _clients)
+            client.Receive(now, _sockets);
         _answered.Dispatch(now.Micros);
-        foreach (var client in _clients) client.Process(now);
+        foreach (var client in _clients)
+            client.Process(now);
         int over = _clients.RemoveAll(static client => client.HasEnded);
-        if (over == 0) return;
-        lock (s_gate) _slots -= over;
+        if (over == 0)
+            return;
+        lock (s_gate)
+            _slots -= over;
     }
 
     /// <summary>Sleeps until input arrives, the wakeup is signaled, or a client's timer is due.</summary>
@@ -88,9 +97,11 @@ internal sealed class ClientLoop
     {
         _sockets.Begin(_wakeup.Socket);
         long wake = _answered.NextWake;
-        foreach (var client in _clients) wake = Math.Min(wake, client.PrepareWait(_sockets));
+        foreach (var client in _clients)
+            wake = Math.Min(wake, client.PrepareWait(_sockets));
         long wait = Math.Clamp(wake - ClientClock.Micros(), 0, MaxWaitMicros);
-        if (wait > 0) wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
+        if (wait > 0)
+            wait += 999; // round up to whole milliseconds, or the loop would spin for the remainder
         _wakeup.Awake(_sockets.Wait(_wakeup.MaySleep() ? (int)wait : 0));
     }
 }
@@ -114,8 +125,12 @@ internal interface ILoopClient
 /// <summary>The sockets that one thread waits for. Callers must query their sockets in the order in which they added them.</summary>
 internal sealed class PolledSockets
 {
-    private readonly List<Socket> _reads = [], _writes = [], _errors = [];
-    private int _read, _write, _error;
+    private readonly List<Socket> _reads = [],
+        _writes = [],
+        _errors = [];
+    private int _read,
+        _write,
+        _error;
 
     public void Begin(Socket wakeup)
     {
@@ -127,9 +142,12 @@ internal sealed class PolledSockets
 
     public void Add(Socket socket, bool isConnecting, bool hasOutput)
     {
-        if (!isConnecting) _reads.Add(socket);
-        if (isConnecting || hasOutput) _writes.Add(socket);
-        if (isConnecting) _errors.Add(socket);
+        if (!isConnecting)
+            _reads.Add(socket);
+        if (isConnecting || hasOutput)
+            _writes.Add(socket);
+        if (isConnecting)
+            _errors.Add(socket);
     }
 
     /// <summary>Waits for the sockets. Returns true if the wakeup was signaled.</summary>
@@ -148,7 +166,8 @@ internal sealed class PolledSockets
 
     private static bool IsNext(List<Socket> ready, ref int at, Socket socket)
     {
-        if (at == ready.Count || ready[at] != socket) return false;
+        if (at == ready.Count || ready[at] != socket)
+            return false;
         at++;
         return true;
     }

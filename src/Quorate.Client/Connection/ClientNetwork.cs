@@ -12,7 +12,8 @@ namespace Quorate.Client;
 internal sealed class ClientNetwork(Action<Action> post, SslClientAuthenticationOptions? tls = null) : INetwork, IDisposable
 {
     /// <summary>The read buffer, which all clients of one loop share. It holds nothing between two reads.</summary>
-    [ThreadStatic] private static byte[]? t_buffer;
+    [ThreadStatic]
+    private static byte[]? t_buffer;
 
     private readonly List<ClientConnection> _connections = [];
     private uint _dials;
@@ -25,8 +26,10 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         string host = address[..Math.Max(0, colon)].Trim('[', ']');
         if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
             connection.Dial([], port, "the address is not in the form HOST:PORT"); // an address that a member reported
-        else if (IPAddress.TryParse(host, out var ip)) connection.Dial([ip], port);
-        else new Thread(() => Resolve(connection, host, port)) { IsBackground = true, Name = "quorate-client-dns" }.Start();
+        else if (IPAddress.TryParse(host, out var ip))
+            connection.Dial([ip], port);
+        else
+            new Thread(() => Resolve(connection, host, port)) { IsBackground = true, Name = "quorate-client-dns" }.Start();
         return connection;
     }
 
@@ -40,7 +43,8 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         bool mayWait = true;
         foreach (var connection in _connections)
         {
-            if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
+            if (connection.Socket is { } socket)
+                sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
             mayWait &= !connection.HasEnded;
         }
         return mayWait;
@@ -52,8 +56,9 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         bool isReady = false;
         foreach (var connection in _connections)
         {
-            (connection.CanRead, connection.CanWrite) =
-                connection.Socket is { } socket ? (sockets.CanRead(socket), sockets.CanWrite(socket)) : (false, false);
+            (connection.CanRead, connection.CanWrite) = connection.Socket is { } socket
+                ? (sockets.CanRead(socket), sockets.CanWrite(socket))
+                : (false, false);
             isReady |= connection.CanRead || connection.CanWrite || connection.HasEnded;
         }
         return isReady;
@@ -65,20 +70,24 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         for (int i = 0; i < _connections.Count; i++)
         {
             var connection = _connections[i];
-            if (connection.IsConnecting && connection.CanWrite) connection.CompleteConnect();
-            if (connection.CanRead) connection.Receive(t_buffer ??= new byte[64 * 1024]);
+            if (connection.IsConnecting && connection.CanWrite)
+                connection.CompleteConnect();
+            if (connection.CanRead)
+                connection.Receive(t_buffer ??= new byte[64 * 1024]);
             connection.NotifyClosed();
         }
     }
 
     public void Flush()
     {
-        foreach (var connection in _connections) connection.SendOutput();
+        foreach (var connection in _connections)
+            connection.SendOutput();
     }
 
     public void Dispose()
     {
-        foreach (var connection in _connections) connection.Abort();
+        foreach (var connection in _connections)
+            connection.Abort();
     }
 
     private void Resolve(ClientConnection connection, string host, int port)
@@ -148,12 +157,18 @@ internal sealed class ClientConnection : Connection
 
     public void Dial(IPAddress[] found, int port, string failure = "")
     {
-        if (IsClosed) return;
-        _closeReason = failure.Length > 0 ? failure : found.Length == 0 ? "the host name has no address" : null;
+        if (IsClosed)
+            return;
+        _closeReason =
+            failure.Length > 0 ? failure
+            : found.Length == 0 ? "the host name has no address"
+            : null;
         _candidates = new IPEndPoint[found.Length];
-        for (int i = 0; i < found.Length; i++) _candidates[i] = new IPEndPoint(found[(i + _attempt) % found.Length], port);
+        for (int i = 0; i < found.Length; i++)
+            _candidates[i] = new IPEndPoint(found[(i + _attempt) % found.Length], port);
         _candidate = -1;
-        if (_closeReason is null) TryNextAddress();
+        if (_closeReason is null)
+            TryNextAddress();
     }
 
     public void CompleteConnect()
@@ -178,26 +193,31 @@ internal sealed class ClientConnection : Connection
 
     public void Receive(byte[] buffer)
     {
-        if (Tls is not null) ReceiveSecure(Tls, buffer);
+        if (Tls is not null)
+            ReceiveSecure(Tls, buffer);
         while (Tls is null && Socket is { } socket)
         {
             int count = socket.Receive(buffer, SocketFlags.None, out var error);
-            if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
+            if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending)
+                return;
             if (error != SocketError.Success || count == 0)
             {
                 Break(error == SocketError.Success ? "the member closed the connection" : new SocketException((int)error).Message);
                 return;
             }
             Deliver(buffer.AsSpan(0, count));
-            if (count < buffer.Length) return;
+            if (count < buffer.Length)
+                return;
         }
     }
 
     private void ReceiveSecure(ClientTlsConnection secure, byte[] buffer)
     {
         while (Socket is not null && !IsConnecting && secure.Read(buffer) is not ClientTlsConnection.WouldBlock and var count)
-            if (count > 0) Deliver(buffer.AsSpan(0, count));
-            else Break(secure.FailureText);
+            if (count > 0)
+                Deliver(buffer.AsSpan(0, count));
+            else
+                Break(secure.FailureText);
     }
 
     /// <summary>Takes the socket back after the TLS handshake.</summary>
@@ -215,11 +235,13 @@ internal sealed class ClientConnection : Connection
 
     public void SendOutput()
     {
-        if (Tls is not null && !IsConnecting && Socket is not null && !Tls.TrySend(Output)) Break(Tls.FailureText);
+        if (Tls is not null && !IsConnecting && Socket is not null && !Tls.TrySend(Output))
+            Break(Tls.FailureText);
         while (Tls is null && !IsConnecting && Output.Length > 0 && Socket is { } socket)
         {
             int count = socket.Send(Output.Written, SocketFlags.None, out var error);
-            if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return;
+            if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending)
+                return;
             if (error != SocketError.Success)
             {
                 Break(new SocketException((int)error).Message);
@@ -232,7 +254,8 @@ internal sealed class ClientConnection : Connection
     /// <summary>Notifies the owner of a failure. Called in the read half of a turn, never from within the owner's own send.</summary>
     public void NotifyClosed()
     {
-        if (!HasEnded) return;
+        if (!HasEnded)
+            return;
         IsClosed = true;
         var owner = Owner!;
         Owner = null;
@@ -247,9 +270,12 @@ internal sealed class ClientConnection : Connection
             arrived = _unread.Written;
         }
         int used = Owner!.OnBytes(this, arrived);
-        if (_unread.Length > 0) _unread.Consume(used);
-        else if (used < arrived.Length) _unread.Bytes(arrived[used..]);
-        if (_unread.Length == 0 && _unread.Capacity > 64 * 1024) _unread.Release();
+        if (_unread.Length > 0)
+            _unread.Consume(used);
+        else if (used < arrived.Length)
+            _unread.Bytes(arrived[used..]);
+        if (_unread.Length == 0 && _unread.Capacity > 64 * 1024)
+            _unread.Release();
     }
 
     private void Break(string reason)
@@ -269,8 +295,10 @@ internal sealed class ClientConnection : Connection
     /// <summary>Keeps unsent bulk data out of the kernel, where a Ping could not overtake it (TCP_NOTSENT_LOWAT).</summary>
     private static void LimitUnsent(Socket socket)
     {
-        const int NotSentLowWater = 25, Bytes = 128 * 1024;
-        if (!OperatingSystem.IsLinux()) return;
+        const int NotSentLowWater = 25,
+            Bytes = 128 * 1024;
+        if (!OperatingSystem.IsLinux())
+            return;
         try
         {
             socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(Bytes));

@@ -14,7 +14,8 @@ namespace Quorate.Client;
 internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options, Action<Action> post)
 {
     /// <summary>What a read or write returns instead of a number of bytes.</summary>
-    public const int WouldBlock = -1, Failed = -2;
+    public const int WouldBlock = -1,
+        Failed = -2;
 
     private const int MaxWrittenBytes = 64 * 1024;
     private Socket? _handshaking;
@@ -27,7 +28,8 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     public bool HasUnsent => _transport is { HasUnsent: true };
 
     /// <summary>Gets why there is nothing more to read.</summary>
-    public string FailureText => _failure is not null ? "TLS: " + _failure
+    public string FailureText =>
+        _failure is not null ? "TLS: " + _failure
         : _hasReceived ? "the member closed the connection"
         : "TLS: the member closed the connection right after the handshake; it may require a trusted client certificate";
 
@@ -49,9 +51,12 @@ internal sealed class ClientTlsConnection(SslClientAuthenticationOptions options
     {
         try
         {
-            if (_reading is null) _reading = _stream!.ReadAsync(into.AsMemory());
-            else _transport!.ResumeRead();
-            if (_reading is not { IsCompleted: true } read) return WouldBlock;
+            if (_reading is null)
+                _reading = _stream!.ReadAsync(into.AsMemory());
+            else
+                _transport!.ResumeRead();
+            if (_reading is not { IsCompleted: true } read)
+                return WouldBlock;
             _reading = null;
             int count = read.Result;
             _hasReceived |= count > 0;

@@ -15,7 +15,8 @@ internal sealed class ClientWakeup : IDisposable
 {
     private static readonly byte[] s_datagram = [1];
     private readonly byte[] _discard = new byte[8];
-    private int _signaled, _asleep;
+    private int _signaled,
+        _asleep;
 
     public ClientWakeup()
     {
@@ -30,7 +31,8 @@ internal sealed class ClientWakeup : IDisposable
     /// <summary>Wakes the thread. Any thread may call it after queuing work.</summary>
     public void Signal()
     {
-        if (Interlocked.Exchange(ref _signaled, 1) != 0 || Volatile.Read(ref _asleep) != 1) return;
+        if (Interlocked.Exchange(ref _signaled, 1) != 0 || Volatile.Read(ref _asleep) != 1)
+            return;
         try
         {
             Socket.Send(s_datagram, SocketFlags.None, out _);
@@ -54,7 +56,8 @@ internal sealed class ClientWakeup : IDisposable
         Volatile.Write(ref _asleep, 0);
         Interlocked.Exchange(ref _signaled, 0);
         // Read one datagram only. If two signals raced with this, the second datagram ends the next wait immediately.
-        if (wasSignaled) Socket.Receive(_discard, 0, _discard.Length, SocketFlags.None, out _);
+        if (wasSignaled)
+            Socket.Receive(_discard, 0, _discard.Length, SocketFlags.None, out _);
     }
 
     public void Dispose() => Socket.Dispose();

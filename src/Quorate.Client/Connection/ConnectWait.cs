@@ -16,7 +16,8 @@ internal sealed class ConnectWait(PartitionClient client) : ConnectCall
     {
         cancellationToken.ThrowIfCancellationRequested();
         WaitsIndefinitely = cancellationToken.CanBeCanceled;
-        if (!client.TryPost(this, Begin)) _served.TrySetException(client.Closed());
+        if (!client.TryPost(this, Begin))
+            _served.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((ConnectWait)call!).Cancel(canceled), this);
         await _served.Task.ConfigureAwait(false);
         return true;
@@ -26,13 +27,16 @@ internal sealed class ConnectWait(PartitionClient client) : ConnectCall
 
     protected internal override void OnUnavailable(string reason)
     {
-        if (client.TryRepost(_at, this, Begin)) _at = null;
-        else _served.TrySetException(client.Unavailable(null, reason));
+        if (client.TryRepost(_at, this, Begin))
+            _at = null;
+        else
+            _served.TrySetException(client.Unavailable(null, reason));
     }
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_served.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Connects.Cancel(this));
+        if (_served.TrySetCanceled(cancellationToken))
+            client.End(this, at => at.Core.Connects.Cancel(this));
     }
 
     private void Begin(PartitionSession at)

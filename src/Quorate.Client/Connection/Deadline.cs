@@ -11,13 +11,16 @@ internal sealed class Deadline : IDisposable
 {
     private const long IdleMicros = 10_000_000;
     private static readonly object s_gate = new();
-    private static readonly SortedSet<Deadline> s_pending =
-        new(Comparer<Deadline>.Create(static (a, b) => (a._at, a._order).CompareTo((b._at, b._order))));
+    private static readonly SortedSet<Deadline> s_pending = new(
+        Comparer<Deadline>.Create(static (a, b) => (a._at, a._order).CompareTo((b._at, b._order)))
+    );
 
-    private static long s_order, s_wakeAt;
+    private static long s_order,
+        s_wakeAt;
     private static bool s_isRunning;
     private readonly CancellationTokenSource _source = new();
-    private readonly long _at, _order;
+    private readonly long _at,
+        _order;
 
     private Deadline(TimeSpan timeout)
     {
@@ -26,8 +29,10 @@ internal sealed class Deadline : IDisposable
         {
             _order = ++s_order;
             s_pending.Add(this);
-            if (!s_isRunning) new Thread(Run) { IsBackground = true, Name = "quorate-client-deadlines" }.UnsafeStart();
-            else if (_at < s_wakeAt) Monitor.Pulse(s_gate);
+            if (!s_isRunning)
+                new Thread(Run) { IsBackground = true, Name = "quorate-client-deadlines" }.UnsafeStart();
+            else if (_at < s_wakeAt)
+                Monitor.Pulse(s_gate);
             s_isRunning = true;
         }
     }
@@ -40,10 +45,15 @@ internal sealed class Deadline : IDisposable
 
     /// <summary>Runs a cancelable call. After the timeout, if there is one, it returns or throws what the fallback does.</summary>
     public static async Task<T> RunAsync<T>(
-        TimeSpan? timeout, Func<CancellationToken, Task<T>> call, Func<T> onTimeout, CancellationToken cancellationToken)
+        TimeSpan? timeout,
+        Func<CancellationToken, Task<T>> call,
+        Func<T> onTimeout,
+        CancellationToken cancellationToken
+    )
     {
         using var deadline = After(timeout);
-        if (deadline is null) return await call(cancellationToken).ConfigureAwait(false);
+        if (deadline is null)
+            return await call(cancellationToken).ConfigureAwait(false);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {
@@ -58,13 +68,15 @@ internal sealed class Deadline : IDisposable
 
     public void Dispose()
     {
-        lock (s_gate) s_pending.Remove(this);
+        lock (s_gate)
+            s_pending.Remove(this);
     }
 
     private static void Run()
     {
         SynchronizationContext.SetSynchronizationContext(new NoInlining());
-        while (TakeDue() is { } due) due._source.Cancel();
+        while (TakeDue() is { } due)
+            due._source.Cancel();
     }
 
     /// <summary>Waits for the next deadline that has passed. Returns null, and so ends the thread, after a time without any.</summary>
@@ -72,12 +84,14 @@ internal sealed class Deadline : IDisposable
     {
         lock (s_gate)
         {
-            for (bool wasIdle = false; ;)
+            for (bool wasIdle = false; ; )
             {
                 long now = ClientClock.Micros();
                 var first = s_pending.Min;
-                if (first is not null && first._at <= now && s_pending.Remove(first)) return first;
-                if (first is null && wasIdle) break;
+                if (first is not null && first._at <= now && s_pending.Remove(first))
+                    return first;
+                if (first is null && wasIdle)
+                    break;
                 wasIdle = first is null;
                 s_wakeAt = Math.Min(first?._at ?? Instant.Never, now + IdleMicros);
                 Monitor.Wait(s_gate, (int)((s_wakeAt - now) / 1000) + 1);

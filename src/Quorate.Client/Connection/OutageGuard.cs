@@ -19,9 +19,11 @@ internal sealed class OutageGuard(PartitionClient client)
 
     public void OnTimeout(DataRows rows)
     {
-        if (Interlocked.Exchange(ref _isProbing, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isProbing, 1) != 0)
+            return;
         var probe = new Probe(this, rows) { WaitsIndefinitely = true };
-        if (!client.TryPost(probe, at => at.Core.Queries.Submit(probe))) OnProbeEnded();
+        if (!client.TryPost(probe, at => at.Core.Queries.Submit(probe)))
+            OnProbeEnded();
     }
 
     private void OnProbeEnded() => Volatile.Write(ref _isProbing, 0);

@@ -89,11 +89,14 @@ internal sealed class PartitionClient
             call.NameSlot = _slot;
             var keyed = ClientOf(call.KeySlot);
             isDirect &= !Group.IsRerouting;
-            if (isDirect && keyed != this) return keyed.TryPost(call, work);
+            if (isDirect && keyed != this)
+                return keyed.TryPost(call, work);
         }
         call.Router = this;
-        if (isDirect && _session is { HasEnded: false } session && MayUse(session, call)) return TryPost(session, work);
-        if (Group.Route is not { } route) return false;
+        if (isDirect && _session is { HasEnded: false } session && MayUse(session, call))
+            return TryPost(session, work);
+        if (Group.Route is not { } route)
+            return false;
         CountRouting(1);
         return _client.Root.TryPost(root =>
         {
@@ -109,13 +112,17 @@ internal sealed class PartitionClient
     /// </summary>
     public bool TryRepost(PartitionSession? at, Call call, Action<PartitionSession> work)
     {
-        if (RouterOf(call) is { } router) return router.TryRepost(at, call, work);
-        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded) return false;
+        if (RouterOf(call) is { } router)
+            return router.TryRepost(at, call, work);
+        if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded)
+            return false;
         at.WhenEnded(() =>
         {
             _returned.Enqueue(new PendingRoute(this, call, work));
-            if (_client.Root.TryPost(RouteReturned)) return;
-            while (_returned.TryDequeue(out var returned)) returned.Call.OnUnavailable("");
+            if (_client.Root.TryPost(RouteReturned))
+                return;
+            while (_returned.TryDequeue(out var returned))
+                returned.Call.OnUnavailable("");
         });
         return true;
     }
@@ -123,24 +130,30 @@ internal sealed class PartitionClient
     /// <summary>Posts the cleanup of a call whose caller stopped waiting. A call that was not routed yet is only forgotten.</summary>
     public void End(Call call, Action<PartitionSession> work)
     {
-        if (Volatile.Read(ref _routing) == 0) EndRouted(call, work);
-        else _client.Root.TryPost(_ =>
-        {
-            if (!Group.Route!.Cancel(call)) EndRouted(call, work);
-        });
+        if (Volatile.Read(ref _routing) == 0)
+            EndRouted(call, work);
+        else
+            _client.Root.TryPost(_ =>
+            {
+                if (!Group.Route!.Cancel(call))
+                    EndRouted(call, work);
+            });
     }
 
     /// <summary>Runs a call that has no effect if canceled, and fails it after the operation timeout, naming the subject.</summary>
     public Task<T> WithTimeoutAsync<T>(string subject, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
-        OperationTimeout is not { } timeout ? call(cancellationToken)
+        OperationTimeout is not { } timeout
+            ? call(cancellationToken)
             : Deadline.RunAsync(timeout, call, () => throw TimedOut(subject, timeout), cancellationToken);
 
     /// <summary>Creates the error for a call that had no effect within its timeout. Any thread may call it.</summary>
     public Exception TimedOut(string subject, TimeSpan timeout)
     {
         var core = Serving.Core;
-        if (Serving is { IsByKey: true } at) subject += $" in partition {at.Partition} of the group \"{Group.Name}\"";
-        return _client.HasEnded ? _client.Closed() : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
+        if (Serving is { IsByKey: true } at)
+            subject += $" in partition {at.Partition} of the group \"{Group.Name}\"";
+        return _client.HasEnded ? _client.Closed()
+            : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
             : _client.NoAnswer(subject, timeout, core.LastError);
     }
 
@@ -164,42 +177,58 @@ internal sealed class PartitionClient
 
     private Exception Closed(PartitionSession? at)
     {
-        if (Group.Route is null || _client.HasEnded) return _client.Closed();
+        if (Group.Route is null || _client.HasEnded)
+            return _client.Closed();
         return at?.Failure is { } failure ? ConnectedClient.InternalError(failure)
             : at is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
-            : new QuorateException($"The data of the group \"{Group.Name}\" was lost during this call. Either the group was deleted, "
-                + "or it is not stored on disk and its members restarted.");
+            : new QuorateException(
+                $"The data of the group \"{Group.Name}\" was lost during this call. Either the group was deleted, "
+                    + "or it is not stored on disk and its members restarted."
+            );
     }
 
     /// <summary>Creates the exception for a call that ended without an answer. The session is null if it was not routed yet.</summary>
     public Exception Unavailable(PartitionSession? at, string reason)
     {
-        if (Group.Route is not { } route) return _client.Unavailable(reason);
-        if (_client.HasEnded || at?.Core.IsClosed == true) return Closed(at);
-        if (at is null) return Unrouted(route, reason);
-        if (at.Core.LoginError is { Length: > 0 } denied) return _client.NotAllowed(denied);
+        if (Group.Route is not { } route)
+            return _client.Unavailable(reason);
+        if (_client.HasEnded || at?.Core.IsClosed == true)
+            return Closed(at);
+        if (at is null)
+            return Unrouted(route, reason);
+        if (at.Core.LoginError is { Length: > 0 } denied)
+            return _client.NotAllowed(denied);
         string part = at.IsByKey || route.Group?.PartitionCount > 1 ? $"partition {at.Partition} of " : "";
-        return new QuorateUnavailableException(FormattableString.Invariant(
-            $"No member served {part}the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
-            $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of the group's replicas must be running; "
-                + "\"quorate groups\" lists the members that hold them.");
+        return new QuorateUnavailableException(
+            FormattableString.Invariant(
+                $"No member served {part}the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. "
+            )
+                + $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of the group's replicas must be running; "
+                + "\"quorate groups\" lists the members that hold them."
+        );
     }
 
-    private Exception Unrouted(GroupRoute route, string reason) => route.LastFailure switch
-    {
-        RouteFailure.Missing => new NoGroupException(
-            $"The group \"{Group.Name}\" does not exist. Create it with \"quorate groups create {Group.Name}\"."),
-        RouteFailure.Deleting => new NoGroupException(
-            $"The group \"{Group.Name}\" was deleted. Its name can be reused when \"quorate groups\" no longer lists it."),
-        RouteFailure.Creating => new QuorateUnavailableException($"The group \"{Group.Name}\" is still being created" +
-            $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows the group's progress."),
-        RouteFailure.Gossip => new GossipGroupException(
-            $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."),
-        RouteFailure.Recreated => new QuorateException($"The group \"{Group.Name}\" was deleted and created again during this call."),
-        RouteFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
-        RouteFailure.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
-        _ => _client.Unavailable(reason),
-    };
+    private Exception Unrouted(GroupRoute route, string reason) =>
+        route.LastFailure switch
+        {
+            RouteFailure.Missing => new NoGroupException(
+                $"The group \"{Group.Name}\" does not exist. Create it with \"quorate groups create {Group.Name}\"."
+            ),
+            RouteFailure.Deleting => new NoGroupException(
+                $"The group \"{Group.Name}\" was deleted. Its name can be reused when \"quorate groups\" no longer lists it."
+            ),
+            RouteFailure.Creating => new QuorateUnavailableException(
+                $"The group \"{Group.Name}\" is still being created"
+                    + $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows the group's progress."
+            ),
+            RouteFailure.Gossip => new GossipGroupException(
+                $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."
+            ),
+            RouteFailure.Recreated => new QuorateException($"The group \"{Group.Name}\" was deleted and created again during this call."),
+            RouteFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
+            RouteFailure.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
+            _ => _client.Unavailable(reason),
+        };
 
     /// <summary>The partition of a name is the wrong one for keys if its group is partitioned by key.</summary>
     private bool MayUse(PartitionSession session, Call call) =>
@@ -210,8 +239,10 @@ internal sealed class PartitionClient
 
     private void EndRouted(Call call, Action<PartitionSession> work)
     {
-        if (RouterOf(call) is { } router) router.End(call, work);
-        else _session?.TryPost(work);
+        if (RouterOf(call) is { } router)
+            router.End(call, work);
+        else
+            _session?.TryPost(work);
     }
 
     private void CountRouting(int change)
@@ -223,7 +254,8 @@ internal sealed class PartitionClient
     /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
     private bool TryPost(PartitionSession session, Action<PartitionSession> work)
     {
-        if (IsRoot) return session.TryPost(work);
+        if (IsRoot)
+            return session.TryPost(work);
         session.Deliver(work);
         return true;
     }
@@ -231,7 +263,8 @@ internal sealed class PartitionClient
     /// <summary>Routes the calls that a lost partition has returned, so that no later call overtakes them. On the root's thread.</summary>
     private void RouteReturned(PartitionSession root)
     {
-        if (_session is { HasEnded: true } over) over.Drain();
+        if (_session is { HasEnded: true } over)
+            over.Drain();
         while (_returned.TryDequeue(out var call))
         {
             CountRouting(1);
@@ -240,13 +273,15 @@ internal sealed class PartitionClient
     }
 
     /// <summary>Checks whether the partition is being created again. The root may still list a lost one.</summary>
-    private bool IsBeingRecreated(GroupRow group) => PartitionIn(group).State != GroupState.Listed ||
-        (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { HasEnded: true, Core.IsDeleted: true });
+    private bool IsBeingRecreated(GroupRow group) =>
+        PartitionIn(group).State != GroupState.Listed
+        || (group.Storage != GroupRow.Disk && _client.Find(NumberIn(group)) is { HasEnded: true, Core.IsDeleted: true });
 
     /// <summary>Routes a call. Called on the root's thread.</summary>
     private void Find(PartitionSession root, GroupRoute route, PendingRoute call)
     {
-        if (route.Group is { } known && call.MayBeDeleted(known)) route.Group = null;
+        if (route.Group is { } known && call.MayBeDeleted(known))
+            route.Group = null;
         root.Core.Routes.Find(route, call);
     }
 
@@ -282,14 +317,16 @@ internal sealed class PartitionClient
             var session = Call is LayoutLookup ? _to._client.Root : Open(group);
             bool exists = session is not null && _to.TryPost(session, work);
             OnEnded();
-            if (!exists) Call.OnUnavailable("");
+            if (!exists)
+                Call.OnUnavailable("");
         }
 
         protected internal override void OnEnded() => _to.CountRouting(-1);
 
         private PartitionSession? Open(GroupRow group)
         {
-            if (_to._client.Open(_to.NumberIn(group)) is not { } session) return null;
+            if (_to._client.Open(_to.NumberIn(group)) is not { } session)
+                return null;
             session.IsByKey = group.IsByKey;
             return _to._session = session;
         }
@@ -299,10 +336,13 @@ internal sealed class PartitionClient
         {
             var group = _to.Group;
             group.Adopt(row);
-            if (Call.KeySlot == Call.AllKeys) return !row.IsByKey;
-            if (Call.KeySlot == Call.NoKey) return _to.Layout is null || _to.Layout == group.Layout;
+            if (Call.KeySlot == Call.AllKeys)
+                return !row.IsByKey;
+            if (Call.KeySlot == Call.NoKey)
+                return _to.Layout is null || _to.Layout == group.Layout;
             var next = group.PartitionAt(Call.NameSlot).ClientOf(Call.KeySlot);
-            if (next == _to) return true;
+            if (next == _to)
+                return true;
             next.CountRouting(1); // first, so that later calls keep waiting behind this one
             Call.Router = next;
             _to.CountRouting(-1);

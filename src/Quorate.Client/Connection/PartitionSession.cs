@@ -23,7 +23,8 @@ internal sealed class PartitionSession
 
     private readonly Queue<Action> _whenEnded = new();
     private Lease _lease = new(0);
-    private long _session, _unservedSince = ClientClock.Micros();
+    private long _session,
+        _unservedSince = ClientClock.Micros();
     private volatile Exception? _failure;
     private volatile bool _hasEnded;
     private bool _wasOutputFull;
@@ -34,7 +35,8 @@ internal sealed class PartitionSession
         (_log, _driver) = (log, driver);
         Partition = settings.Partition;
         Core = new ClientCore(driver.Network, settings, log) { OnBroken = Fail };
-        if (driver.TryAdd(this)) return;
+        if (driver.TryAdd(this))
+            return;
         Core.Close();
         End();
     }
@@ -69,7 +71,8 @@ internal sealed class PartitionSession
     /// <summary>Posts work for the next turn from any thread. Returns false if the session has ended.</summary>
     public bool TryPost(Action<PartitionSession> work)
     {
-        if (_hasEnded) return false;
+        if (_hasEnded)
+            return false;
         _posted.Enqueue(work);
         _driver.OnWorkPosted();
         return !_hasEnded;
@@ -80,7 +83,8 @@ internal sealed class PartitionSession
     {
         _posted.Enqueue(work);
         _driver.OnWorkPosted();
-        if (_hasEnded) Drain();
+        if (_hasEnded)
+            Drain();
     }
 
     /// <summary>Queues an action that runs when this thread has ended. Only posted work and the core may call it.</summary>
@@ -92,7 +96,8 @@ internal sealed class PartitionSession
         lock (_ending)
         {
             RunPosted();
-            while (_whenEnded.TryDequeue(out var action)) action();
+            while (_whenEnded.TryDequeue(out var action))
+                action();
         }
     }
 
@@ -103,8 +108,10 @@ internal sealed class PartitionSession
     public void LeaveAndNotify(Waiter waiter, TaskCompletionSource left)
     {
         Core.Waiters.Leave(waiter);
-        if (waiter.State == WaiterState.Out) left.TrySetResult();
-        else _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
+        if (waiter.State == WaiterState.Out)
+            left.TrySetResult();
+        else
+            _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, left));
     }
 
     /// <summary>Removes a registered row, and completes <paramref name="gone"/> when the cluster confirms or is unreachable.</summary>
@@ -132,7 +139,8 @@ internal sealed class PartitionSession
     /// <summary>Ends the session if its core has stopped or failed. Returns whether it did.</summary>
     public bool TryEnd()
     {
-        if (!Core.IsStopped && _failure is null) return false;
+        if (!Core.IsStopped && _failure is null)
+            return false;
         End();
         return true;
     }
@@ -140,7 +148,8 @@ internal sealed class PartitionSession
     /// <summary>Handles any internal exception. Every grant counts as lost, and callers receive the reason.</summary>
     public void Fail(Exception broken)
     {
-        if (_failure is not null) return;
+        if (_failure is not null)
+            return;
         _failure = broken;
         _log.Log(LogEvent.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
         NotifyAll();
@@ -150,7 +159,8 @@ internal sealed class PartitionSession
     {
         RunPosted();
         Core.Poll(now);
-        if (!Renew()) Core.LoseSession("the session timeout elapsed");
+        if (!Renew())
+            Core.LoseSession("the session timeout elapsed");
         _wasOutputFull = Core.IsOutputFull;
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         NotifyLeft(now.Micros);
@@ -158,7 +168,8 @@ internal sealed class PartitionSession
 
     private void Try(Instant now, Action<PartitionSession, Instant> half)
     {
-        if (_failure is not null) return;
+        if (_failure is not null)
+            return;
         try
         {
             half(this, now);
@@ -207,16 +218,19 @@ internal sealed class PartitionSession
     private bool Renew()
     {
         long until = Core.LostAt;
-        if (until != Instant.Never && _session == Core.SessionId) return _lease.Extend(until);
+        if (until != Instant.Never && _session == Core.SessionId)
+            return _lease.Extend(until);
         _lease.End();
         _session = 0; // a cluster that replaces this one may issue the same id again
-        if (until != Instant.Never) (_session, _lease) = (Core.SessionId, new Lease(until));
+        if (until != Instant.Never)
+            (_session, _lease) = (Core.SessionId, new Lease(until));
         return true;
     }
 
     private void RunPosted()
     {
-        while (_posted.TryDequeue(out var work)) work(this);
+        while (_posted.TryDequeue(out var work))
+            work(this);
     }
 
     private void NotifyLeft(long now)

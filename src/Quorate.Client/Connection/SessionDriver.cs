@@ -31,7 +31,9 @@ internal sealed class SessionDriver : ILoopClient
     {
         _sockets = new ClientNetwork(Post, tls);
         Network = new SharedConnections(
-            through?.Invoke(_sockets, Post) ?? _sockets, RandomNumberGenerator.GetInt32(SharedConnections.PingSlots));
+            through?.Invoke(_sockets, Post) ?? _sockets,
+            RandomNumberGenerator.GetInt32(SharedConnections.PingSlots)
+        );
     }
 
     /// <summary>Gets the network for the cores of the sessions. Used only on the client's thread.</summary>
@@ -44,10 +46,12 @@ internal sealed class SessionDriver : ILoopClient
     {
         lock (_joining)
         {
-            if (HasEnded) return false;
+            if (HasEnded)
+                return false;
             _joining.Add(session);
             _hasJoining = true;
-            if (_loop is null) (_loop = ClientLoop.Reserve()).Join(this);
+            if (_loop is null)
+                (_loop = ClientLoop.Reserve()).Join(this);
         }
         OnWorkPosted();
         return true;
@@ -68,24 +72,31 @@ internal sealed class SessionDriver : ILoopClient
     public void Receive(Instant now, PolledSockets sockets)
     {
         _hasInput = _sockets.IsReady(sockets);
-        if (!_hasInput) return;
+        if (!_hasInput)
+            return;
         BeginTurn(now);
         Try(static driver => driver._sockets.Read());
     }
 
     public void Process(Instant now)
     {
-        if (!_hasInput && _nextWake > now.Micros && Volatile.Read(ref _hasWork) == 0) return;
+        if (!_hasInput && _nextWake > now.Micros && Volatile.Read(ref _hasWork) == 0)
+            return;
         Interlocked.Exchange(ref _hasWork, 0); // work that is posted from here on requests another turn
-        if (_hasJoining) TakeJoining(now);
-        if (!_hasInput) BeginTurn(now);
+        if (_hasJoining)
+            TakeJoining(now);
+        if (!_hasInput)
+            BeginTurn(now);
         Try(static driver => driver.RunPosted());
-        foreach (var session in _sessions) session.Process(now, _hasInput);
+        foreach (var session in _sessions)
+            session.Process(now, _hasInput);
         Try(static driver => driver.Send());
         _sessions.RemoveAll(static session => session.TryEnd());
         _nextWake = Network.HasWork ? 0 : Instant.Never;
-        foreach (var session in _sessions) _nextWake = Math.Min(_nextWake, session.NextWake);
-        if (_sessions.Count == 0) End();
+        foreach (var session in _sessions)
+            _nextWake = Math.Min(_nextWake, session.NextWake);
+        if (_sessions.Count == 0)
+            End();
     }
 
     private void Post(Action work)
@@ -98,7 +109,8 @@ internal sealed class SessionDriver : ILoopClient
     private void BeginTurn(Instant now)
     {
         Network.BeginTurn(now);
-        foreach (var session in _sessions) session.BeginTurn(now);
+        foreach (var session in _sessions)
+            session.BeginTurn(now);
     }
 
     private void TakeJoining(Instant now)
@@ -110,13 +122,16 @@ internal sealed class SessionDriver : ILoopClient
             _joining.Clear();
             _hasJoining = false;
         }
-        for (int i = known; i < _sessions.Count; i++) _sessions[i].BeginTurn(now);
-        if (_sessions.Count > 1) Network.Share();
+        for (int i = known; i < _sessions.Count; i++)
+            _sessions[i].BeginTurn(now);
+        if (_sessions.Count > 1)
+            Network.Share();
     }
 
     private void RunPosted()
     {
-        while (_posted.TryDequeue(out var work)) work();
+        while (_posted.TryDequeue(out var work))
+            work();
     }
 
     private void Send()
@@ -134,13 +149,16 @@ internal sealed class SessionDriver : ILoopClient
         }
         catch (Exception broken)
         {
-            foreach (var session in _sessions) session.Fail(broken);
+            foreach (var session in _sessions)
+                session.Fail(broken);
         }
     }
 
     private void End()
     {
-        lock (_joining) HasEnded = _joining.Count == 0;
-        if (HasEnded) _sockets.Dispose();
+        lock (_joining)
+            HasEnded = _joining.Count == 0;
+        if (HasEnded)
+            _sockets.Dispose();
     }
 }

@@ -8,7 +8,10 @@ internal sealed class TlsOptions
 {
     public const string Names = "tls, tlsAuthority, tlsCertificate, tlsKey and tlsPassword";
     private bool? _wanted;
-    private string _authority = "", _certificate = "", _key = "", _password = "";
+    private string _authority = "",
+        _certificate = "",
+        _key = "",
+        _password = "";
 
     /// <summary>Records an option. Returns false if it is not a TLS option.</summary>
     public bool TrySet(string name, string value)
@@ -16,14 +19,24 @@ internal sealed class TlsOptions
         switch (name.ToUpperInvariant())
         {
             case "TLS":
-                _wanted = bool.TryParse(value, out bool wanted) ? wanted
+                _wanted = bool.TryParse(value, out bool wanted)
+                    ? wanted
                     : throw new QuorateConfigurationException($"The connection string has \"tls={value}\". Use true or false.");
                 return true;
-            case "TLSAUTHORITY": _authority = value; return true;
-            case "TLSCERTIFICATE": _certificate = value; return true;
-            case "TLSKEY": _key = value; return true;
-            case "TLSPASSWORD": _password = value; return true;
-            default: return false;
+            case "TLSAUTHORITY":
+                _authority = value;
+                return true;
+            case "TLSCERTIFICATE":
+                _certificate = value;
+                return true;
+            case "TLSKEY":
+                _key = value;
+                return true;
+            case "TLSPASSWORD":
+                _password = value;
+                return true;
+            default:
+                return false;
         }
     }
 
@@ -31,14 +44,17 @@ internal sealed class TlsOptions
     public void Apply(QuorateClientOptions options)
     {
         bool hasFiles = _authority.Length + _certificate.Length > 0;
-        if (_wanted == false) options.Tls = null;
+        if (_wanted == false)
+            options.Tls = null;
         if (_wanted is null && !hasFiles && options.Tls is null && _key.Length + _password.Length > 0)
         {
             throw new QuorateConfigurationException(
                 $"The option {(_key.Length > 0 ? "tlsKey" : "tlsPassword")} is set without tlsCertificate, so the connection would "
-                    + "not be encrypted. Add tlsCertificate, or choose explicitly with tls=true or tls=false.");
+                    + "not be encrypted. Add tlsCertificate, or choose explicitly with tls=true or tls=false."
+            );
         }
-        if (!(_wanted ?? hasFiles)) return;
+        if (!(_wanted ?? hasFiles))
+            return;
         if (!hasFiles)
         {
             options.Tls ??= new SslClientAuthenticationOptions();
@@ -47,8 +63,11 @@ internal sealed class TlsOptions
         try
         {
             var log = new ClientLog(options.LoggerFactory);
-            options.Tls = new TlsFileOptions(new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password),
-                (level, text) => log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)));
+            options.Tls = new TlsFileOptions(
+                new Certificates(new TlsFiles(_certificate, _key, _password, _authority, _password), (level, text) =>
+                    log.Log(LogEvent.Certificate, Math.Clamp(level, 1, 2), text)
+                )
+            );
         }
         catch (TlsException error)
         {

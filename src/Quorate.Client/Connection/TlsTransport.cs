@@ -9,7 +9,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int>
 {
-    private const int PollMicros = 100_000, HandshakeMicros = 10_000_000;
+    private const int PollMicros = 100_000,
+        HandshakeMicros = 10_000_000;
     private readonly long _handshakeEndsAt = ClientClock.Micros() + HandshakeMicros;
     private readonly ByteWriter _unsent = new();
     private ManualResetValueTaskSourceCore<int> _read;
@@ -27,14 +28,21 @@ internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int
 
     public override long Length => throw new NotSupportedException();
 
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (buffer.IsEmpty) return new(0);
+        if (buffer.IsEmpty)
+            return new(0);
         int? count;
-        while ((count = Receive(buffer.Span)) is null && IsHandshaking) Wait(SelectMode.SelectRead);
-        if (count is not null) return new(count.Value);
+        while ((count = Receive(buffer.Span)) is null && IsHandshaking)
+            Wait(SelectMode.SelectRead);
+        if (count is not null)
+            return new(count.Value);
         _read.Reset();
         _readInto = buffer;
         return new(this, _read.Version);
@@ -44,7 +52,8 @@ internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int
     /// <exception cref="IOException">The connection has failed.</exception>
     public void ResumeRead()
     {
-        if (_readInto.IsEmpty || Receive(_readInto.Span) is not { } count) return;
+        if (_readInto.IsEmpty || Receive(_readInto.Span) is not { } count)
+            return;
         _readInto = default;
         _read.SetResult(count);
     }
@@ -52,7 +61,8 @@ internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         _unsent.Bytes(buffer);
-        while (IsHandshaking && !TrySend()) Wait(SelectMode.SelectWrite);
+        while (IsHandshaking && !TrySend())
+            Wait(SelectMode.SelectWrite);
     }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
@@ -67,7 +77,8 @@ internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int
     {
         while (HasUnsent)
         {
-            if (Checked(socket.Send(_unsent.Written, SocketFlags.None, out var error), error) is not { } count) return false;
+            if (Checked(socket.Send(_unsent.Written, SocketFlags.None, out var error), error) is not { } count)
+                return false;
             _unsent.Consume(count);
         }
         return true;
@@ -90,22 +101,27 @@ internal sealed class TlsTransport(Socket socket) : Stream, IValueTaskSource<int
     ValueTaskSourceStatus IValueTaskSource<int>.GetStatus(short token) => _read.GetStatus(token);
 
     void IValueTaskSource<int>.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _read.OnCompleted(continuation, state, token, flags);
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _read.OnCompleted(continuation, state, token, flags);
 
-    private static int? Checked(int count, SocketError error) => error switch
-    {
-        SocketError.Success => count,
-        SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending => null,
-        _ => throw new IOException(new SocketException((int)error).Message, new SocketException((int)error)),
-    };
+    private static int? Checked(int count, SocketError error) =>
+        error switch
+        {
+            SocketError.Success => count,
+            SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending => null,
+            _ => throw new IOException(new SocketException((int)error).Message, new SocketException((int)error)),
+        };
 
     private int? Receive(Span<byte> into) => Checked(socket.Receive(into, SocketFlags.None, out var error), error);
 
     /// <summary>Waits in short steps, so that the handshake ends soon after the socket was closed.</summary>
     private void Wait(SelectMode mode)
     {
-        if (ClientClock.Micros() > _handshakeEndsAt) throw new OperationCanceledException();
+        if (ClientClock.Micros() > _handshakeEndsAt)
+            throw new OperationCanceledException();
         socket.Poll(PollMicros, mode);
     }
 }

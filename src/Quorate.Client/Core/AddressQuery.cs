@@ -12,7 +12,8 @@ internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
 
     public void Ask()
     {
-        if (_isOpen) return;
+        if (_isOpen)
+            return;
         (_isOpen, WaitsIndefinitely, IsLinearizable) = (true, true, false);
         queries.Submit(this);
     }
@@ -21,7 +22,8 @@ internal sealed class AddressQuery(QueryTracker queries, MemberSession session)
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
         _isOpen = false;
-        if (code != AnswerCode.Done) return;
+        if (code != AnswerCode.Done)
+            return;
         session.LearnAddresses(rest.Text());
         Ask();
     }

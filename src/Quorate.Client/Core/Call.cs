@@ -6,7 +6,8 @@ namespace Quorate.Client.Core;
 internal abstract class Call
 {
     /// <summary>Values of <see cref="KeySlot"/>: the call goes to the partition that it is posted to, or covers a range of keys.</summary>
-    public const int NoKey = -1, AllKeys = -2;
+    public const int NoKey = -1,
+        AllKeys = -2;
 
     /// <summary>Gets or sets the slot of the call's key, which places the call in a group partitioned by key (keys.md §4).</summary>
     public int KeySlot { get; set; } = NoKey;

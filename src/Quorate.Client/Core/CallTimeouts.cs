@@ -11,17 +11,20 @@ internal sealed class CallTimeouts(SessionChannel channel, long timeoutMicros)
     public Call? FirstExpired => NextWake <= channel.Now ? First : null;
 
     public long NextWake =>
-        First is { } call && channel.UnservedSince != Instant.Never ? Math.Max(call.StartedAt, channel.UnservedSince) + timeoutMicros
-        : Instant.Never;
+        First is { } call && channel.UnservedSince != Instant.Never
+            ? Math.Max(call.StartedAt, channel.UnservedSince) + timeoutMicros
+            : Instant.Never;
 
     public void Start(Call call)
     {
         call.StartedAt = channel.Now;
-        if (!call.WaitsIndefinitely) _calls.AddLast(call.TimeoutNode ??= new LinkedListNode<Call>(call));
+        if (!call.WaitsIndefinitely)
+            _calls.AddLast(call.TimeoutNode ??= new LinkedListNode<Call>(call));
     }
 
     public void Stop(Call call)
     {
-        if (call.TimeoutNode is { List: not null } node) _calls.Remove(node);
+        if (call.TimeoutNode is { List: not null } node)
+            _calls.Remove(node);
     }
 }

@@ -21,7 +21,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     public ClientCore(INetwork network, ClientSettings settings, IEventLog log)
     {
-        if (settings.Servers.Count == 0) throw new ArgumentException("At least one server address is required.", nameof(settings));
+        if (settings.Servers.Count == 0)
+            throw new ArgumentException("At least one server address is required.", nameof(settings));
         _channel = new SessionChannel(settings.Identity);
         _dialer = new MemberDialer(network, settings);
         _timeouts = new CallTimeouts(_channel, settings.SessionTimeoutMicros);
@@ -34,7 +35,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         Connects = new ConnectCalls(_channel, _timeouts);
         Presence = new PresenceReporter(_channel, _reads, settings);
         _session = new MemberSession(this, _channel, _dialer, Commands, settings, log);
-        if (settings.WatchesAddresses) _addresses = new AddressQuery(Queries, _session);
+        if (settings.WatchesAddresses)
+            _addresses = new AddressQuery(Queries, _session);
     }
 
     public CommandWindow Commands { get; }
@@ -86,12 +88,15 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public long Poll(Instant now)
     {
         BeginTurn(now);
-        if (_session.HasRedundantConnection && !Queries.CarriesMessages) _session.MoveToChannel();
+        if (_session.HasRedundantConnection && !Queries.CarriesMessages)
+            _session.MoveToChannel();
         _session.Poll(this);
         Waiters.Expire();
-        while (_timeouts.FirstExpired is { } call) Fail(call, LastError);
+        while (_timeouts.FirstExpired is { } call)
+            Fail(call, LastError);
         Routes.Poll(LastError);
-        if (Queries.TakeProbe()) _session.CheckConnection();
+        if (Queries.TakeProbe())
+            _session.CheckConnection();
         if (IsServed)
         {
             _session.PingIfDue();
@@ -107,7 +112,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     /// </summary>
     public void Close()
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         _channel.IsClosed = true;
         FailReads("");
         Waiters.Close();
@@ -119,7 +125,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     void IConnectionOwner.OnConnected(Connection connection)
     {
         NextWake = 0;
-        if (connection == _channel.Connection) _session.SendHello();
+        if (connection == _channel.Connection)
+            _session.SendHello();
     }
 
     int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
@@ -143,17 +150,21 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         while (connection == _channel.Connection)
         {
             var frame = TypedFrames.Next(bytes[used..], out bool broken, TypedFrames.MaxWelcomeBytes);
-            if (broken) _session.Disconnect(ClientLimits.NotQuorate);
-            if (frame.IsEmpty) break;
+            if (broken)
+                _session.Disconnect(ClientLimits.NotQuorate);
+            if (frame.IsEmpty)
+                break;
             used += 4 + frame.Length;
-            if (!Receive(frame)) _session.Disconnect(ClientLimits.UnreadableFrame);
+            if (!Receive(frame))
+                _session.Disconnect(ClientLimits.UnreadableFrame);
         }
         return connection == _channel.Connection ? used : bytes.Length;
     }
 
     void IConnectionOwner.OnClosed(Connection connection, string reason)
     {
-        if (connection != _channel.Connection) return;
+        if (connection != _channel.Connection)
+            return;
         (NextWake, _channel.Connection) = (0, null);
         _session.Disconnect(reason);
     }
@@ -188,7 +199,8 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         FailReads(reason);
         Waiters.FailWaiting(reason);
         Registrations.FailPending(reason);
-        while (_timeouts.First is { } call) Fail(call, reason);
+        while (_timeouts.First is { } call)
+            Fail(call, reason);
         Commands.OnLoginRefused(reason);
     }
 
@@ -197,12 +209,16 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     {
         var r = new ByteReader(frame);
         var kind = (MemberFrame)r.Byte();
-        if (kind == MemberFrame.Closing) return _session.ReceiveClosing(ref r);
+        if (kind == MemberFrame.Closing)
+            return _session.ReceiveClosing(ref r);
 #if MUTANTS
-        if (IsServed && Mutants.On(Mutant.LostCountsFromAnyAnswer)) _session.ConfirmNow();
+        if (IsServed && Mutants.On(Mutant.LostCountsFromAnyAnswer))
+            _session.ConfirmNow();
 #endif
-        if (_channel.Phase == SessionPhase.Handshake) return kind == MemberFrame.Welcome && _session.ReceiveWelcome(ref r);
-        if (_channel.Phase == SessionPhase.Ending) return true; // sent before the member received Bye
+        if (_channel.Phase == SessionPhase.Handshake)
+            return kind == MemberFrame.Welcome && _session.ReceiveWelcome(ref r);
+        if (_channel.Phase == SessionPhase.Ending)
+            return true; // sent before the member received Bye
         return kind switch
         {
             MemberFrame.Answer => ReceiveAnswer(ref r),
@@ -218,9 +234,11 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private bool ReceiveAnswer(ref ByteReader r)
     {
-        long number = r.Int64(), zxid = r.Int64();
+        long number = r.Int64(),
+            zxid = r.Int64();
         var code = (AnswerCode)r.Byte();
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         _channel.Observe(zxid);
         _busyRefusals = _dialer.Failures = 0; // the member works, so a reconnect needs no backoff
         Commands.OnAnswer(number, zxid, code, ref r);
@@ -229,10 +247,13 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private bool ReceiveReply(ref ByteReader r)
     {
-        long id = r.Int64(), zxid = r.Int64();
+        long id = r.Int64(),
+            zxid = r.Int64();
         var code = (AnswerCode)r.Byte();
-        if (r.Failed) return false;
-        if (zxid > 0) _channel.Observe(Follows.LastReplyVersion = zxid); // otherwise the reply does not depend on the log
+        if (r.Failed)
+            return false;
+        if (zxid > 0)
+            _channel.Observe(Follows.LastReplyVersion = zxid); // otherwise the reply does not depend on the log
         return Queries.TryComplete(id, code, ref r) || Follows.ReceivePage(id, zxid, code, ref r);
     }
 
@@ -242,12 +263,18 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         long id = r.Int64();
         var code = (AnswerCode)r.Byte();
         string reason = r.Text();
-        if (r.Failed) return false;
-        if (code == AnswerCode.Busy) BackOff();
-        if (frame == ClientFrame.Command) Commands.OnRefused(id, code, reason);
-        if (frame is not (ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Follow)) return true;
-        if (code == AnswerCode.Busy) _reads.Enqueue(id);
-        else if (!Queries.TryRefuse(id, code, reason) && !Waiters.TryRefuseWatch(id, code, reason)) Follows.OnRefused(id, code, reason);
+        if (r.Failed)
+            return false;
+        if (code == AnswerCode.Busy)
+            BackOff();
+        if (frame == ClientFrame.Command)
+            Commands.OnRefused(id, code, reason);
+        if (frame is not (ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Follow))
+            return true;
+        if (code == AnswerCode.Busy)
+            _reads.Enqueue(id);
+        else if (!Queries.TryRefuse(id, code, reason) && !Waiters.TryRefuseWatch(id, code, reason))
+            Follows.OnRefused(id, code, reason);
         return true;
     }
 
@@ -257,25 +284,29 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     private void SendRequests()
     {
-        if (_backoffUntil > _channel.Now) return;
+        if (_backoffUntil > _channel.Now)
+            return;
         while (_reads.Count > 0 && _channel.HasCapacity)
         {
             long id = _reads.Dequeue();
-            if (!Queries.TrySend(id) && !Waiters.TrySendWatch(id)) Follows.Send(id);
+            if (!Queries.TrySend(id) && !Waiters.TrySendWatch(id))
+                Follows.Send(id);
         }
         Commands.SendQueued();
     }
 
     private long ComputeNextWake()
     {
-        if (IsStopped) return Instant.Never;
+        if (IsStopped)
+            return Instant.Never;
         long wake = Math.Min(Math.Min(_session.NextWake, Waiters.NextWake), Math.Min(Routes.NextWake, _timeouts.NextWake));
         return IsServed ? Math.Min(wake, Math.Min(Registrations.RetryAt, NextSend())) : wake;
     }
 
     private long NextSend()
     {
-        if (_reads.Count == 0 && !Commands.CanSend) return Commands.IdleAt;
+        if (_reads.Count == 0 && !Commands.CanSend)
+            return Commands.IdleAt;
         return _channel.HasCapacity ? Math.Max(_backoffUntil, _channel.Now) : _channel.Now + ClientLimits.FullBufferRetryMicros;
     }
 
@@ -283,12 +314,24 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     {
         switch (call)
         {
-            case Command command: Commands.Fail(command, reason); break;
-            case Waiter waiter: Waiters.Fail(waiter, reason); break;
-            case Registration registration: Registrations.Fail(registration, reason); break;
-            case Query query: Queries.Fail(query, reason); break;
-            case Follow follow: Follows.Fail(follow, reason); break;
-            default: Connects.Fail((ConnectCall)call, reason); break;
+            case Command command:
+                Commands.Fail(command, reason);
+                break;
+            case Waiter waiter:
+                Waiters.Fail(waiter, reason);
+                break;
+            case Registration registration:
+                Registrations.Fail(registration, reason);
+                break;
+            case Query query:
+                Queries.Fail(query, reason);
+                break;
+            case Follow follow:
+                Follows.Fail(follow, reason);
+                break;
+            default:
+                Connects.Fail((ConnectCall)call, reason);
+                break;
         }
     }
 

@@ -64,9 +64,11 @@ internal sealed class ClusterIdentity
     public void OnAnswered(string server)
     {
         _failedAttempts = 0;
-        if (_members.Contains(server) && !_reached.Contains(server)) _reached.Add(server);
+        if (_members.Contains(server) && !_reached.Contains(server))
+            _reached.Add(server);
         _others.Clear();
-        if (server == _mismatched) _mismatched = Mismatch = "";
+        if (server == _mismatched)
+            _mismatched = Mismatch = "";
     }
 
     public void OnAttemptFailed() => _failedAttempts++;
@@ -74,7 +76,8 @@ internal sealed class ClusterIdentity
     /// <summary>Records the serving cluster: its id (or 0), its comma-separated members, and the addresses usable from here.</summary>
     public void Learn(ulong id, string members, IEnumerable<string> addresses)
     {
-        if (Id == 0) Id = id;
+        if (Id == 0)
+            Id = id;
         _members = members.Split(',');
         _reached.RemoveAll(server => !_members.Contains(server));
         _addresses = [.. addresses.Union(_addresses).Take(MaxAddresses)];
@@ -83,9 +86,12 @@ internal sealed class ClusterIdentity
     /// <summary>Records that another cluster answered at an address. Returns true if this changed <see cref="Mismatch"/>.</summary>
     public bool OnOtherAnswered(string server, ulong id)
     {
-        if (!_others.Contains(server) && _others.Count < MaxAddresses) _others.Add(server);
-        if (_mismatched.Length > 0) return false;
-        string advice = Knows(server) ? "The client will switch only if it detects that its original cluster has been replaced"
+        if (!_others.Contains(server) && _others.Count < MaxAddresses)
+            _others.Add(server);
+        if (_mismatched.Length > 0)
+            return false;
+        string advice = Knows(server)
+            ? "The client will switch only if it detects that its original cluster has been replaced"
             : "Make sure that all addresses in the connection string belong to one cluster";
         (_mismatched, Mismatch) = (server, $"The client does not use {server}: {Describe(id)}. {advice}");
         return true;

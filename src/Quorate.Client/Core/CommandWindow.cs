@@ -11,7 +11,8 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
 {
     private readonly Command?[] _inFlight = new Command?[ClientLimits.MaxOpenCommands];
     private readonly Queue<Command> _unsent = [];
-    private long _firstInFlight = 1, _nextNumber = 1;
+    private long _firstInFlight = 1,
+        _nextNumber = 1;
 
     /// <summary>The value of <see cref="AnsweredThrough"/> that was last sent to a member.</summary>
     private long _acknowledged;
@@ -44,15 +45,18 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>Queues a command without starting a timeout, or refuses it if its fence has ended.</summary>
     public void Enqueue(Command command)
     {
-        if (command.HasFenceEnded) Refuse(command, AnswerCode.Fenced, "");
-        else _unsent.Enqueue(command);
+        if (command.HasFenceEnded)
+            Refuse(command, AnswerCode.Fenced, "");
+        else
+            _unsent.Enqueue(command);
     }
 
     /// <summary>Drops the commands that were canceled while queued, so that they do not accumulate during an outage.</summary>
     public void DropAbandoned()
     {
         for (int left = _unsent.Count; left > 0; left--)
-            if (_unsent.Dequeue() is { IsWanted: true } command) _unsent.Enqueue(command);
+            if (_unsent.Dequeue() is { IsWanted: true } command)
+                _unsent.Enqueue(command);
     }
 
     public void SendQueued()
@@ -60,7 +64,8 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
         while (CanSend && channel.HasCapacity)
         {
             var command = _unsent.Dequeue();
-            if (!command.IsWanted) continue;
+            if (!command.IsWanted)
+                continue;
             if (channel.IsOutdated(command))
             {
                 Fail(command, "");
@@ -70,21 +75,27 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
             Slot(command.Number) = command;
             Write(command);
         }
-        if (IdleAt > channel.Now) return;
+        if (IdleAt > channel.Now)
+            return;
         IdleAt = Instant.Never;
-        if (AnsweredThrough - _acknowledged > ClientLimits.MaxIdleAnswers) Enqueue(new Acknowledgment());
+        if (AnsweredThrough - _acknowledged > ClientLimits.MaxIdleAnswers)
+            Enqueue(new Acknowledgment());
     }
 
     public void OnAnswer(long number, long zxid, AnswerCode code, ref ByteReader rest)
     {
-        if (Take(number) is { } command) Complete(command, zxid, code, ref rest);
+        if (Take(number) is { } command)
+            Complete(command, zxid, code, ref rest);
     }
 
     public void OnRefused(long number, AnswerCode code, string reason)
     {
-        if (Take(number) is not { IsWanted: true } command) return;
-        if (code == AnswerCode.Busy || (code == AnswerCode.Locked && reason.Length == 0)) Renumber(command);
-        else Refuse(command, code, reason);
+        if (Take(number) is not { IsWanted: true } command)
+            return;
+        if (code == AnswerCode.Busy || (code == AnswerCode.Locked && reason.Length == 0))
+            Renumber(command);
+        else
+            Refuse(command, code, reason);
     }
 
     /// <summary>
@@ -96,25 +107,32 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     {
         for (int left = r.Count(20); left > 0 && r.Ok; left--)
         {
-            long number = r.Int64(), zxid = r.Int64();
+            long number = r.Int64(),
+                zxid = r.Int64();
             var answer = new ByteReader(r.Sized());
             var code = (AnswerCode)answer.Byte();
             bool hasAnswer = answer.Ok;
             Mutants.Swap(Mutant.UnansweredSentAnew, ref hasAnswer, false);
-            if (hasAnswer) OnAnswer(number, zxid, code, ref answer);
+            if (hasAnswer)
+                OnAnswer(number, zxid, code, ref answer);
         }
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         Mutants.Swap(Mutant.UnansweredSentAnew, ref lastApplied, long.MaxValue);
         for (long number = _firstInFlight; number < _nextNumber; number++)
         {
-            if (Slot(number) is not { } command) continue;
-            if (number > lastApplied && sessionContinues && command is { IsWanted: true, HasFenceEnded: false }) Write(command);
-            else if (Take(number) is { IsWanted: true }) Renumber(command); // it has no answer, so it never took effect
+            if (Slot(number) is not { } command)
+                continue;
+            if (number > lastApplied && sessionContinues && command is { IsWanted: true, HasFenceEnded: false })
+                Write(command);
+            else if (Take(number) is { IsWanted: true })
+                Renumber(command); // it has no answer, so it never took effect
         }
 
         // Refuse the commands whose fences ended while they waited for a connection.
         for (int left = _unsent.Count; left > 0; left--)
-            if (_unsent.Dequeue() is { IsWanted: true } command) Enqueue(command);
+            if (_unsent.Dequeue() is { IsWanted: true } command)
+                Enqueue(command);
         return true;
     }
 
@@ -122,8 +140,10 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     public void Fail(Command command, string reason)
     {
         timeouts.Stop(command);
-        if (command.Number == 0) command.OnUnavailable(reason);
-        else command.OnOutcomeUnknown(reason);
+        if (command.Number == 0)
+            command.OnUnavailable(reason);
+        else
+            command.OnOutcomeUnknown(reason);
     }
 
     /// <summary>Fails the commands in flight, whose outcome can no longer be determined, and restarts the numbering.</summary>
@@ -136,12 +156,15 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     public void OnLoginRefused(string reason)
     {
         for (long number = _firstInFlight; number < _nextNumber; number++)
-            if (Slot(number) is { IsWanted: true, OutlastsRefusedLogin: false } sent) Fail(sent, reason);
+            if (Slot(number) is { IsWanted: true, OutlastsRefusedLogin: false } sent)
+                Fail(sent, reason);
         for (int left = _unsent.Count; left > 0; left--)
         {
             var command = _unsent.Dequeue();
-            if (command is { IsWanted: true, OutlastsRefusedLogin: true }) _unsent.Enqueue(command);
-            else if (command.IsWanted) Fail(command, reason);
+            if (command is { IsWanted: true, OutlastsRefusedLogin: true })
+                _unsent.Enqueue(command);
+            else if (command.IsWanted)
+                Fail(command, reason);
         }
     }
 
@@ -149,14 +172,16 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     {
         FailInFlight("the client was disposed before a response was received");
         foreach (var command in _unsent)
-            if (command.IsWanted) Fail(command, "");
+            if (command.IsWanted)
+                Fail(command, "");
         _unsent.Clear();
     }
 
     private void FailInFlight(string reason)
     {
         for (long number = _firstInFlight; number < _nextNumber; number++)
-            if (Take(number) is { IsWanted: true } command) Fail(command, reason);
+            if (Take(number) is { IsWanted: true } command)
+                Fail(command, reason);
     }
 
     /// <summary>Queues a command that is known to have had no effect. It will get a new number.</summary>
@@ -206,10 +231,12 @@ internal sealed class CommandWindow(SessionChannel channel, CallTimeouts timeout
     /// <summary>Removes a command from the window. Returns null if no command with that number is in flight.</summary>
     private Command? Take(long number)
     {
-        if (number < _firstInFlight || number >= _nextNumber) return null;
+        if (number < _firstInFlight || number >= _nextNumber)
+            return null;
         var command = Slot(number);
         Slot(number) = null;
-        while (_firstInFlight < _nextNumber && Slot(_firstInFlight) is null) _firstInFlight++;
+        while (_firstInFlight < _nextNumber && Slot(_firstInFlight) is null)
+            _firstInFlight++;
         return command;
     }
 

@@ -7,8 +7,10 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
 
     public void Add(ConnectCall call)
     {
-        if (channel.IsServed) call.OnServed();
-        else if (channel.IsClosed) call.OnUnavailable("");
+        if (channel.IsServed)
+            call.OnServed();
+        else if (channel.IsClosed)
+            call.OnUnavailable("");
         else
         {
             _calls.Add(call);
@@ -19,7 +21,8 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
     /// <summary>Ends a call without a callback.</summary>
     public void Cancel(ConnectCall call)
     {
-        if (_calls.Remove(call)) timeouts.Stop(call);
+        if (_calls.Remove(call))
+            timeouts.Stop(call);
     }
 
     public void CompleteAll()
@@ -40,6 +43,7 @@ internal sealed class ConnectCalls(SessionChannel channel, CallTimeouts timeouts
 
     public void FailAll(string reason)
     {
-        foreach (var call in _calls.ToArray()) Fail(call, reason);
+        foreach (var call in _calls.ToArray())
+            Fail(call, reason);
     }
 }

@@ -73,8 +73,10 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     {
         bool isOther = _history is not null && _history != history;
         _history = history;
-        if (!isOther) return;
-        foreach (var (key, row) in _rows.ToArray()) _rows[key] = row with { Version = -1 };
+        if (!isOther)
+            return;
+        foreach (var (key, row) in _rows.ToArray())
+            _rows[key] = row with { Version = -1 };
         (CompleteVersion, NextKeyToList, _hasChanges) = (0, From, true);
         ListNumber++;
     }
@@ -92,9 +94,12 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         }
         byte[] kept = key.ToArray();
         bool isKnown = _rows.TryGetValue(kept, out var row);
-        if (isKnown ? version <= row.Version : !exists) return;
-        if (exists) _rows[kept] = (version, ListNumber);
-        else _rows.Remove(kept);
+        if (isKnown ? version <= row.Version : !exists)
+            return;
+        if (exists)
+            _rows[kept] = (version, ListNumber);
+        else
+            _rows.Remove(kept);
         Report(kept, version, exists, value, isKnown);
     }
 
@@ -111,7 +116,8 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         byte[] kept = key.ToArray();
         bool isKnown = _rows.TryGetValue(kept, out var row);
         _rows[kept] = (version, ListNumber);
-        if (!isKnown || row.Version != version) Report(kept, version, true, value, isKnown);
+        if (!isKnown || row.Version != version)
+            Report(kept, version, true, value, isKnown);
     }
 
     /// <summary>Completes a list. It deletes the rows that no page contained, and reports the differences in version order.</summary>
@@ -125,14 +131,16 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
         }
         NextKeyToList = null;
         foreach (var (key, (version, value, existed)) in _differences.OrderBy(d => d.Value.Version))
-            if (value is not null || existed) Report(key, version, value is not null, value, existed);
+            if (value is not null || existed)
+                Report(key, version, value is not null, value, existed);
         _differences.Clear();
         ReportConsistent(zxid);
     }
 
     internal void ReportConsistent(long version)
     {
-        if (!_hasChanges) return;
+        if (!_hasChanges)
+            return;
         _hasChanges = false;
         HasBegun = true;
         OnConsistent(version);
@@ -142,7 +150,8 @@ internal abstract class Follow(PrimitiveKind kind, byte[] name, byte[] from, byt
     {
         if (HasBegun && NextKeyToList is not null)
         {
-            if (_differences.TryGetValue(key, out var before)) existed = before.Existed;
+            if (_differences.TryGetValue(key, out var before))
+                existed = before.Existed;
             _differences[key] = (version, exists ? value.ToArray() : null, existed);
             return;
         }

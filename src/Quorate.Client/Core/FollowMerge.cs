@@ -27,15 +27,19 @@ internal sealed class FollowMerge(int partitions)
 
     public void Add(int partition, ReadOnlySpan<byte> events)
     {
-        for (var r = new ByteReader(events); !r.AtEnd;)
+        for (var r = new ByteReader(events); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
             bool isComplete = one.Kind == RowEventKind.Complete;
-            if (_isListed[partition]) Hold(partition, one);
-            else if (isComplete) EndList(partition, one);
-            else one.Write(Output);
+            if (_isListed[partition])
+                Hold(partition, one);
+            else if (isComplete)
+                EndList(partition, one);
+            else
+                one.Write(Output);
         }
-        if (_listing == 0) Release(partition);
+        if (_listing == 0)
+            Release(partition);
     }
 
     private void Hold(int partition, in RowEvent change)
@@ -43,7 +47,8 @@ internal sealed class FollowMerge(int partitions)
         change.Write(_held[partition]);
         bool isWhole = change.Kind == RowEventKind.Complete;
         Mutants.Swap(Mutant.FollowShowsPartOfVersion, ref isWhole, true);
-        if (isWhole) _whole[partition] = _held[partition].Length;
+        if (isWhole)
+            _whole[partition] = _held[partition].Length;
     }
 
     private void EndList(int partition, in RowEvent complete)
@@ -51,9 +56,11 @@ internal sealed class FollowMerge(int partitions)
         _isListed[partition] = true;
         bool isLast = --_listing == 0;
         Mutants.Swap(Mutant.FollowCompleteAfterOnePartition, ref isLast, true);
-        if (!isLast) return;
+        if (!isLast)
+            return;
         complete.Write(Output);
-        for (int each = 0; each < _held.Length; each++) Release(each);
+        for (int each = 0; each < _held.Length; each++)
+            Release(each);
     }
 
     private void Release(int partition)
@@ -62,6 +69,7 @@ internal sealed class FollowMerge(int partitions)
         Output.Bytes(held.Written[.._whole[partition]]);
         held.Consume(_whole[partition]);
         _whole[partition] = 0;
-        if (held.Length == 0) held.Trim(KeptBytes);
+        if (held.Length == 0)
+            held.Trim(KeptBytes);
     }
 }

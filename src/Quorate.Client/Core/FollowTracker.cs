@@ -14,7 +14,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     /// <summary>The maximum number of rows in a page. A member sends fewer if they are large.</summary>
     private const int PageRows = 4096;
 
-    private readonly SortedDictionary<long, Follow> _follows = [], _pages = [];
+    private readonly SortedDictionary<long, Follow> _follows = [],
+        _pages = [];
 
     /// <summary>
     /// Gets or sets the version of the newest reply on this connection. All changes up to that version were sent before the reply, so a
@@ -37,7 +38,8 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     /// <summary>Stops the notifications until <see cref="Resume"/>, so that nothing is buffered for a slow caller.</summary>
     public void Pause(Follow follow)
     {
-        if (!_follows.TryGetValue(follow.Id, out var known) || known != follow) return; // it may belong to another partition
+        if (!_follows.TryGetValue(follow.Id, out var known) || known != follow)
+            return; // it may belong to another partition
         _follows.Remove(follow.Id);
         timeouts.Stop(follow);
         _pages.Remove(follow.PageId);
@@ -48,8 +50,10 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
     /// <summary>Continues a paused follow. No change is skipped as long as the member still has it.</summary>
     public void Resume(Follow follow)
     {
-        if (channel.IsClosed) follow.OnUnavailable("");
-        else if (!_follows.ContainsKey(follow.Id)) Start(follow);
+        if (channel.IsClosed)
+            follow.OnUnavailable("");
+        else if (!_follows.ContainsKey(follow.Id))
+            Start(follow);
     }
 
     private void Start(Follow follow)
@@ -90,8 +94,10 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     public void Send(long id)
     {
-        if (_pages.TryGetValue(id, out var listed)) WritePage(listed);
-        else if (_follows.TryGetValue(id, out var follow)) WriteFollow(follow);
+        if (_pages.TryGetValue(id, out var listed))
+            WritePage(listed);
+        else if (_follows.TryGetValue(id, out var follow))
+            WriteFollow(follow);
     }
 
     private void WriteFollow(Follow follow)
@@ -140,15 +146,23 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     public bool ReceiveFollowing(ref ByteReader r)
     {
-        long id = r.Int64(), version = r.Int64();
+        long id = r.Int64(),
+            version = r.Int64();
         bool continues = r.Bool();
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         channel.Observe(version);
-        if (!_follows.TryGetValue(id, out var follow)) return true;
-        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (true, true, LastReplyVersion,
-            version);
+        if (!_follows.TryGetValue(id, out var follow))
+            return true;
+        (follow.IsConfirmed, follow.WasAnswered, follow.ReplyVersionAtConfirmation, follow.CompleteVersion) = (
+            true,
+            true,
+            LastReplyVersion,
+            version
+        );
         Mutants.Swap(Mutant.FollowListsFirst, ref continues, true);
-        if (!continues && follow.HasBegun) LogGap(follow);
+        if (!continues && follow.HasBegun)
+            LogGap(follow);
         if (!continues && follow.IsListable)
         {
             follow.NextKeyToList = follow.From;
@@ -159,15 +173,21 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
             follow.NextKeyToList = null;
             timeouts.Stop(follow); // it has started, and now outlasts outages like a follow whose list is complete
         }
-        if (follow.NextKeyToList is not null) RequestPage(follow);
-        else if (!continues) follow.ReportGap(version);
+        if (follow.NextKeyToList is not null)
+            RequestPage(follow);
+        else if (!continues)
+            follow.ReportGap(version);
         return true;
     }
 
     /// <summary>Logs that intermediate changes were missed, which callers are not otherwise told.</summary>
-    private void LogGap(Follow follow) => log.Log(LogEvent.ClientMissed, 1,
-        $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
-        + "client's last update; the client resumes from the current state, and intermediate changes are skipped");
+    private void LogGap(Follow follow) =>
+        log.Log(
+            LogEvent.ClientMissed,
+            1,
+            $"{dialer.Server} no longer has all changes to the {follow.Kind} \"{Encoding.UTF8.GetString(follow.Name)}\" since this "
+                + "client's last update; the client resumes from the current state, and intermediate changes are skipped"
+        );
 
     private void RequestPage(Follow follow)
     {
@@ -177,26 +197,33 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     public bool ReceiveEvent(ref ByteReader r)
     {
-        long id = r.Int64(), version = r.Int64();
+        long id = r.Int64(),
+            version = r.Int64();
         bool isLast = r.Bool();
         var key = r.Sized();
         bool exists = r.Bool();
         var value = r.Sized();
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         channel.Observe(version);
-        if (!_follows.TryGetValue(id, out var follow)) return true;
-        if (follow.HasListed(key)) follow.Receive(key, version, exists, value);
+        if (!_follows.TryGetValue(id, out var follow))
+            return true;
+        if (follow.HasListed(key))
+            follow.Receive(key, version, exists, value);
         Mutants.Swap(Mutant.FollowGoesOnFromPart, ref isLast, true);
-        if (!isLast) return true;
+        if (!isLast)
+            return true;
         follow.CompleteVersion = version;
-        if (follow.NextKeyToList is null) follow.ReportConsistent(version);
+        if (follow.NextKeyToList is null)
+            follow.ReportConsistent(version);
         return true;
     }
 
     /// <summary>Handles a reply that belongs to no query, and may therefore be a page.</summary>
     public bool ReceivePage(long id, long zxid, AnswerCode code, ref ByteReader r)
     {
-        if (!_pages.Remove(id, out var follow)) return true;
+        if (!_pages.Remove(id, out var follow))
+            return true;
         follow.PageId = 0;
         if (code != AnswerCode.Done)
         {
@@ -209,15 +236,19 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
             var key = r.Sized();
             long version = r.Int64();
             var value = r.Sized();
-            if (r.Failed) return false;
+            if (r.Failed)
+                return false;
             follow.Receive(key, version, value);
-            if (left == 1) last = [.. key, 0]; // the smallest key after it
+            if (left == 1)
+                last = [.. key, 0]; // the smallest key after it
         }
         bool hasMore = r.Bool();
-        if (r.Failed || (hasMore && last == follow.NextKeyToList)) return false;
+        if (r.Failed || (hasMore && last == follow.NextKeyToList))
+            return false;
         follow.NextKeyToList = last;
         follow.CompleteVersion = Math.Max(follow.CompleteVersion, zxid);
-        if (!_follows.ContainsKey(follow.Id)) return true; // its caller has paused it meanwhile
+        if (!_follows.ContainsKey(follow.Id))
+            return true; // its caller has paused it meanwhile
         if (hasMore)
         {
             RequestPage(follow);
@@ -226,14 +257,16 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
         follow.EndList(zxid);
         timeouts.Stop(follow);
 #if MUTANTS
-        if (Mutants.On(Mutant.FollowListsFirst)) reads.Enqueue(follow.Id);
+        if (Mutants.On(Mutant.FollowListsFirst))
+            reads.Enqueue(follow.Id);
 #endif
         return true;
     }
 
     public void OnRefused(long id, AnswerCode code, string reason)
     {
-        if (_follows.TryGetValue(id, out var follow) || _pages.TryGetValue(id, out follow)) End(follow, code, reason);
+        if (_follows.TryGetValue(id, out var follow) || _pages.TryGetValue(id, out follow))
+            End(follow, code, reason);
     }
 
     public void Fail(Follow follow, string reason)
@@ -244,13 +277,16 @@ internal sealed class FollowTracker(SessionChannel channel, CallTimeouts timeout
 
     public void FailAll(string reason)
     {
-        foreach (var follow in _follows.Values.ToArray()) Fail(follow, reason);
+        foreach (var follow in _follows.Values.ToArray())
+            Fail(follow, reason);
     }
 
     private void End(Follow follow, AnswerCode code, string reason)
     {
         Pause(follow);
-        if (code == AnswerCode.NotAllowed) follow.OnNotAllowed(reason);
-        else follow.OnRefused(reason);
+        if (code == AnswerCode.NotAllowed)
+            follow.OnNotAllowed(reason);
+        else
+            follow.OnRefused(reason);
     }
 }

@@ -42,9 +42,12 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 {
     private const long ConnectMicros = 2_000_000;
     private readonly MemberDialer _dialer = new(network, settings);
-    private readonly SortedDictionary<long, GossipCall> _unsent = [], _sent = [];
+    private readonly SortedDictionary<long, GossipCall> _unsent = [],
+        _sent = [];
     private Connection? _connection;
-    private long _now, _id, _handshakeDeadline;
+    private long _now,
+        _id,
+        _handshakeDeadline;
     private long _clockRequestedAt = Instant.Never;
     private ulong _cluster;
     private RulesLevel _memberLevel;
@@ -62,8 +65,11 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     /// <summary>Gets how long a member may take to respond before the client disconnects.</summary>
     private long ResponseTimeout => settings.SessionTimeoutMicros / 3;
 
-    private long ResponseDeadline => _connection is null ? Instant.Never : !IsServed ? _handshakeDeadline
-        : WaitingSince is not Instant.Never and var since ? since + ResponseTimeout : Instant.Never;
+    private long ResponseDeadline =>
+        _connection is null ? Instant.Never
+        : !IsServed ? _handshakeDeadline
+        : WaitingSince is not Instant.Never and var since ? since + ResponseTimeout
+        : Instant.Never;
 
     private long WaitingSince => Math.Min(_clockRequestedAt, _sent.Count > 0 ? _sent.First().Value.SentAt : Instant.Never);
 
@@ -72,8 +78,10 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     public void Submit(GossipCall call)
     {
         (call.Id, call.Deadline) = (++_id, call.WaitsIndefinitely ? Instant.Never : _now + settings.SessionTimeoutMicros);
-        if (IsClosed) call.OnUnavailable("");
-        else _unsent.Add(call.Id, call);
+        if (IsClosed)
+            call.OnUnavailable("");
+        else
+            _unsent.Add(call.Id, call);
     }
 
     /// <summary>Ends a call without a callback. Returns whether it was on its way to a member.</summary>
@@ -87,12 +95,17 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     public void Poll(Instant now)
     {
         BeginTurn(now);
-        if (IsServed && settings.Identity.IsOther(_cluster)) Disconnect("the cluster was replaced");
-        if (ResponseDeadline <= _now) Disconnect("the member did not respond in time");
-        if (!IsServed) FailExpired();
-        if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
+        if (IsServed && settings.Identity.IsOther(_cluster))
+            Disconnect("the cluster was replaced");
+        if (ResponseDeadline <= _now)
+            Disconnect("the member did not respond in time");
+        if (!IsServed)
+            FailExpired();
+        if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now)
+            Dial();
         SendWaiting();
-        long next = _unsent.Count == 0 || _clockRequestedAt != Instant.Never ? Instant.Never
+        long next =
+            _unsent.Count == 0 || _clockRequestedAt != Instant.Never ? Instant.Never
             : IsServed ? _now + ClientLimits.FullBufferRetryMicros
             : Math.Min(_unsent.Values.Min(static call => call.Deadline), _connection is null ? _dialer.DialAt : Instant.Never);
         NextWake = Math.Min(next, ResponseDeadline);
@@ -102,12 +115,14 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     {
         IsClosed = true;
         Disconnect("the client was disposed");
-        foreach (var call in TakeAll(_unsent)) call.OnUnavailable("");
+        foreach (var call in TakeAll(_unsent))
+            call.OnUnavailable("");
     }
 
     void IConnectionOwner.OnConnected(Connection connection)
     {
-        if (connection != _connection) return;
+        if (connection != _connection)
+            return;
         var w = connection.Output;
         w.Bytes(GossipWire.Magic);
         int frame = TypedFrames.Begin(w, (byte)GossipFrame.Hello);
@@ -126,8 +141,10 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         while (connection == _connection)
         {
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (broken) Disconnect(ClientLimits.NotQuorate);
-            if (frame.IsEmpty) break;
+            if (broken)
+                Disconnect(ClientLimits.NotQuorate);
+            if (frame.IsEmpty)
+                break;
             used += sizeof(int) + frame.Length;
             Receive(frame[0], new ByteReader(frame[1..]));
         }
@@ -136,7 +153,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     void IConnectionOwner.OnClosed(Connection connection, string reason)
     {
-        if (connection == _connection) Disconnect(reason);
+        if (connection == _connection)
+            Disconnect(reason);
     }
 
     private static GossipCall[] TakeAll(SortedDictionary<long, GossipCall> calls)
@@ -149,7 +167,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     /// <summary>The first attempt goes to an address that the user gave. Later ones also use those that the root has learned.</summary>
     private void Dial()
     {
-        if (_dialer.Failures > 0) _dialer.AddRootAddresses();
+        if (_dialer.Failures > 0)
+            _dialer.AddRootAddresses();
         _handshakeDeadline = _now + ConnectMicros;
         _connection = _dialer.Dial(this);
     }
@@ -159,9 +178,12 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         while (IsServed && _unsent.Count > 0 && _clockRequestedAt == Instant.Never && _connection!.Unsent < ClientLimits.MaxUnsentBytes)
         {
             var call = _unsent.First().Value;
-            if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout) RequestClock(); // clocks drift apart
-            else if (call.Kind > GossipFrame.Watch && _memberLevel < RulesLevel.V7) RefuseAsUnsupported(call);
-            else Send(call);
+            if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout)
+                RequestClock(); // clocks drift apart
+            else if (call.Kind > GossipFrame.Watch && _memberLevel < RulesLevel.V7)
+                RefuseAsUnsupported(call);
+            else
+                Send(call);
         }
     }
 
@@ -195,7 +217,8 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         var clock = call.MayRepeat ? null : _clock;
         int frame = TypedFrames.Begin(w, (byte)((byte)call.Kind | (clock is null ? 0 : GossipWire.HasDeadline)));
         w.Int64(call.Id);
-        if (clock is var (member, local)) w.Int64(member + (ResponseDeadline - local) - ResponseTimeout / 10);
+        if (clock is var (member, local))
+            w.Int64(member + (ResponseDeadline - local) - ResponseTimeout / 10);
         w.Bytes(call.Arguments);
         TypedFrames.End(w, frame);
         _connection.Flush();
@@ -205,18 +228,22 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     {
         long id = r.Int64();
         var code = (AnswerCode)r.Byte();
-        if (!IsServed) ReceiveHandshake(code, r);
-        else if (kind == GossipWire.ClockFrame) (_clock, _clockRequestedAt) = ((r.Int64(), _now), Instant.Never);
+        if (!IsServed)
+            ReceiveHandshake(code, r);
+        else if (kind == GossipWire.ClockFrame)
+            (_clock, _clockRequestedAt) = ((r.Int64(), _now), Instant.Never);
         else if (code == AnswerCode.Busy)
         {
             // The member has answered every write that it applied, and applies no further ones from this connection.
-            foreach (var refused in TakeAll(_sent)) _unsent.Add(refused.Id, refused);
+            foreach (var refused in TakeAll(_sent))
+                _unsent.Add(refused.Id, refused);
             Disconnect(r.Text());
         }
         else if (_sent.Remove(id, out var call))
         {
             _dialer.Failures = 0;
-            if (!call.IsCanceled) call.OnReply(code, ref r);
+            if (!call.IsCanceled)
+                call.OnReply(code, ref r);
         }
     }
 
@@ -230,13 +257,17 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         var identity = settings.Identity;
 
         // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.
-        if (identity.IsOther(cluster)) Disconnect(identity.Describe(cluster));
-        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster) Disconnect("the member is in another cluster");
-        else if (code == AnswerCode.Done) (IsServed, _cluster) = (true, cluster);
+        if (identity.IsOther(cluster))
+            Disconnect(identity.Describe(cluster));
+        else if (identity.Id == 0 && _cluster != 0 && cluster != 0 && cluster != _cluster)
+            Disconnect("the member is in another cluster");
+        else if (code == AnswerCode.Done)
+            (IsServed, _cluster) = (true, cluster);
         else
         {
             Disconnect(reason);
-            if (code == AnswerCode.Busy) return;
+            if (code == AnswerCode.Busy)
+                return;
             foreach (var call in TakeAll(_unsent))
             {
                 var rest = refusal;
@@ -253,8 +284,10 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _dialer.ScheduleRetry(_now, failed: true);
         foreach (var call in TakeAll(_sent))
         {
-            if (call.MayRepeat) _unsent.Add(call.Id, call);
-            else call.OnOutcomeUnknown(LastError);
+            if (call.MayRepeat)
+                _unsent.Add(call.Id, call);
+            else
+                call.OnOutcomeUnknown(LastError);
         }
     }
 

@@ -13,7 +13,8 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         get
         {
             long next = Instant.Never;
-            foreach (var route in _routes) next = Math.Min(next, Math.Min(route.NextQueryAt, route.NextDeadline));
+            foreach (var route in _routes)
+                next = Math.Min(next, Math.Min(route.NextQueryAt, route.NextDeadline));
             return next;
         }
     }
@@ -34,9 +35,11 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
             call.OnFound(known);
             return;
         }
-        if (!call.Call.WaitsIndefinitely) call.Deadline = channel.Now + timeoutMicros;
+        if (!call.Call.WaitsIndefinitely)
+            call.Deadline = channel.Now + timeoutMicros;
         route.Add(call);
-        if (_routes.Contains(route)) return;
+        if (_routes.Contains(route))
+            return;
         route.PendingReason = null;
         _routes.Add(route);
         SendQuery(route);
@@ -55,9 +58,12 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         {
             var route = _routes[i];
             route.FailExpired(channel.Now, connectionError);
-            if (route.NextQueryAt > channel.Now) continue;
-            if (route.HasCalls) SendQuery(route);
-            else _routes.RemoveAt(i); // no call waits for it
+            if (route.NextQueryAt > channel.Now)
+                continue;
+            if (route.HasCalls)
+                SendQuery(route);
+            else
+                _routes.RemoveAt(i); // no call waits for it
         }
     }
 
@@ -65,12 +71,14 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
     {
         var routes = _routes.ToArray();
         _routes.Clear();
-        foreach (var route in routes) route.FailAll(RouteFailure.Unavailable, reason);
+        foreach (var route in routes)
+            route.FailAll(RouteFailure.Unavailable, reason);
     }
 
     private void OnRouteReply(GroupRoute route, GroupOperation operation, AnswerCode code, ref ByteReader r)
     {
-        if (!_routes.Contains(route)) return;
+        if (!_routes.Contains(route))
+            return;
         if (code == AnswerCode.Busy)
         {
             route.NextQueryAt = channel.Now + ClientLimits.RouteRetryMicros;
@@ -78,17 +86,24 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         }
         if (code != AnswerCode.Done)
         {
-            if (operation == GroupOperation.Describe) SendQuery(route, GroupOperation.Read); // for an older member
-            else Fail(route, code == AnswerCode.NotAllowed ? RouteFailure.NotAllowed : RouteFailure.Refused, r.Text());
+            if (operation == GroupOperation.Describe)
+                SendQuery(route, GroupOperation.Read); // for an older member
+            else
+                Fail(route, code == AnswerCode.NotAllowed ? RouteFailure.NotAllowed : RouteFailure.Refused, r.Text());
             return;
         }
         int count = r.Count(1);
         var group = count > 0 ? GroupRow.Decode(r.Sized()) : null;
-        if (r.Failed || (count > 0 && group is null)) Fail(route, RouteFailure.Refused, "the response cannot be read");
-        else if (group is null) Fail(route, RouteFailure.Missing, "");
-        else if (group.Protocol == GroupRow.Gossip) Fail(route, RouteFailure.Gossip, "");
-        else if (group.State == GroupState.Leaving) Fail(route, RouteFailure.Deleting, group.Trouble);
-        else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.RouteCalls(group)) _routes.Remove(route);
+        if (r.Failed || (count > 0 && group is null))
+            Fail(route, RouteFailure.Refused, "the response cannot be read");
+        else if (group is null)
+            Fail(route, RouteFailure.Missing, "");
+        else if (group.Protocol == GroupRow.Gossip)
+            Fail(route, RouteFailure.Gossip, "");
+        else if (group.State == GroupState.Leaving)
+            Fail(route, RouteFailure.Deleting, group.Trouble);
+        else if (group.State == GroupState.Listed && group.Partitions.Count > 0 && route.RouteCalls(group))
+            _routes.Remove(route);
         else
         {
             route.PendingReason = group.Trouble;
@@ -113,7 +128,8 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
 
         protected internal override void OnUnavailable(string reason)
         {
-            if (resolver._routes.Contains(route)) resolver.Fail(route, RouteFailure.Unavailable, reason);
+            if (resolver._routes.Contains(route))
+                resolver.Fail(route, RouteFailure.Unavailable, reason);
         }
     }
 }

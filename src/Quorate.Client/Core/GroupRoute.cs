@@ -77,7 +77,8 @@ internal sealed class GroupRoute(string name)
     {
         get
         {
-            while (_byDeadline.TryPeek(out var over) && over.IsDequeued) _byDeadline.Dequeue();
+            while (_byDeadline.TryPeek(out var over) && over.IsDequeued)
+                _byDeadline.Dequeue();
             return _byDeadline.TryPeek(out var first) ? first.Deadline : Instant.Never;
         }
     }
@@ -85,7 +86,8 @@ internal sealed class GroupRoute(string name)
     internal void Add(RoutedCall call)
     {
         _waiting.AddLast(call);
-        if (call.Deadline != Instant.Never) _byDeadline.Enqueue(call);
+        if (call.Deadline != Instant.Never)
+            _byDeadline.Enqueue(call);
     }
 
     /// <summary>Removes a canceled call. Returns false if it is not waiting here.</summary>
@@ -93,7 +95,8 @@ internal sealed class GroupRoute(string name)
     {
         for (var node = _waiting.Last; node is not null; node = node.Previous)
         {
-            if (node.Value.Call != call) continue;
+            if (node.Value.Call != call)
+                continue;
             node.Value.IsDequeued = true;
             _waiting.Remove(node);
             node.Value.OnEnded();
@@ -108,8 +111,10 @@ internal sealed class GroupRoute(string name)
         Group = group;
         for (int left = _waiting.Count; left > 0 && TryTake(out var call); left--)
         {
-            if (call.MustWait(group)) Requeue(call);
-            else call.OnFound(group);
+            if (call.MustWait(group))
+                Requeue(call);
+            else
+                call.OnFound(group);
         }
         return _waiting.Count == 0;
     }
@@ -123,7 +128,8 @@ internal sealed class GroupRoute(string name)
     internal void FailAll(RouteFailure end, string reason)
     {
         LastFailure = end;
-        while (TryTake(out var call)) Fail(call, reason);
+        while (TryTake(out var call))
+            Fail(call, reason);
     }
 
     /// <summary>Fails the calls whose deadline has passed. The error says why the root does not respond, or is empty.</summary>
@@ -155,7 +161,8 @@ internal sealed class GroupRoute(string name)
     private bool TryTake(out RoutedCall call)
     {
         call = _waiting.First?.Value!;
-        if (call is null) return false;
+        if (call is null)
+            return false;
         _waiting.RemoveFirst();
         return call.IsDequeued = true;
     }

@@ -34,20 +34,23 @@ internal sealed class MemberDialer
     /// <summary>Adds the addresses that the root partition's client has learned.</summary>
     public void AddRootAddresses()
     {
-        if (_root is not null) Servers.Add(_root.All);
+        if (_root is not null)
+            Servers.Add(_root.All);
     }
 
     /// <summary>Records a refused handshake, and the comma-separated replicas to which the member has referred the client.</summary>
     public void OnRefused(string replicas)
     {
-        if (replicas.Length > 0 && Servers.Learn(replicas, Server) is { Count: > 0 } usable) _replicas.Learn(usable);
+        if (replicas.Length > 0 && Servers.Learn(replicas, Server) is { Count: > 0 } usable)
+            _replicas.Learn(usable);
         _replicas.OnAnswered(Server);
     }
 
     /// <summary>Records the replicas that the serving member has reported. They are not needed if every member is one.</summary>
     public void OnServed(IReadOnlyList<string> replicas)
     {
-        if (_replicas.Count > 0 || replicas.Count < _identity.MemberCount) _replicas.Learn(replicas);
+        if (_replicas.Count > 0 || replicas.Count < _identity.MemberCount)
+            _replicas.Learn(replicas);
         _replicas.OnServed(Server);
     }
 
@@ -58,10 +61,12 @@ internal sealed class MemberDialer
     /// </summary>
     public Connection Dial(IConnectionOwner owner)
     {
-        if (Server.Length == 0 && Shared is not null && _root is not null) Servers.ContinueAt(_root.Current);
+        if (Server.Length == 0 && Shared is not null && _root is not null)
+            Servers.ContinueAt(_root.Current);
         Servers.Current = (_redials ? null : _replicas.Next(Servers.Count)) ?? Servers.Next();
         _redials = false;
-        return Shared is not { } shared ? _network.Connect(Server, owner)
+        return Shared is not { } shared
+            ? _network.Connect(Server, owner)
             : shared.Connect(Server, owner, dialsAgain: Failures / Servers.Count % 2 == 1 && !_identity.IsReported(Server));
     }
 
@@ -70,8 +75,8 @@ internal sealed class MemberDialer
     {
         Failures = failed ? Failures + 1 : 0;
         int round = _replicas is { IsReachable: true, Count: > 0 } ? _replicas.Count + 1 : Servers.Count;
-        long pause = Failures == 0 || Failures % round != 0 ? 0
-            : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / round, 10));
+        long pause =
+            Failures == 0 || Failures % round != 0 ? 0 : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / round, 10));
         DialAt = now + Jitter(pause);
     }
 

@@ -26,7 +26,13 @@ internal interface ISessionOwner
 /// the client's own clock when that session is lost (primitives.md §5). It also keeps the client on one cluster (primitives.md §13).
 /// </summary>
 internal sealed class MemberSession(
-    ISessionOwner owner, SessionChannel channel, MemberDialer dialer, CommandWindow commands, ClientSettings settings, IEventLog log)
+    ISessionOwner owner,
+    SessionChannel channel,
+    MemberDialer dialer,
+    CommandWindow commands,
+    ClientSettings settings,
+    IEventLog log
+)
 {
     /// <summary>A recovered cluster continues far more than this above every version of its predecessor.</summary>
     private const long RecoveryJump = 1L << 44;
@@ -37,14 +43,22 @@ internal sealed class MemberSession(
     private readonly int _generation = settings.Identity.Generation;
 
     private long _timeoutMicros = settings.SessionTimeoutMicros;
-    private ulong _passwordLow, _passwordHigh;
-    private bool _isLost, _isEndConfirmed, _isPingPending, _hasLeftPlain;
+    private ulong _passwordLow,
+        _passwordHigh;
+    private bool _isLost,
+        _isEndConfirmed,
+        _isPingPending,
+        _hasLeftPlain;
 
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
 
-    private long _helloSentAt, _pingSentAt, _pingNumber;
-    private long _pingAt = Instant.Never, _responseDeadline = Instant.Never, _closeDeadline = Instant.Never;
+    private long _helloSentAt,
+        _pingSentAt,
+        _pingNumber;
+    private long _pingAt = Instant.Never,
+        _responseDeadline = Instant.Never,
+        _closeDeadline = Instant.Never;
 
     /// <summary>Gets the session id, or 0 if there is no session.</summary>
     public long Id { get; private set; }
@@ -67,8 +81,16 @@ internal sealed class MemberSession(
     /// <summary>Gets whether a partition's client has ended because its cluster was replaced. It counts as deleted, too.</summary>
     public bool IsReplaced { get; private set; }
 
-    public long NextWake => Math.Min(Math.Min(LostAt, _responseDeadline), Math.Min(_closeDeadline,
-        channel.Phase == SessionPhase.Disconnected ? dialer.DialAt : channel.IsServed ? _pingAt : Instant.Never));
+    public long NextWake =>
+        Math.Min(
+            Math.Min(LostAt, _responseDeadline),
+            Math.Min(
+                _closeDeadline,
+                channel.Phase == SessionPhase.Disconnected ? dialer.DialAt
+                    : channel.IsServed ? _pingAt
+                    : Instant.Never
+            )
+        );
 
     private bool IsRoot => settings.Partition == 0;
 
@@ -76,8 +98,10 @@ internal sealed class MemberSession(
     private long ResponseTimeout => Math.Max(_timeoutMicros / 6, ClientLimits.MinResponseTimeoutMicros);
 
     /// <summary>Gets the time of the next ping. On a shared connection it may be earlier, so that all pings share a packet.</summary>
-    private long NextPing => channel.Connection is ChannelConnection
-        ? dialer.Shared!.AlignPing(_confirmedAt + _timeoutMicros / 3, _timeoutMicros / 3) : _confirmedAt + _timeoutMicros / 3;
+    private long NextPing =>
+        channel.Connection is ChannelConnection
+            ? dialer.Shared!.AlignPing(_confirmedAt + _timeoutMicros / 3, _timeoutMicros / 3)
+            : _confirmedAt + _timeoutMicros / 3;
 
     /// <summary>
     /// Loses the session if it has timed out. A partition's client also ends if the cluster was replaced, because its partition number
@@ -90,15 +114,19 @@ internal sealed class MemberSession(
             IsReplaced = true;
             CloseAsDeleted("the cluster was replaced");
         }
-        if (channel.Now >= LostAt) Lose("no member with a quorum responded within the session timeout");
+        if (channel.Now >= LostAt)
+            Lose("no member with a quorum responded within the session timeout");
     }
 
     /// <summary>Connects if an attempt is due, and gives up on a member that has not responded in time.</summary>
     public void Poll(IConnectionOwner receiver)
     {
-        if (_closeDeadline <= channel.Now) Stop();
-        if (channel.Phase == SessionPhase.Disconnected && dialer.DialAt <= channel.Now) Dial(receiver);
-        if (_responseDeadline <= channel.Now) Disconnect(channel.IsServed ? "the member stopped responding" : "the connection timed out");
+        if (_closeDeadline <= channel.Now)
+            Stop();
+        if (channel.Phase == SessionPhase.Disconnected && dialer.DialAt <= channel.Now)
+            Dial(receiver);
+        if (_responseDeadline <= channel.Now)
+            Disconnect(channel.IsServed ? "the member stopped responding" : "the connection timed out");
     }
 
     /// <summary>
@@ -107,19 +135,23 @@ internal sealed class MemberSession(
     /// </summary>
     public void Lose(string reason)
     {
-        if (Id == 0 || _isLost) return;
+        if (Id == 0 || _isLost)
+            return;
         _isLost = true;
         string error = LastError.Length > 0 ? $" ({LastError})" : "";
         log.Log(LogEvent.ClientLost, 2, $"the session is lost, along with its locks and other grants: {reason}{error}");
-        if (channel.IsServed) Disconnect(reason);
+        if (channel.IsServed)
+            Disconnect(reason);
         owner.OnSessionLost();
     }
 
     /// <summary>Ends the session of a closed client. Without a connection it keeps trying for one response timeout.</summary>
     public void Close()
     {
-        if (Id == 0) Stop();
-        else if (channel.IsServed) SendBye();
+        if (Id == 0)
+            Stop();
+        else if (channel.IsServed)
+            SendBye();
         _closeDeadline = channel.Now + ResponseTimeout;
     }
 
@@ -129,23 +161,27 @@ internal sealed class MemberSession(
         var connection = channel.Connection;
         channel.Connection = null;
         connection?.Abort();
-        bool wasServed = channel.IsServed, hasEnded = channel.Phase == SessionPhase.Ending && _isEndConfirmed;
+        bool wasServed = channel.IsServed,
+            hasEnded = channel.Phase == SessionPhase.Ending && _isEndConfirmed;
         LastError = $"{dialer.Server}: {reason}";
         _responseDeadline = _pingAt = Instant.Never;
         if (wasServed)
         {
             channel.UnservedSince = channel.Now;
             owner.OnConnectionLost(LastError);
-            if (!isPlanned) log.Log(LogEvent.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
+            if (!isPlanned)
+                log.Log(LogEvent.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
         }
-        if (hasEnded) ClearSession();
+        if (hasEnded)
+            ClearSession();
         if (channel.IsClosed && Id == 0)
         {
             Stop();
             return;
         }
         channel.Phase = SessionPhase.Disconnected;
-        if (IsRoot && !isPlanned) _identity.OnAttemptFailed();
+        if (IsRoot && !isPlanned)
+            _identity.OnAttemptFailed();
         dialer.ScheduleRetry(channel.Now, failed: !hasEnded); // also after a handshake: a member may accept and disconnect repeatedly
     }
 
@@ -155,7 +191,8 @@ internal sealed class MemberSession(
         _helloSentAt = channel.Now;
         var w = channel.Connection!.Output;
         w.Bytes(IsRoot ? TypedFrames.Magic : TypedFrames.PartitionMagic);
-        if (!IsRoot) w.Int32(settings.Partition);
+        if (!IsRoot)
+            w.Int32(settings.Partition);
         if (settings.User.Length > 0)
         {
             channel.Begin(ClientFrame.Login, out int login);
@@ -182,15 +219,19 @@ internal sealed class MemberSession(
         {
             ulong refusing = ClusterIds.Read(ref r);
             string replicas = r.AtEnd ? "" : r.Text();
-            if (r.Failed || TryLeaveOtherCluster(refusing, result)) return r.Ok;
-            if (!IsRoot) dialer.OnRefused(replicas);
+            if (r.Failed || TryLeaveOtherCluster(refusing, result))
+                return r.Ok;
+            if (!IsRoot)
+                dialer.OnRefused(replicas);
             OnHandshakeRefused(result, reason);
             return true;
         }
         long session = r.Int64();
-        ulong low = r.UInt64(), high = r.UInt64();
+        ulong low = r.UInt64(),
+            high = r.UInt64();
         long timeout = r.Int32() * Instant.MicrosPerMilli;
-        long zxid = r.Int64(), lastApplied = r.Int64();
+        long zxid = r.Int64(),
+            lastApplied = r.Int64();
         var answers = r;
         for (int left = r.Count(20); left > 0 && r.Ok; left--)
         {
@@ -200,24 +241,32 @@ internal sealed class MemberSession(
         string addresses = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
         bool canMultiplex = !r.AtEnd && r.Byte() != 0;
-        if (r.Failed || timeout <= 0 || session == 0) return false;
-        if (TryLeaveOtherCluster(cluster, result, zxid, addresses)) return true;
-        if (Id != 0 && session != Id) return false;
-        if (zxid < channel.Zxid) OnStateWentBack(cluster);
+        if (r.Failed || timeout <= 0 || session == 0)
+            return false;
+        if (TryLeaveOtherCluster(cluster, result, zxid, addresses))
+            return true;
+        if (Id != 0 && session != Id)
+            return false;
+        if (zxid < channel.Zxid)
+            OnStateWentBack(cluster);
         (Id, _passwordLow, _passwordHigh, _timeoutMicros) = (session, low, high, timeout);
         channel.Observe(zxid);
         bool ends = _isLost || channel.IsClosed;
         Mutants.Swap(Mutant.LostSessionKept, ref ends, channel.IsClosed);
         if (ends)
         {
-            if (!commands.Reconcile(answers, lastApplied, sessionContinues: false)) return false;
+            if (!commands.Reconcile(answers, lastApplied, sessionContinues: false))
+                return false;
             SendBye();
             return true;
         }
         LearnAddresses(addresses, cluster);
-        if (!BeginServing(answers, lastApplied)) return false;
-        if (channel.Connection is ChannelConnection shared) dialer.Shared!.OnWelcome(shared);
-        else if (channel.Connection is not null) OnPlainWelcome(canMultiplex);
+        if (!BeginServing(answers, lastApplied))
+            return false;
+        if (channel.Connection is ChannelConnection shared)
+            dialer.Shared!.OnWelcome(shared);
+        else if (channel.Connection is not null)
+            OnPlainWelcome(canMultiplex);
         return true;
     }
 
@@ -232,7 +281,8 @@ internal sealed class MemberSession(
     /// <summary>Pings now instead of at the next interval, so that an unresponsive member is detected sooner.</summary>
     public void CheckConnection()
     {
-        if (channel.IsServed) Ping();
+        if (channel.IsServed)
+            Ping();
     }
 
     /// <summary>Gets whether the session has a plain connection to a member with which the client also shares a connection.</summary>
@@ -248,12 +298,14 @@ internal sealed class MemberSession(
 
     public void PingIfDue()
     {
-        if (_pingAt <= channel.Now) Ping();
+        if (_pingAt <= channel.Now)
+            Ping();
     }
 
     public bool ReceivePong(ref ByteReader r)
     {
-        if (r.Int64() != _pingNumber || !_isPingPending) return r.Ok;
+        if (r.Int64() != _pingNumber || !_isPingPending)
+            return r.Ok;
         _isPingPending = _hasLeftPlain = false;
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
@@ -297,7 +349,8 @@ internal sealed class MemberSession(
         _isPingPending = false;
         _pingAt = NextPing;
         LastError = LoginError = "";
-        if (!commands.Reconcile(answers, lastApplied, sessionContinues: true)) return false;
+        if (!commands.Reconcile(answers, lastApplied, sessionContinues: true))
+            return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;
         log.Log(LogEvent.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
         owner.OnServing();
@@ -310,9 +363,11 @@ internal sealed class MemberSession(
     /// </summary>
     private void OnPlainWelcome(bool canMultiplex)
     {
-        if (dialer.Shared is not { } shared) return;
+        if (dialer.Shared is not { } shared)
+            return;
         shared.OnPlainWelcome(dialer.Server, canMultiplex);
-        if (!canMultiplex || IsRoot || _hasLeftPlain) return;
+        if (!canMultiplex || IsRoot || _hasLeftPlain)
+            return;
         _hasLeftPlain = true;
         Disconnect("the member can share one connection among all sessions");
     }
@@ -336,19 +391,26 @@ internal sealed class MemberSession(
         if (result == HandshakeResult.NotAllowed && reason != LoginError)
             log.Log(LogEvent.ClientDisconnected, 2, $"{dialer.Server} refused the login: {reason}");
         LoginError = result == HandshakeResult.NotAllowed ? reason : "";
-        Disconnect(reason.Length > 0 ? reason : result switch
-        {
-            HandshakeResult.OtherVersion =>
-                $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
-            HandshakeResult.NotYet => "a member of the cluster runs a release that does not support this client; upgrade all members",
-            _ => "the member is not serving clients at the moment",
-        });
-        if (LoginError.Length > 0) owner.OnLoginRefused(LoginError);
+        Disconnect(
+            reason.Length > 0
+                ? reason
+                : result switch
+                {
+                    HandshakeResult.OtherVersion =>
+                        $"the member does not support protocol version {TypedFrames.Version}; upgrade the member or the client",
+                    HandshakeResult.NotYet =>
+                        "a member of the cluster runs a release that does not support this client; upgrade all members",
+                    _ => "the member is not serving clients at the moment",
+                }
+        );
+        if (LoginError.Length > 0)
+            owner.OnLoginRefused(LoginError);
     }
 
     private void Ping()
     {
-        if (_isPingPending) return;
+        if (_isPingPending)
+            return;
         (_isPingPending, _pingSentAt, _pingNumber) = (true, channel.Now, _pingNumber + 1);
         (_pingAt, _responseDeadline) = (Instant.Never, channel.Now + ResponseTimeout);
         var w = channel.Begin(ClientFrame.Ping, out int frame);
@@ -402,22 +464,32 @@ internal sealed class MemberSession(
         bool hasSession = LostAt != Instant.Never;
         if (!_identity.IsOther(cluster) && !IsOtherWithoutId(cluster, result, addresses, hasSession))
         {
-            if (IsRoot) _identity.OnAnswered(dialer.Server);
+            if (IsRoot)
+                _identity.OnAnswered(dialer.Server);
             return false;
         }
         string reason = _identity.Describe(cluster);
-        if (result == HandshakeResult.Welcome) CloseOtherSession();
-        if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster)) log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
+        if (result == HandshakeResult.Welcome)
+            CloseOtherSession();
+        if (IsRoot && _identity.OnOtherAnswered(dialer.Server, cluster))
+            log.Log(LogEvent.ClientOtherCluster, 3, _identity.Mismatch);
         bool isCandidate = IsRoot && result != HandshakeResult.NotServing && _identity.MayBeReplacedAt(dialer.Server, dialer.Servers.Count);
-        bool isReplaced = isCandidate && (_identity.HasMostAddressesReplaced
-            || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers))));
-        if (isReplaced) Replace(cluster, $"{ClusterIdentity.NameOf(_identity.Id)} was replaced by {ClusterIdentity.NameOf(cluster)}");
+        bool isReplaced =
+            isCandidate
+            && (
+                _identity.HasMostAddressesReplaced
+                || (!hasSession && (zxid - channel.Zxid >= RecoveryJump || _identity.AreAllOther(settings.Servers)))
+            );
+        if (isReplaced)
+            Replace(cluster, $"{ClusterIdentity.NameOf(_identity.Id)} was replaced by {ClusterIdentity.NameOf(cluster)}");
 
         // Only a Welcome shows whether the other cluster was recovered, and only a Hello without a session gets one.
         bool startsOver = isReplaced || (isCandidate && !hasSession && Id != 0);
-        if (startsOver) ClearSession();
+        if (startsOver)
+            ClearSession();
         Disconnect(reason);
-        if (startsOver) dialer.RetryImmediately(channel.Now);
+        if (startsOver)
+            dialer.RetryImmediately(channel.Now);
         return true;
     }
 
@@ -426,7 +498,9 @@ internal sealed class MemberSession(
     /// resumes the session or lists mostly known members. Until then it cannot end a session that may still be valid.
     /// </summary>
     private bool IsOtherWithoutId(ulong cluster, HandshakeResult result, string addresses, bool hasSession) =>
-        cluster == 0 && _identity.Id != 0 && result switch
+        cluster == 0
+        && _identity.Id != 0
+        && result switch
         {
             HandshakeResult.Welcome => Id == 0 && !_identity.AreMostKnown(addresses),
             HandshakeResult.UnknownSession or HandshakeResult.WrongPassword or HandshakeResult.Deleted => hasSession,
@@ -443,14 +517,20 @@ internal sealed class MemberSession(
     /// <summary>Handles a member that has accepted the client at a lower version than the client has seen.</summary>
     private void OnStateWentBack(ulong cluster)
     {
-        if (IsRoot) Replace(cluster, "the cluster was wiped or restored: its state is older than what this client has seen");
-        else if (Id == 0) channel.ResetHistory();
+        if (IsRoot)
+            Replace(cluster, "the cluster was wiped or restored: its state is older than what this client has seen");
+        else if (Id == 0)
+            channel.ResetHistory();
     }
 
     private void Replace(ulong cluster, string what)
     {
-        log.Log(LogEvent.ClientOtherCluster, 3, $"{what} (detected at {dialer.Server}). The client now uses the new state: it loses its "
-            + "locks and other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost");
+        log.Log(
+            LogEvent.ClientOtherCluster,
+            3,
+            $"{what} (detected at {dialer.Server}). The client now uses the new state: it loses its "
+                + "locks and other grants, and reloads the data that it follows. Previously acknowledged writes may have been lost"
+        );
         Lose("the cluster was replaced");
         _identity.Replace(cluster);
         channel.ResetHistory();

@@ -12,17 +12,21 @@ internal sealed class MessageDeduplicator
 
     public bool IsNew(in MessageId name)
     {
-        if (name.Source == 0) return true;
+        if (name.Source == 0)
+            return true;
         for (int i = 0; i < _last.Count; i++)
         {
             // Incarnations are derived from clocks, which may have been set back, so they cannot be ordered.
-            if (_last[i].Source != name.Source || _last[i].Incarnation != name.Incarnation) continue;
+            if (_last[i].Source != name.Source || _last[i].Incarnation != name.Incarnation)
+                continue;
             bool isNew = name.Number > _last[i].Number;
             Mutants.Swap(Mutant.MessageHeardTwice, ref isNew, true);
-            if (isNew) _last[i] = name;
+            if (isNew)
+                _last[i] = name;
             return isNew;
         }
-        if (_last.Count == MaxIncarnations) _last.RemoveAt(0);
+        if (_last.Count == MaxIncarnations)
+            _last.RemoveAt(0);
         _last.Add(name);
         return true;
     }

@@ -11,9 +11,12 @@ internal sealed class PageCursor(int partition, int share)
     private byte[] _buffer = [];
 
     /// <summary>Positions in the buffer: the current row, the row after it, and the end of all rows.</summary>
-    private int _row, _next, _end;
+    private int _row,
+        _next,
+        _end;
 
-    private int _keyLength, _valueLength;
+    private int _keyLength,
+        _valueLength;
 
     public int Partition => partition;
     public int Capacity => _buffer.Length;
@@ -52,7 +55,8 @@ internal sealed class PageCursor(int partition, int share)
         int end = r.Position;
         HasMore = r.Bool();
         var omitted = end == sizeof(int) && HasMore ? r.Sized() : default;
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         var rows = page[sizeof(int)..end];
         bool isSuccessor = AwaitsRow && !rows.IsEmpty && !last.SequenceEqual(Key);
         AwaitsRow = false;
@@ -62,10 +66,12 @@ internal sealed class PageCursor(int partition, int share)
             HasMore = true;
             KeepKey(last);
         }
-        else if (rows.IsEmpty && !HasRow) KeepKey(omitted);
+        else if (rows.IsEmpty && !HasRow)
+            KeepKey(omitted);
         else
         {
-            if (!rows.IsEmpty) Rest = Rest.After(last);
+            if (!rows.IsEmpty)
+                Rest = Rest.After(last);
             Append(rows);
         }
         return true;
@@ -76,7 +82,8 @@ internal sealed class PageCursor(int partition, int share)
         _row = _next;
         if (!HasRow)
         {
-            if (!HasMore || _buffer.Length > share) (_buffer, _row, _end) = ([], 0, 0);
+            if (!HasMore || _buffer.Length > share)
+                (_buffer, _row, _end) = ([], 0, 0);
             return false;
         }
         var r = new ByteReader(_buffer.AsSpan(_row));
@@ -95,7 +102,8 @@ internal sealed class PageCursor(int partition, int share)
     {
         var unread = _buffer.AsSpan(_row.._end);
         (_next, _end) = (0, unread.Length + rows.Length);
-        if (_end > _buffer.Length) _buffer = new byte[Math.Max(_end, Math.Min(share, _end + (_end / 2)))];
+        if (_end > _buffer.Length)
+            _buffer = new byte[Math.Max(_end, Math.Min(share, _end + (_end / 2)))];
         unread.CopyTo(_buffer);
         rows.CopyTo(_buffer.AsSpan(unread.Length));
         TryAdvance();

@@ -23,7 +23,8 @@ internal sealed class PageMerge
         int sign = range.IsBackwards ? -1 : 1;
         _byKey = new(Comparer<PageCursor>.Create((a, b) => sign * a.Key.SequenceCompareTo(b.Key)));
         _cursors = [.. Enumerable.Range(0, partitions).Select(index => new PageCursor(index, _pageBytes) { Rest = range })];
-        foreach (var cursor in _cursors) RequestPage(cursor);
+        foreach (var cursor in _cursors)
+            RequestPage(cursor);
     }
 
     /// <summary>Gets the size of the pages that are held: at most the budget plus one row, if a key fits in a partition's share.</summary>
@@ -42,9 +43,11 @@ internal sealed class PageMerge
     {
         var cursor = _cursors[partition];
         bool isQueued = cursor.HasRow;
-        if (!cursor.TryLoad(page)) return false;
+        if (!cursor.TryLoad(page))
+            return false;
         _missing--;
-        if (!isQueued && (cursor.HasRow || cursor.HasMore)) _byKey.Enqueue(cursor, cursor);
+        if (!isQueued && (cursor.HasRow || cursor.HasMore))
+            _byKey.Enqueue(cursor, cursor);
         return true;
     }
 
@@ -54,7 +57,8 @@ internal sealed class PageMerge
         item = default;
         bool mustWait = _missing > 0;
         Mutants.Swap(Mutant.MergeSkipsMissingPage, ref mustWait, false);
-        if (mustWait || !_byKey.TryDequeue(out var cursor, out _)) return false;
+        if (mustWait || !_byKey.TryDequeue(out var cursor, out _))
+            return false;
         if (!cursor.HasRow)
         {
             (cursor.Rest, cursor.AwaitsRow) = (cursor.Rest.StartingAt(cursor.Key), true);
@@ -62,8 +66,10 @@ internal sealed class PageMerge
             return false;
         }
         item = read(cursor.Key, cursor.Version, cursor.Value);
-        if (cursor.TryAdvance()) _byKey.Enqueue(cursor, cursor);
-        else if (cursor.HasMore) Refill(cursor);
+        if (cursor.TryAdvance())
+            _byKey.Enqueue(cursor, cursor);
+        else if (cursor.HasMore)
+            Refill(cursor);
         return true;
     }
 
@@ -71,7 +77,8 @@ internal sealed class PageMerge
     private void Refill(PageCursor exhausted)
     {
         foreach (var cursor in _cursors)
-            if (cursor == exhausted || cursor.IsLow) RequestPage(cursor);
+            if (cursor == exhausted || cursor.IsLow)
+                RequestPage(cursor);
     }
 
     private void RequestPage(PageCursor cursor)

@@ -19,6 +19,7 @@ internal readonly record struct PageRequest(KeyRange Range, bool WithValues, int
         into.Bool(range.IsBackwards);
         into.Bool(WithValues);
         into.Int32(MaxRows);
-        if (MaxBytes is { } bytes) into.Int32(bytes);
+        if (MaxBytes is { } bytes)
+            into.Int32(bytes);
     }
 }

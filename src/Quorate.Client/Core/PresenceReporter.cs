@@ -13,7 +13,8 @@ internal sealed class PresenceReporter(SessionChannel channel, PendingReads read
     public void Update(Presence? presence)
     {
         Current = presence;
-        if (channel.IsServed) Send();
+        if (channel.IsServed)
+            Send();
     }
 
     public void OnConnected()
@@ -25,7 +26,8 @@ internal sealed class PresenceReporter(SessionChannel channel, PendingReads read
     /// <summary>Sends the report. Its reply is ignored, because the report is repeated on every connection.</summary>
     private void Send()
     {
-        if (Current is not { } presence) return;
+        if (Current is not { } presence)
+            return;
         var w = channel.Begin(ClientFrame.Ask, out int frame);
         w.Int64(reads.NextId());
         w.Int64(0); // no minimum version

@@ -18,7 +18,8 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     /// <summary>Returns whether a ping is due for <see cref="Query.ProbesMember"/>, and schedules the next one.</summary>
     public bool TakeProbe()
     {
-        if (ProbeAt > channel.Now) return false;
+        if (ProbeAt > channel.Now)
+            return false;
         bool isWaiting = _inOrder.Any(static q => q.ProbesMember && q.IsSent);
         ProbeAt = isWaiting ? channel.Now + ProbeMicros : Instant.Never;
         return isWaiting;
@@ -41,7 +42,8 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     /// <summary>Ends a query without a callback.</summary>
     public void Cancel(Query query)
     {
-        if (!_byId.TryGetValue(query.Id, out var known) || known != query) return; // it may belong to another partition
+        if (!_byId.TryGetValue(query.Id, out var known) || known != query)
+            return; // it may belong to another partition
         _byId.Remove(query.Id);
         _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
@@ -50,21 +52,26 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     public void Requeue()
     {
         CarriesMessages = false;
-        foreach (var query in _inOrder) reads.Enqueue(query.Id);
+        foreach (var query in _inOrder)
+            reads.Enqueue(query.Id);
     }
 
     /// <summary>Sends a query, or fails it if it is outdated. Returns false if the id is not that of a pending query.</summary>
     public bool TrySend(long id)
     {
-        if (!_byId.TryGetValue(id, out var query)) return false;
-        if (channel.IsOutdated(query)) Fail(query, "");
-        else Write(query);
+        if (!_byId.TryGetValue(id, out var query))
+            return false;
+        if (channel.IsOutdated(query))
+            Fail(query, "");
+        else
+            Write(query);
         return true;
     }
 
     public bool TryComplete(long id, AnswerCode code, ref ByteReader rest)
     {
-        if (!_byId.Remove(id, out var query)) return false;
+        if (!_byId.Remove(id, out var query))
+            return false;
         _inOrder.Remove(query.PendingNode!);
         timeouts.Stop(query);
         query.OnReply(code, ref rest);
@@ -85,14 +92,16 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 
     public void FailAll(string reason)
     {
-        foreach (var query in _inOrder.ToArray()) Fail(query, reason);
+        foreach (var query in _inOrder.ToArray())
+            Fail(query, reason);
     }
 
     /// <summary>Ends the queries that were sent on a lost connection and must not be sent twice.</summary>
     public void FailUnrepeatable(string reason)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.MessageSaidTwice)) return;
+        if (Mutants.On(Mutant.MessageSaidTwice))
+            return;
 #endif
         Query[] broken = [.. _inOrder.Where(static q => q.IsUnrepeatable && q.IsSent)];
         foreach (var query in broken)
@@ -113,7 +122,8 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         w.Byte(query.Operation);
         query.Write(w);
         query.IsSent = true;
-        if (query.ProbesMember) ProbeAt = Math.Min(ProbeAt, channel.Now + ProbeMicros);
+        if (query.ProbesMember)
+            ProbeAt = Math.Min(ProbeAt, channel.Now + ProbeMicros);
         CarriesMessages |= query.Kind == MessageLimits.Kind;
         channel.Send(w, frame);
     }

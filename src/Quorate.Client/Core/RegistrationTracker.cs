@@ -28,11 +28,14 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     /// <summary>Removes the row. The client retries until a member has confirmed it or the session ends.</summary>
     public void Unregister(Registration registration)
     {
-        if (!registration.IsTracked || registration.IsUnregistering) return;
+        if (!registration.IsTracked || registration.IsUnregistering)
+            return;
         timeouts.Stop(registration);
         registration.IsUnregistering = true;
-        if (registration.CurrentCommand is null) Remove(registration);
-        else if (registration.CurrentCommand.Number == 0 && !registration.IsCreated) Discard(registration); // nothing was sent
+        if (registration.CurrentCommand is null)
+            Remove(registration);
+        else if (registration.CurrentCommand.Number == 0 && !registration.IsCreated)
+            Discard(registration); // nothing was sent
         // Otherwise the row is removed when the answer to its creation arrives, which has the version that the removal needs.
     }
 
@@ -45,7 +48,8 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         registration.CurrentCommand = null;
         if (code == AnswerCode.NoRoom && registration.WasCreated && !registration.IsUnregistering)
         {
-            if (!registration.IsDelayed) registration.OnDelayed(rest.Text());
+            if (!registration.IsDelayed)
+                registration.OnDelayed(rest.Text());
             registration.IsDelayed = true;
             RetryAt = Math.Min(RetryAt, channel.Now + ClientLimits.MaxBackoffMicros);
             return;
@@ -58,8 +62,10 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
             return;
         }
         (registration.IsCreated, registration.WasCreated, registration.Version) = (true, true, version);
-        if (registration.IsUnregistering) Remove(registration);
-        if (registration.IsUnregistering) return;
+        if (registration.IsUnregistering)
+            Remove(registration);
+        if (registration.IsUnregistering)
+            return;
         timeouts.Stop(registration);
         registration.OnCreated();
     }
@@ -67,15 +73,18 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     /// <summary>Retries the registrations that were refused because the members' disks were full.</summary>
     public void RetryDelayed()
     {
-        if (RetryAt > channel.Now) return;
+        if (RetryAt > channel.Now)
+            return;
         RetryAt = Instant.Never;
         foreach (var registration in _registrations.ToArray())
-            if (registration is { IsDelayed: true, CurrentCommand: null, IsUnregistering: false }) Create(registration);
+            if (registration is { IsDelayed: true, CurrentCommand: null, IsUnregistering: false })
+                Create(registration);
     }
 
     private void Discard(Registration registration)
     {
-        if (!registration.IsTracked) return;
+        if (!registration.IsTracked)
+            return;
         registration.IsTracked = false;
         registration.CurrentCommand = null;
         timeouts.Stop(registration);
@@ -89,8 +98,10 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
         foreach (var registration in _registrations.ToArray())
         {
             registration.IsCreated = false;
-            if (registration.IsUnregistering) Discard(registration);
-            else if (registration.CurrentCommand is not { Number: 0 }) Create(registration);
+            if (registration.IsUnregistering)
+                Discard(registration);
+            else if (registration.CurrentCommand is not { Number: 0 })
+                Create(registration);
         }
     }
 
@@ -104,12 +115,14 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
     public void FailPending(string reason)
     {
         foreach (var registration in _registrations.ToArray())
-            if (registration is { WasCreated: false, IsUnregistering: false }) Fail(registration, reason);
+            if (registration is { WasCreated: false, IsUnregistering: false })
+                Fail(registration, reason);
     }
 
     public void Close()
     {
-        foreach (var registration in _registrations.ToArray()) Discard(registration);
+        foreach (var registration in _registrations.ToArray())
+            Discard(registration);
     }
 
     /// <summary>Creates the row of a registration.</summary>
@@ -130,7 +143,8 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (IsWanted) tracker.OnCreateAnswer(registration, Version, code, ref rest);
+            if (IsWanted)
+                tracker.OnCreateAnswer(registration, Version, code, ref rest);
         }
     }
 
@@ -146,9 +160,12 @@ internal sealed class RegistrationTracker(SessionChannel channel, CallTimeouts t
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (!IsWanted) return;
-            if (code == AnswerCode.Locked) tracker.Remove(registration); // a transaction has held the entry for too long
-            else tracker.Discard(registration);
+            if (!IsWanted)
+                return;
+            if (code == AnswerCode.Locked)
+                tracker.Remove(registration); // a transaction has held the entry for too long
+            else
+                tracker.Discard(registration);
         }
     }
 }

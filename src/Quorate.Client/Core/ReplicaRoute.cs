@@ -12,9 +12,11 @@ internal sealed class ReplicaRoute(ulong seed)
     /// <summary>While some replicas answer, only one round in this many also tries the silent ones and another member.</summary>
     private const int FullRoundInterval = 4;
 
-    private readonly List<string> _tried = [], _answered = [];
+    private readonly List<string> _tried = [],
+        _answered = [];
     private string[] _replicas = [];
-    private int _round, _searches;
+    private int _round,
+        _searches;
     private bool _isFullRound;
 
     /// <summary>Gets the number of known replicas.</summary>
@@ -29,9 +31,11 @@ internal sealed class ReplicaRoute(ulong seed)
     /// <summary>Records that a member has responded to a handshake, even if with a refusal.</summary>
     public void OnAnswered(string server)
     {
-        if (!_replicas.Contains(server)) return;
+        if (!_replicas.Contains(server))
+            return;
         IsReachable = true;
-        if (!_answered.Contains(server)) _answered.Add(server);
+        if (!_answered.Contains(server))
+            _answered.Add(server);
     }
 
     /// <summary>Records that a member serves the session. If that connection fails, the other replicas are tried first.</summary>
@@ -47,12 +51,17 @@ internal sealed class ReplicaRoute(ulong seed)
     /// <summary>Returns the next replica, or null if the session should try the next of its <paramref name="servers"/> addresses.</summary>
     public string? Next(int servers)
     {
-        if (Count == 0) return null;
+        if (Count == 0)
+            return null;
         if (Array.TrueForAll(_replicas, _tried.Contains))
         {
             // Any other member can report that the replicas have moved.
-            int searches = !IsReachable ? servers : _isFullRound || _answered.Count == 0 ? 1 : 0;
-            if (_searches++ < searches) return null;
+            int searches =
+                !IsReachable ? servers
+                : _isFullRound || _answered.Count == 0 ? 1
+                : 0;
+            if (_searches++ < searches)
+                return null;
             BeginRound();
         }
         string next = _replicas.First(replica => !_tried.Contains(replica));
@@ -65,7 +74,8 @@ internal sealed class ReplicaRoute(ulong seed)
         _isFullRound = ++_round % FullRoundInterval == 0 || !Array.Exists(_replicas, _answered.Contains);
         _searches = 0;
         _tried.Clear();
-        if (!_isFullRound) _tried.AddRange(_replicas.Except(_answered));
+        if (!_isFullRound)
+            _tried.AddRange(_replicas.Except(_answered));
         _answered.Clear();
     }
 

@@ -31,8 +31,13 @@ internal readonly ref struct RowEvent
         into.Sized(Value);
     }
 
-    public static RowEvent Read(scoped ref ByteReader r) => new()
-    {
-        Kind = (RowEventKind)r.Byte(), IsExisting = r.Bool(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
-    };
+    public static RowEvent Read(scoped ref ByteReader r) =>
+        new()
+        {
+            Kind = (RowEventKind)r.Byte(),
+            IsExisting = r.Bool(),
+            Version = r.Int64(),
+            Key = r.Sized(),
+            Value = r.Sized(),
+        };
 }

@@ -31,7 +31,8 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     public void ContinueAt(string address)
     {
         for (int i = 0; i < Count; i++)
-            if (All[i] == address) _index = i + Count - Stride;
+            if (All[i] == address)
+                _index = i + Count - Stride;
     }
 
     /// <summary>
@@ -40,8 +41,12 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     /// </summary>
     public IReadOnlyList<string> Learn(string addresses, string member)
     {
-        string[] usable = [.. addresses.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Where(address => IsLoopback(member) || !IsLoopback(address))];
+        string[] usable =
+        [
+            .. addresses
+                .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                .Where(address => IsLoopback(member) || !IsLoopback(address)),
+        ];
         Add(usable);
         return usable;
     }
@@ -52,11 +57,13 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
         List<string> all = [.. All];
         foreach (string address in addresses)
         {
-            if (all.Contains(address)) continue;
+            if (all.Contains(address))
+                continue;
             if (all.Count == given.Count + ClientLimits.MaxLearnedServers)
             {
                 int outdated = all.FindIndex(given.Count, known => !addresses.Contains(known));
-                if (outdated < 0) break;
+                if (outdated < 0)
+                    break;
                 all.RemoveAt(outdated);
             }
             all.Add(address);
@@ -65,6 +72,7 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     }
 
     private static bool IsLoopback(string address) =>
-        address.StartsWith("127.", StringComparison.Ordinal) || address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase) ||
-        address.StartsWith("[::1]", StringComparison.Ordinal);
+        address.StartsWith("127.", StringComparison.Ordinal)
+        || address.StartsWith("localhost:", StringComparison.OrdinalIgnoreCase)
+        || address.StartsWith("[::1]", StringComparison.Ordinal);
 }

@@ -73,7 +73,8 @@ internal sealed class SessionChannel(ClusterIdentity identity)
     /// <summary>Cancels a watch or a follow. Both end with their connection, so nothing is sent while no member serves.</summary>
     public void SendUnwatch(long id)
     {
-        if (!IsServed) return;
+        if (!IsServed)
+            return;
         var w = Begin(ClientFrame.Unwatch, out int frame);
         w.Int64(id);
         Send(w, frame);

@@ -19,7 +19,8 @@ internal sealed class SharedConnection : Multiplexer
     private string _dialed = "";
     private bool _hasSentPrefix;
 
-    private SharedConnection(SharedConnections all) : base(isMember: false, all.Spare) => _all = all;
+    private SharedConnection(SharedConnections all)
+        : base(isMember: false, all.Spare) => _all = all;
 
     /// <summary>Gets the addresses that are known to lead to this connection's member.</summary>
     public List<string> Addresses { get; } = [];
@@ -40,7 +41,8 @@ internal sealed class SharedConnection : Multiplexer
     public static SharedConnection Dial(SharedConnections all, INetwork network, string address, bool isExtra)
     {
         var connection = new SharedConnection(all) { _dialed = address, IsExtra = isExtra };
-        if (!isExtra) connection.Addresses.Add(address);
+        if (!isExtra)
+            connection.Addresses.Add(address);
         connection.Socket = network.Connect(address, connection);
         return connection;
     }
@@ -52,7 +54,8 @@ internal sealed class SharedConnection : Multiplexer
     {
         var channel = new ChannelConnection { RemoteAddress = address, Owner = owner };
         _waiting.Add(channel);
-        if (!IsReady) _unanswered.Add((channel, _all.Now));
+        if (!IsReady)
+            _unanswered.Add((channel, _all.Now));
         return channel;
     }
 
@@ -66,8 +69,10 @@ internal sealed class SharedConnection : Multiplexer
 
     public void Poll()
     {
-        if (IsClosed) return;
-        foreach (var channel in _opened) _unanswered.Add((channel, _all.Now));
+        if (IsClosed)
+            return;
+        foreach (var channel in _opened)
+            _unanswered.Add((channel, _all.Now));
         _opened.Clear();
         if (IsSilent())
         {
@@ -77,12 +82,14 @@ internal sealed class SharedConnection : Multiplexer
         _waiting.RemoveAll(static channel => channel.HasEnded);
         if (IsReady)
         {
-            foreach (var channel in _waiting) Add(channel).Owner!.OnConnected(channel);
+            foreach (var channel in _waiting)
+                Add(channel).Owner!.OnConnected(channel);
             _opened.AddRange(_waiting);
             _waiting.Clear();
             Send(MaxSocketBytes);
         }
-        if (ChannelCount + _waiting.Count == 0) Close();
+        if (ChannelCount + _waiting.Count == 0)
+            Close();
     }
 
     public override void OnConnected(Connection connection)
@@ -97,13 +104,16 @@ internal sealed class SharedConnection : Multiplexer
         int used = IsReady ? 0 : ReceiveUntilReady(bytes);
         _opened.Clear();
         _unanswered.Clear();
-        return IsClosed ? bytes.Length : IsReady ? used + Receive(bytes[used..]) : used;
+        return IsClosed ? bytes.Length
+            : IsReady ? used + Receive(bytes[used..])
+            : used;
     }
 
     /// <summary>A member of an earlier release closes the connection when it reads the prefix.</summary>
     public override void OnClosed(Connection connection, string reason)
     {
-        if (_hasSentPrefix && !IsReady) _all.OnCannotMultiplex(_dialed);
+        if (_hasSentPrefix && !IsReady)
+            _all.OnCannotMultiplex(_dialed);
         Fail(reason);
     }
 
@@ -113,7 +123,8 @@ internal sealed class SharedConnection : Multiplexer
     {
         IsExtra = false;
         base.Fail(reason);
-        foreach (var channel in _waiting) channel.Fail(reason);
+        foreach (var channel in _waiting)
+            channel.Fail(reason);
         _waiting.Clear();
     }
 
@@ -124,7 +135,8 @@ internal sealed class SharedConnection : Multiplexer
     private bool IsSilent()
     {
         foreach (var (channel, since) in _unanswered)
-            if (channel.HasEnded && _all.Now - since >= ClientLimits.MinResponseTimeoutMicros) return true;
+            if (channel.HasEnded && _all.Now - since >= ClientLimits.MinResponseTimeoutMicros)
+                return true;
         _unanswered.RemoveAll(static one => one.Channel.HasEnded);
         return false;
     }
@@ -133,9 +145,12 @@ internal sealed class SharedConnection : Multiplexer
     private int ReceiveUntilReady(ReadOnlySpan<byte> bytes)
     {
         var frame = TypedFrames.Next(bytes, out bool broken);
-        if (frame.IsEmpty && !broken) return 0;
-        if (!broken && (MemberFrame)frame[0] == MemberFrame.Multiplexed) ReceiveConfirmation(new ByteReader(frame[1..]));
-        else OnClosed(Socket, ClientLimits.NotQuorate);
+        if (frame.IsEmpty && !broken)
+            return 0;
+        if (!broken && (MemberFrame)frame[0] == MemberFrame.Multiplexed)
+            ReceiveConfirmation(new ByteReader(frame[1..]));
+        else
+            OnClosed(Socket, ClientLimits.NotQuorate);
         return sizeof(int) + frame.Length;
     }
 

@@ -45,18 +45,22 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     public bool IsEstablished(string address)
     {
         foreach (var connection in _connections)
-            if (connection is { HasHadSession: true, IsClosed: false } && connection.Addresses.Contains(address)) return true;
+            if (connection is { HasHadSession: true, IsClosed: false } && connection.Addresses.Contains(address))
+                return true;
         return false;
     }
 
     /// <summary>Connects waiting channels, moves their output to the sockets, and closes unused and silent connections.</summary>
     public void Poll()
     {
-        foreach (var connection in _connections) connection.Poll();
+        foreach (var connection in _connections)
+            connection.Poll();
         _connections.RemoveAll(static connection => connection.IsClosed);
-        if (Now < _nextTrim) return;
+        if (Now < _nextTrim)
+            return;
         _nextTrim = Now + TrimMicros;
-        foreach (var connection in _connections) connection.Trim();
+        foreach (var connection in _connections)
+            connection.Trim();
     }
 
     public Connection Connect(string address, IConnectionOwner owner) => Connect(address, owner, dialsAgain: false);
@@ -68,9 +72,11 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     public Connection Connect(string address, IConnectionOwner owner, bool dialsAgain)
     {
         var connection = _connections.Find(one => !one.IsClosed && one.Addresses.Contains(address));
-        if (connection is null && (!_isSharing || _plainAddresses.Contains(address))) return network.Connect(address, owner);
+        if (connection is null && (!_isSharing || _plainAddresses.Contains(address)))
+            return network.Connect(address, owner);
         bool isExtra = dialsAgain && connection is { IsReady: true } && !_connections.Exists(static one => one.IsExtra);
-        if (connection is null || isExtra) _connections.Add(connection = SharedConnection.Dial(this, network, address, isExtra));
+        if (connection is null || isExtra)
+            _connections.Add(connection = SharedConnection.Dial(this, network, address, isExtra));
         return connection.Open(address, owner);
     }
 
@@ -83,20 +89,25 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Records that a member has accepted a session on a channel.</summary>
     public void OnWelcome(ChannelConnection channel)
     {
-        if (channel.Multiplexer is SharedConnection { HasHadSession: false } connection) connection.HasHadSession = HasNewConnection = true;
+        if (channel.Multiplexer is SharedConnection { HasHadSession: false } connection)
+            connection.HasHadSession = HasNewConnection = true;
     }
 
     /// <summary>Records what the Welcome on a plain connection says about its member.</summary>
     public void OnPlainWelcome(string address, bool canMultiplex)
     {
-        if (canMultiplex) _plainAddresses.Remove(address);
-        else OnCannotMultiplex(address);
+        if (canMultiplex)
+            _plainAddresses.Remove(address);
+        else
+            OnCannotMultiplex(address);
     }
 
     internal void OnCannotMultiplex(string address)
     {
-        if (_plainAddresses.Contains(address)) return;
-        if (_plainAddresses.Count == MaxPlainAddresses) _plainAddresses.RemoveAt(0);
+        if (_plainAddresses.Contains(address))
+            return;
+        if (_plainAddresses.Count == MaxPlainAddresses)
+            _plainAddresses.RemoveAt(0);
         _plainAddresses.Add(address);
     }
 
@@ -105,12 +116,14 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     {
         var older = _connections.Find(one => one != connection && one.LeadsTo(connection.Member));
         Assign(address, older ?? connection);
-        if (older is not null) connection.HandOver(older);
+        if (older is not null)
+            connection.HandOver(older);
     }
 
     private void Assign(string address, SharedConnection connection)
     {
-        foreach (var other in _connections) other.Addresses.Remove(address);
+        foreach (var other in _connections)
+            other.Addresses.Remove(address);
         connection.Addresses.Add(address);
     }
 }

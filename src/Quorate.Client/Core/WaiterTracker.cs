@@ -7,14 +7,23 @@ namespace Quorate.Client.Core;
 /// a work item is held, and leaves the queue. The leader of an election keeps watching its entry, to learn when it must resign.
 /// </summary>
 internal sealed class WaiterTracker(
-    SessionChannel channel, CallTimeouts timeouts, PendingReads reads, CommandWindow commands, ClientSettings settings)
+    SessionChannel channel,
+    CallTimeouts timeouts,
+    PendingReads reads,
+    CommandWindow commands,
+    ClientSettings settings
+)
 {
     private readonly SortedSet<Waiter> _waiters = new(Comparer<Waiter>.Create((a, b) => a.Order.CompareTo(b.Order)));
-    private readonly SortedSet<Waiter> _waitDeadlines = new(Comparer<Waiter>.Create(
-        (a, b) => a.WaitDeadline != b.WaitDeadline ? a.WaitDeadline.CompareTo(b.WaitDeadline) : a.Order.CompareTo(b.Order)));
+    private readonly SortedSet<Waiter> _waitDeadlines = new(
+        Comparer<Waiter>.Create(
+            (a, b) => a.WaitDeadline != b.WaitDeadline ? a.WaitDeadline.CompareTo(b.WaitDeadline) : a.Order.CompareTo(b.Order)
+        )
+    );
 
-    private readonly SortedSet<Waiter> _holdDeadlines = new(Comparer<Waiter>.Create(
-        (a, b) => a.HeldUntil != b.HeldUntil ? a.HeldUntil.CompareTo(b.HeldUntil) : a.Order.CompareTo(b.Order)));
+    private readonly SortedSet<Waiter> _holdDeadlines = new(
+        Comparer<Waiter>.Create((a, b) => a.HeldUntil != b.HeldUntil ? a.HeldUntil.CompareTo(b.HeldUntil) : a.Order.CompareTo(b.Order))
+    );
 
     private readonly SortedDictionary<long, Waiter> _watches = [];
     private long _lastOrder;
@@ -32,14 +41,16 @@ internal sealed class WaiterTracker(
         waiter.Order = ++_lastOrder;
         _waiters.Add(waiter);
         timeouts.Start(waiter);
-        if (waiter.WaitDeadline is > 0 and < Instant.Never) _waitDeadlines.Add(waiter);
+        if (waiter.WaitDeadline is > 0 and < Instant.Never)
+            _waitDeadlines.Add(waiter);
         SendJoin(waiter);
     }
 
     /// <summary>Leaves the queue or releases the grant. The client retries until a member has confirmed it or the session ends.</summary>
     public void Leave(Waiter waiter)
     {
-        if (waiter.State is WaiterState.Out or WaiterState.Leaving) return;
+        if (waiter.State is WaiterState.Out or WaiterState.Leaving)
+            return;
         bool wasSent = waiter.CurrentCommand is not { Number: 0 };
         long number = waiter.JoinNumber;
         Mutants.Swap(Mutant.LeavesOnlyWhatWasAnswered, ref wasSent, waiter.State != WaiterState.Joining);
@@ -59,8 +70,10 @@ internal sealed class WaiterTracker(
     /// </summary>
     public void Withdraw(Waiter waiter)
     {
-        if (waiter.State == WaiterState.Waiting) Leave(waiter);
-        else if (waiter is { State: WaiterState.Joining, CurrentCommand.Number: 0 }) End(waiter, WaitFailure.Fenced, "");
+        if (waiter.State == WaiterState.Waiting)
+            Leave(waiter);
+        else if (waiter is { State: WaiterState.Joining, CurrentCommand.Number: 0 })
+            End(waiter, WaitFailure.Fenced, "");
     }
 
     /// <summary>
@@ -89,7 +102,8 @@ internal sealed class WaiterTracker(
     /// </summary>
     public void Limit(Waiter waiter, long begun)
     {
-        if (waiter.MaxHoldMicros == Instant.Never || waiter.State != WaiterState.Held) return;
+        if (waiter.MaxHoldMicros == Instant.Never || waiter.State != WaiterState.Held)
+            return;
         long reassignedAt = begun + waiter.ReassignAfterMicros;
         Mutants.Swap(Mutant.QueueItemHeldFromHearing, ref reassignedAt, Instant.Never);
         _holdDeadlines.Remove(waiter);
@@ -100,7 +114,8 @@ internal sealed class WaiterTracker(
     /// <summary>Removes a grant that the members already know to be released.</summary>
     public void Drop(Waiter waiter)
     {
-        if (waiter.State == WaiterState.Held) Remove(waiter);
+        if (waiter.State == WaiterState.Held)
+            Remove(waiter);
     }
 
     /// <summary>Ends the grants and waits whose time is over. The members revoke such a grant later, by their own clock.</summary>
@@ -119,18 +134,21 @@ internal sealed class WaiterTracker(
         while (_waitDeadlines.Min is { } waiter && waiter.WaitDeadline <= channel.Now)
         {
             _waitDeadlines.Remove(waiter);
-            if (waiter.State == WaiterState.Waiting) End(waiter, WaitFailure.Taken, "");
+            if (waiter.State == WaiterState.Waiting)
+                End(waiter, WaitFailure.Taken, "");
         }
     }
 
     public void RequeueWatches()
     {
-        foreach (long id in _watches.Keys) reads.Enqueue(id);
+        foreach (long id in _watches.Keys)
+            reads.Enqueue(id);
     }
 
     public bool TrySendWatch(long id)
     {
-        if (!_watches.TryGetValue(id, out var waiter)) return false;
+        if (!_watches.TryGetValue(id, out var waiter))
+            return false;
         var w = channel.Begin(ClientFrame.Watch, out int frame);
         w.Int64(waiter.WatchId);
         w.Int64(channel.Zxid);
@@ -143,8 +161,10 @@ internal sealed class WaiterTracker(
 
     public bool TryRefuseWatch(long id, AnswerCode code, string reason)
     {
-        if (!_watches.TryGetValue(id, out var waiter)) return false;
-        if (waiter.State == WaiterState.Held) return true; // it still leads, and requests the watch again on its next connection
+        if (!_watches.TryGetValue(id, out var waiter))
+            return false;
+        if (waiter.State == WaiterState.Held)
+            return true; // it still leads, and requests the watch again on its next connection
         End(waiter, code == AnswerCode.NotAllowed ? WaitFailure.NotAllowed : WaitFailure.Invalid, reason);
         return true;
     }
@@ -152,17 +172,21 @@ internal sealed class WaiterTracker(
     /// <summary>Handles the current state of a watched entry.</summary>
     public bool ReceiveChange(ref ByteReader r)
     {
-        long id = r.Int64(), zxid = r.Int64();
+        long id = r.Int64(),
+            zxid = r.Int64();
         bool exists = r.Bool();
         r.Int64(); // the row's version
         var value = r.Sized();
         var entry = new ByteReader(value);
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         channel.Observe(zxid);
-        if (!_watches.TryGetValue(id, out var waiter)) return true;
+        if (!_watches.TryGetValue(id, out var waiter))
+            return true;
         if (waiter.State == WaiterState.Held)
         {
-            if (!exists || (WaiterEntry.FlagsOf(value) & EntryFlags.Displaced) != 0) Displace(waiter);
+            if (!exists || (WaiterEntry.FlagsOf(value) & EntryFlags.Displaced) != 0)
+                Displace(waiter);
         }
         else if (!exists)
         {
@@ -170,7 +194,8 @@ internal sealed class WaiterTracker(
             Unwatch(waiter);
             SendJoin(waiter);
         }
-        else if (entry.Int64() is not 0 and var token) Grant(waiter, token, ref entry);
+        else if (entry.Int64() is not 0 and var token)
+            Grant(waiter, token, ref entry);
         return true;
     }
 
@@ -185,8 +210,10 @@ internal sealed class WaiterTracker(
                 Remove(waiter);
                 waiter.OnLost();
             }
-            else if (waiter.State == WaiterState.Leaving) Remove(waiter);
-            else if (waiter.CurrentCommand is not { Number: 0 }) Rejoin(waiter);
+            else if (waiter.State == WaiterState.Leaving)
+                Remove(waiter);
+            else if (waiter.CurrentCommand is not { Number: 0 })
+                Rejoin(waiter);
         }
     }
 
@@ -195,25 +222,31 @@ internal sealed class WaiterTracker(
         // Such a Join may still take effect until the members have ended its session.
         bool mayCount = waiter is { IsUnrepeatable: true, CurrentCommand.Number: not 0 };
         Leave(waiter);
-        if (mayCount) waiter.OnEnded(WaitFailure.Lost, reason);
-        else waiter.OnUnavailable(reason);
+        if (mayCount)
+            waiter.OnEnded(WaitFailure.Lost, reason);
+        else
+            waiter.OnUnavailable(reason);
     }
 
     public void FailWaiting(string reason)
     {
         foreach (var waiter in _waiters.ToArray())
-            if (waiter.State is WaiterState.Joining or WaiterState.Waiting) Fail(waiter, reason);
+            if (waiter.State is WaiterState.Joining or WaiterState.Waiting)
+                Fail(waiter, reason);
     }
 
     public void Close()
     {
         foreach (var waiter in _waiters.ToArray())
         {
-            bool held = waiter.State == WaiterState.Held, waited = waiter.State is WaiterState.Joining or WaiterState.Waiting;
+            bool held = waiter.State == WaiterState.Held,
+                waited = waiter.State is WaiterState.Joining or WaiterState.Waiting;
             StopWaiting(waiter);
             Remove(waiter);
-            if (held) waiter.OnLost();
-            if (waited) waiter.OnEnded(WaitFailure.Closed, "");
+            if (held)
+                waiter.OnLost();
+            if (waited)
+                waiter.OnEnded(WaitFailure.Closed, "");
         }
     }
 
@@ -257,16 +290,31 @@ internal sealed class WaiterTracker(
                     break;
                 }
                 waiter.State = WaiterState.Waiting;
-                if (waiter.WaitDeadline <= channel.Now) End(waiter, WaitFailure.Taken, "");
-                else if (waiter.HasFenceEnded) Leave(waiter);
-                else _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
+                if (waiter.WaitDeadline <= channel.Now)
+                    End(waiter, WaitFailure.Taken, "");
+                else if (waiter.HasFenceEnded)
+                    Leave(waiter);
+                else
+                    _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
                 break;
-            case AnswerCode.No: End(waiter, WaitFailure.Taken, ""); break;
-            case AnswerCode.NoRoom: End(waiter, WaitFailure.NoRoom, r.Text()); break;
-            case AnswerCode.Locked: End(waiter, WaitFailure.Unavailable, r.Text()); break;
-            case AnswerCode.Fenced: End(waiter, WaitFailure.Fenced, ""); break;
-            case AnswerCode.NotAllowed: End(waiter, WaitFailure.NotAllowed, r.Text()); break;
-            default: End(waiter, WaitFailure.Invalid, r.Text()); break;
+            case AnswerCode.No:
+                End(waiter, WaitFailure.Taken, "");
+                break;
+            case AnswerCode.NoRoom:
+                End(waiter, WaitFailure.NoRoom, r.Text());
+                break;
+            case AnswerCode.Locked:
+                End(waiter, WaitFailure.Unavailable, r.Text());
+                break;
+            case AnswerCode.Fenced:
+                End(waiter, WaitFailure.Fenced, "");
+                break;
+            case AnswerCode.NotAllowed:
+                End(waiter, WaitFailure.NotAllowed, r.Text());
+                break;
+            default:
+                End(waiter, WaitFailure.Invalid, r.Text());
+                break;
         }
     }
 
@@ -281,9 +329,11 @@ internal sealed class WaiterTracker(
             bool isLate = waiter.SentAt + waiter.ReassignAfterMicros < channel.Now + waiter.MaxHoldMicros;
             Mutants.Swap(Mutant.QueueItemHeldFromHearing, ref isLate, false);
             waiter.IsLate = isLate;
-            if (!isLate) Limit(waiter, waiter.SentAt);
+            if (!isLate)
+                Limit(waiter, waiter.SentAt);
         }
-        if (waiter.Kind == PrimitiveKind.Election) _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
+        if (waiter.Kind == PrimitiveKind.Election)
+            _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
         waiter.OnGranted();
     }
 
@@ -299,8 +349,10 @@ internal sealed class WaiterTracker(
     private void End(Waiter waiter, WaitFailure end, string reason)
     {
         StopWaiting(waiter);
-        if (waiter.State == WaiterState.Joining) Remove(waiter);
-        else Leave(waiter);
+        if (waiter.State == WaiterState.Joining)
+            Remove(waiter);
+        else
+            Leave(waiter);
         waiter.OnEnded(end, reason);
     }
 
@@ -315,7 +367,8 @@ internal sealed class WaiterTracker(
 
     private void Unwatch(Waiter waiter)
     {
-        if (_watches.Remove(waiter.WatchId)) channel.SendUnwatch(waiter.WatchId);
+        if (_watches.Remove(waiter.WatchId))
+            channel.SendUnwatch(waiter.WatchId);
     }
 
     private void Remove(Waiter waiter)
@@ -325,7 +378,8 @@ internal sealed class WaiterTracker(
         _holdDeadlines.Remove(waiter);
         waiter.State = WaiterState.Out;
         waiter.CurrentCommand = null;
-        if (left) waiter.OnLeft();
+        if (left)
+            waiter.OnLeft();
     }
 
     /// <summary>Adds an entry to a wait queue.</summary>
@@ -339,7 +393,8 @@ internal sealed class WaiterTracker(
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (IsWanted) tracker.OnJoinAnswer(waiter, code, ref rest);
+            if (IsWanted)
+                tracker.OnJoinAnswer(waiter, code, ref rest);
         }
     }
 
@@ -355,7 +410,8 @@ internal sealed class WaiterTracker(
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (!IsWanted) return;
+            if (!IsWanted)
+                return;
             waiter.ReadLeaveAnswer(code, ref rest);
             tracker.Remove(waiter);
         }
@@ -373,9 +429,12 @@ internal sealed class WaiterTracker(
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
-            if (!IsWanted) return;
-            if (code == AnswerCode.Done) reader.OnGranted();
-            else tracker.End(reader, code == AnswerCode.NoRoom ? WaitFailure.NoRoom : WaitFailure.Lost, "");
+            if (!IsWanted)
+                return;
+            if (code == AnswerCode.Done)
+                reader.OnGranted();
+            else
+                tracker.End(reader, code == AnswerCode.NoRoom ? WaitFailure.NoRoom : WaitFailure.Lost, "");
         }
     }
 }

@@ -53,27 +53,35 @@ internal sealed partial class ConnectedClient
     public override QuorateCustom GetCustom(string kind, string name) => DefaultGroup.GetCustom(kind, name);
 
     public override IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
-        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
-        DefaultGroup.ListPrimitivesAsync(prefix, kind, cancellationToken);
+        string prefix = "",
+        QuoratePrimitiveKind? kind = null,
+        CancellationToken cancellationToken = default
+    ) => DefaultGroup.ListPrimitivesAsync(prefix, kind, cancellationToken);
 
     public override IAsyncEnumerable<LockRequestInfo> ListLockRequestsAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
-        DefaultGroup.ListLockRequestsAsync(kind, name, cancellationToken);
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken = default
+    ) => DefaultGroup.ListLockRequestsAsync(kind, name, cancellationToken);
 
     public override Task<bool> DeletePrimitiveAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
-        DefaultGroup.DeletePrimitiveAsync(kind, name, cancellationToken);
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken = default
+    ) => DefaultGroup.DeletePrimitiveAsync(kind, name, cancellationToken);
 
     public override Task<T> TransactAsync<T>(
-        Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
-        DefaultGroup.TransactAsync(work, cancellationToken);
+        Func<QuorateTransaction, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default
+    ) => DefaultGroup.TransactAsync(work, cancellationToken);
 
     public override async Task<TransactionOutcome> GetOutcomeAsync(string transactionId, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transactionId);
         var name = TransactionName.Parse(transactionId);
-        var asking = DefaultGroup.PartitionOf(Name).WithTimeoutAsync("",
-            token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
+        var asking = DefaultGroup
+            .PartitionOf(Name)
+            .WithTimeoutAsync("", token => Transactions.QueryOutcomeAsync(name, generation: 0, token), cancellationToken);
         return await asking.ConfigureAwait(false) switch
         {
             true => TransactionOutcome.Happened,

@@ -13,18 +13,21 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
     public ConnectedClient Client => client;
 
     public override IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
-        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
-        new PrimitivePages(client, Name, isKnownGossip: true).ReadAsync(prefix, kind, cancellationToken);
+        string prefix = "",
+        QuoratePrimitiveKind? kind = null,
+        CancellationToken cancellationToken = default
+    ) => new PrimitivePages(client, Name, isKnownGossip: true).ReadAsync(prefix, kind, cancellationToken);
 
     public override Task<bool> DeletePrimitiveAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
-        PrimitiveDeletion.RunAsync(this, kind, name, cancellationToken);
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken = default
+    ) => PrimitiveDeletion.RunAsync(this, kind, name, cancellationToken);
 
-    public override GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
-        GetMap<TKey, TValue>(name, KeyFormats.Of<TKey>());
+    public override GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) => GetMap<TKey, TValue>(name, KeyFormats.Of<TKey>());
 
-    public GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name, KeyFormat<TKey> keys) where TKey : notnull =>
-        new ConnectedGossipMap<TKey, TValue>(new GossipRows(this, PrimitiveKind.Map, name), keys);
+    public GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name, KeyFormat<TKey> keys)
+        where TKey : notnull => new ConnectedGossipMap<TKey, TValue>(new GossipRows(this, PrimitiveKind.Map, name), keys);
 
     public override GossipSet<T> GetSet<T>(string name) => new ConnectedGossipSet<T>(new GossipRows(this, PrimitiveKind.Set, name));
 
@@ -37,7 +40,8 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
 }
 
 /// <summary>A gossip map, with one entry per key.</summary>
-internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyFormat<TKey> keys) : GossipMap<TKey, TValue> where TKey : notnull
+internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyFormat<TKey> keys) : GossipMap<TKey, TValue>
+    where TKey : notnull
 {
     public override async Task<Seen<TValue>?> SeeAsync(TKey key, CancellationToken cancellationToken = default) =>
         rows.SeenOf<TValue, TKey>(key, await rows.ReadAsync(keys.BytesOf(key), cancellationToken).ConfigureAwait(false));
@@ -46,13 +50,16 @@ internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyForma
         ListAsync(cancellationToken).ReadableFirst();
 
     public override async IAsyncEnumerable<KeyValuePair<TKey, Seen<TValue>?>> WatchAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         await foreach (var (stored, siblings) in rows.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
             var read = rows.Primitive.ReadKey(keys, stored);
-            if (read.TryGet(out var key)) yield return new(key, rows.SeenOf<TValue, TKey>(key, siblings));
-            else rows.Primitive.Client.LogSkipped(read.Error!);
+            if (read.TryGet(out var key))
+                yield return new(key, rows.SeenOf<TValue, TKey>(key, siblings));
+            else
+                rows.Primitive.Client.LogSkipped(read.Error!);
         }
     }
 
@@ -69,30 +76,37 @@ internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyForma
         rows.ChangeAsync(keys.BytesOf(key), null, over?.Dots, cancellationToken);
 
     public override async Task<TValue?> MergeAsync(
-        TKey key, Func<IReadOnlyList<TValue>, TValue> merge, CancellationToken cancellationToken = default)
+        TKey key,
+        Func<IReadOnlyList<TValue>, TValue> merge,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(merge);
         var seen = await SeeAsync(key, cancellationToken).ConfigureAwait(false);
-        if (seen is null or { Values.Count: 1 }) return seen is null ? default : seen.Newest;
+        if (seen is null or { Values.Count: 1 })
+            return seen is null ? default : seen.Newest;
         var merged = merge(seen.Values);
         await PutAsync(key, merged, seen, cancellationToken).ConfigureAwait(false);
         return merged;
     }
 
     private async IAsyncEnumerable<Decoded<KeyValuePair<TKey, Seen<TValue>>>> ListAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         await foreach (var (stored, siblings) in rows.ListAsync(cancellationToken).ConfigureAwait(false))
         {
             var read = rows.Primitive.ReadKey(keys, stored);
-            yield return read.TryGet(out var key) ? new(new(key, rows.SeenOf<TValue, TKey>(key, siblings)!))
+            yield return read.TryGet(out var key)
+                ? new(new(key, rows.SeenOf<TValue, TKey>(key, siblings)!))
                 : Decoded<KeyValuePair<TKey, Seen<TValue>>>.Failed(read.Error!);
         }
     }
 }
 
 /// <summary>A gossip set, whose items are the keys of entries with empty values.</summary>
-internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> where T : notnull
+internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T>
+    where T : notnull
 {
     private readonly ItemFormat<T> _items = new(rows.Primitive);
 
@@ -114,19 +128,23 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
         ListAsync(cancellationToken).ReadableFirst();
 
     public override async IAsyncEnumerable<KeyValuePair<T, bool>> WatchAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         await foreach (var (key, siblings) in rows.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
             var read = _items.Read(key);
-            if (read.TryGet(out var item)) yield return new(item, siblings.Length > 0);
-            else rows.Primitive.Client.LogSkipped(read.Error!);
+            if (read.TryGet(out var item))
+                yield return new(item, siblings.Length > 0);
+            else
+                rows.Primitive.Client.LogSkipped(read.Error!);
         }
     }
 
     private async IAsyncEnumerable<Decoded<T>> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var (key, _) in rows.ListAsync(cancellationToken).ConfigureAwait(false)) yield return _items.Read(key);
+        await foreach (var (key, _) in rows.ListAsync(cancellationToken).ConfigureAwait(false))
+            yield return _items.Read(key);
     }
 
     /// <summary>Finds the older encodings of an item, unless it is stored in today's.</summary>
@@ -135,9 +153,11 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
         var found = new List<byte[]>();
         try
         {
-            if (!_items.HasOlderEncodings || (await rows.ReadAsync(key, cancellationToken).ConfigureAwait(false)).Length > 0) return found;
+            if (!_items.HasOlderEncodings || (await rows.ReadAsync(key, cancellationToken).ConfigureAwait(false)).Length > 0)
+                return found;
             await foreach (var (stored, _) in rows.ListAsync(cancellationToken).ConfigureAwait(false))
-                if (_items.IsOlderEncoding(stored, key)) found.Add(stored);
+                if (_items.IsOlderEncoding(stored, key))
+                    found.Add(stored);
             return found;
         }
         catch (QuorateNotAllowedException)
@@ -150,8 +170,8 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
 /// <summary>A gossip counter: one entry whose siblings are summed.</summary>
 internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
 {
-    public override async Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => new ByteReader(
-        await rows.SendAsync(GossipFrame.Add, [], w => w.Int64(amount), cancellationToken).ConfigureAwait(false)).Int64();
+    public override async Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) =>
+        new ByteReader(await rows.SendAsync(GossipFrame.Add, [], w => w.Int64(amount), cancellationToken).ConfigureAwait(false)).Int64();
 
     public override async Task<long> SeeAsync(CancellationToken cancellationToken = default) =>
         GossipCounters.Value(await rows.ReadAsync([], cancellationToken).ConfigureAwait(false));

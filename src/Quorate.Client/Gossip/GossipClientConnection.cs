@@ -45,8 +45,10 @@ internal sealed class GossipClientConnection : ILoopClient
         if (1 + 2 * sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
             throw new InvalidOperationException($"The request has {bytes} bytes. A gossip value must be smaller than 1 MiB.");
         var timeout = isWatching ? null : _client.OperationTimeout;
-        var call = new Request(this, kind,
-            arguments) { WaitsIndefinitely = isWatching ? cancellationToken.CanBeCanceled : timeout is not null };
+        var call = new Request(this, kind, arguments)
+        {
+            WaitsIndefinitely = isWatching ? cancellationToken.CanBeCanceled : timeout is not null,
+        };
         Post(() => _core.Submit(call));
         using var deadline = Deadline.After(timeout);
         using var expiring = deadline?.Token.UnsafeRegister(_ => Post(() => call.Expire(timeout!.Value)), null);
@@ -66,7 +68,8 @@ internal sealed class GossipClientConnection : ILoopClient
 
     void ILoopClient.Process(Instant now)
     {
-        if (!_isReady && _core.NextWake > now.Micros && _posted.IsEmpty) return;
+        if (!_isReady && _core.NextWake > now.Micros && _posted.IsEmpty)
+            return;
         try
         {
             _core.BeginTurn(now);
@@ -80,7 +83,8 @@ internal sealed class GossipClientConnection : ILoopClient
             _failure = broken; // every caller receives it
             _core.Close();
         }
-        if (_core.IsClosed) End();
+        if (_core.IsClosed)
+            End();
     }
 
     /// <summary>Runs work exactly once: on the loop's thread, or after the end on the calling thread against the closed core.</summary>
@@ -88,13 +92,16 @@ internal sealed class GossipClientConnection : ILoopClient
     {
         _posted.Enqueue(work);
         _loop.OnWorkPosted();
-        if (!_hasEnded) return;
-        lock (_ending) RunPosted();
+        if (!_hasEnded)
+            return;
+        lock (_ending)
+            RunPosted();
     }
 
     private void RunPosted()
     {
-        while (_posted.TryDequeue(out var work)) work();
+        while (_posted.TryDequeue(out var work))
+            work();
     }
 
     private void End()
@@ -109,8 +116,10 @@ internal sealed class GossipClientConnection : ILoopClient
         _ended.TrySetResult();
     }
 
-    private Exception Unavailable(string reason, TimeSpan waited) => _failure is { } failure ? ConnectedClient.InternalError(failure)
-        : _core.IsClosed ? _client.Closed() : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
+    private Exception Unavailable(string reason, TimeSpan waited) =>
+        _failure is { } failure ? ConnectedClient.InternalError(failure)
+        : _core.IsClosed ? _client.Closed()
+        : _client.NoAnswer($"the group \"{_group}\"", waited, reason);
 
     /// <summary>A gossip request and the task that its caller awaits.</summary>
     private sealed class Request(GossipClientConnection owner, GossipFrame kind, byte[] arguments) : GossipCall(kind, arguments)
@@ -127,30 +136,39 @@ internal sealed class GossipClientConnection : ILoopClient
 
         public void Expire(TimeSpan timeout)
         {
-            if (owner._core.Cancel(this) && !MayRepeat) OnOutcomeUnknown("the operation timeout passed");
-            else _answer.TrySetException(owner.Unavailable(owner._core.LastError, timeout));
+            if (owner._core.Cancel(this) && !MayRepeat)
+                OnOutcomeUnknown("the operation timeout passed");
+            else
+                _answer.TrySetException(owner.Unavailable(owner._core.LastError, timeout));
         }
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
-            if (code == AnswerCode.Done) _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
-            else _answer.TrySetException(RefusalOf(code, rest.Text()));
+            if (code == AnswerCode.Done)
+                _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
+            else
+                _answer.TrySetException(RefusalOf(code, rest.Text()));
         }
 
         protected internal override void OnUnavailable(string reason) =>
             _answer.TrySetException(owner.Unavailable(reason, owner._client.SessionTimeout));
 
-        protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
-            new QuorateOutcomeUnknownException(Kind == GossipFrame.Add
-                ? $"The addition was not answered: {reason}. The amount was added once or not at all."
-                : $"The write to the group \"{owner._group}\" was not answered: {reason}. It was applied once or not at all."));
+        protected internal override void OnOutcomeUnknown(string reason) =>
+            _answer.TrySetException(
+                new QuorateOutcomeUnknownException(
+                    Kind == GossipFrame.Add
+                        ? $"The addition was not answered: {reason}. The amount was added once or not at all."
+                        : $"The write to the group \"{owner._group}\" was not answered: {reason}. It was applied once or not at all."
+                )
+            );
 
-        private static Exception RefusalOf(AnswerCode code, string reason) => code switch
-        {
-            AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
-            AnswerCode.NoRoom => CapacityErrors.Of(reason),
-            AnswerCode.No => new QuorateException(reason),
-            _ => new InvalidOperationException(RefusalTexts.Reword(reason)),
-        };
+        private static Exception RefusalOf(AnswerCode code, string reason) =>
+            code switch
+            {
+                AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
+                AnswerCode.NoRoom => CapacityErrors.Of(reason),
+                AnswerCode.No => new QuorateException(reason),
+                _ => new InvalidOperationException(RefusalTexts.Reword(reason)),
+            };
     }
 }

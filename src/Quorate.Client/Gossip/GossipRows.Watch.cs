@@ -23,12 +23,14 @@ internal sealed partial class GossipRows
                 await foreach (var entry in ListAsync(cancellationToken, isWatching: true).ConfigureAwait(false))
                 {
                     gone.Remove(entry.Key);
-                    if (IsChanged(reported, entry)) yield return entry;
+                    if (IsChanged(reported, entry))
+                        yield return entry;
                 }
                 changes.AddRange(gone.Select(static key => (key, Array.Empty<byte>())));
             }
             foreach (var change in changes)
-                if (IsChanged(reported, change)) yield return change;
+                if (IsChanged(reported, change))
+                    yield return change;
         }
     }
 
@@ -36,12 +38,13 @@ internal sealed partial class GossipRows
     public async IAsyncEnumerable<byte[]> FollowAsync(byte[] key, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         byte[]? reported = null;
-        for (long position = 0; ;)
+        for (long position = 0; ; )
         {
             ReadChanges(await WaitAsync(position, cancellationToken).ConfigureAwait(false), out position, out _);
             byte[] siblings = await ReadAsync(key, cancellationToken, isWatching: true).ConfigureAwait(false);
             byte[] dots = DotsOf(siblings);
-            if (reported is not null && dots.AsSpan().SequenceEqual(reported)) continue;
+            if (reported is not null && dots.AsSpan().SequenceEqual(reported))
+                continue;
             reported = dots;
             yield return siblings;
         }
@@ -55,32 +58,43 @@ internal sealed partial class GossipRows
         await foreach (byte[] siblings in FollowAsync([], cancellationToken).ConfigureAwait(false))
         {
             var value = read(siblings);
-            if (reported is { } before && before.Equals(value)) continue;
+            if (reported is { } before && before.Equals(value))
+                continue;
             reported = value;
             yield return value;
         }
     }
 
-    private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) => SendAsync(GossipFrame.Watch, [], w =>
-    {
-        w.Int64(position);
-        w.Int32(_group.Connection.WatchMillis);
-    }, cancellationToken, isWatching: true);
+    private Task<byte[]> WaitAsync(long position, CancellationToken cancellationToken) =>
+        SendAsync(
+            GossipFrame.Watch,
+            [],
+            w =>
+            {
+                w.Int64(position);
+                w.Int32(_group.Connection.WatchMillis);
+            },
+            cancellationToken,
+            isWatching: true
+        );
 
     private static List<(byte[] Key, byte[] Siblings)> ReadChanges(byte[] answer, out long position, out bool isLost)
     {
         var r = new ByteReader(answer);
         (position, isLost) = (r.Int64(), r.Bool());
         var changes = new List<(byte[], byte[])>();
-        for (int left = r.Count(2 * sizeof(int)); left > 0; left--) changes.Add((r.Sized().ToArray(), r.Sized().ToArray()));
+        for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
+            changes.Add((r.Sized().ToArray(), r.Sized().ToArray()));
         return changes;
     }
 
     private static bool IsChanged(SortedDictionary<byte[], byte[]> reported, (byte[] Key, byte[] Siblings) entry)
     {
-        if (entry.Siblings.Length == 0) return reported.Remove(entry.Key);
+        if (entry.Siblings.Length == 0)
+            return reported.Remove(entry.Key);
         byte[] dots = DotsOf(entry.Siblings);
-        if (reported.TryGetValue(entry.Key, out byte[]? before) && before.AsSpan().SequenceEqual(dots)) return false;
+        if (reported.TryGetValue(entry.Key, out byte[]? before) && before.AsSpan().SequenceEqual(dots))
+            return false;
         reported[entry.Key] = dots;
         return true;
     }

@@ -22,7 +22,12 @@ internal sealed partial class GossipRows
     public DataRows Primitive { get; }
 
     public Task<byte[]> SendAsync(
-        GossipFrame frame, byte[] key, Action<ByteWriter>? rest, CancellationToken cancellationToken, bool isWatching = false)
+        GossipFrame frame,
+        byte[] key,
+        Action<ByteWriter>? rest,
+        CancellationToken cancellationToken,
+        bool isWatching = false
+    )
     {
         var w = new ByteWriter();
         w.Byte((byte)_kind);
@@ -40,7 +45,7 @@ internal sealed partial class GossipRows
     {
         var all = new List<(long Stamp, Decoded<T> Value)>();
         var dots = new ByteWriter(64);
-        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok;)
+        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok; )
         {
             dots.Bytes(r.Bytes(16));
             all.Add((r.Int64(), Primitive.Values.Read<T, TKey>(r.Sized(), Primitive, "key", key)));
@@ -50,29 +55,43 @@ internal sealed partial class GossipRows
     }
 
     public Task ChangeAsync(byte[] key, byte[]? value, byte[]? over, CancellationToken cancellationToken) =>
-        SendAsync(value is null ? GossipFrame.Remove : GossipFrame.Write, key, w =>
-        {
-            if (value is not null) w.Sized(value);
-            w.Bool(over is not null);
-            w.Int32((over?.Length ?? 0) / 16);
-            w.Bytes(over);
-        }, cancellationToken);
+        SendAsync(
+            value is null ? GossipFrame.Remove : GossipFrame.Write,
+            key,
+            w =>
+            {
+                if (value is not null)
+                    w.Sized(value);
+                w.Bool(over is not null);
+                w.Int32((over?.Length ?? 0) / 16);
+                w.Bytes(over);
+            },
+            cancellationToken
+        );
 
     public async IAsyncEnumerable<(byte[] Key, byte[] Siblings)> ListAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken, bool isWatching = false)
+        [EnumeratorCancellation] CancellationToken cancellationToken,
+        bool isWatching = false
+    )
     {
         byte[] from = [];
-        for (bool more = true; more;)
+        for (bool more = true; more; )
         {
             (var page, more) = await ListPageAsync(from, Page, cancellationToken, isWatching).ConfigureAwait(false);
-            foreach (var entry in page) yield return entry;
-            if (page.Count > 0) from = [.. page[^1].Key, 0];
+            foreach (var entry in page)
+                yield return entry;
+            if (page.Count > 0)
+                from = [.. page[^1].Key, 0];
         }
     }
 
     /// <summary>Reads entries from a key on, with one request. A page of large entries has fewer than the limit.</summary>
     public async Task<(List<(byte[] Key, byte[] Siblings)> Entries, bool HasMore)> ListPageAsync(
-        byte[] from, int limit, CancellationToken cancellationToken, bool isWatching = false)
+        byte[] from,
+        int limit,
+        CancellationToken cancellationToken,
+        bool isWatching = false
+    )
     {
         byte[] answer = await SendAsync(GossipFrame.List, from, w => w.Int32(limit), cancellationToken, isWatching).ConfigureAwait(false);
         return (ReadPage(answer, out bool more), more);
@@ -82,7 +101,8 @@ internal sealed partial class GossipRows
     {
         var r = new ByteReader(answer);
         var page = new List<(byte[] Key, byte[] Siblings)>();
-        for (int left = r.Count(2 * sizeof(int)); left > 0; left--) page.Add((r.Sized().ToArray(), r.Sized().ToArray()));
+        for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
+            page.Add((r.Sized().ToArray(), r.Sized().ToArray()));
         more = r.Bool() && r.Ok;
         return page;
     }

@@ -19,11 +19,13 @@ public abstract class QuorateGossip
     /// same types as <see cref="QuorateGroup.GetMap"/>.
     /// </summary>
     /// <param name="name">The name of the map.</param>
-    public virtual GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) where TKey : notnull => throw new NotSupportedException();
+    public virtual GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Gets an eventually consistent set. If clients add and remove an item concurrently, the item stays in the set.</summary>
     /// <param name="name">The name of the set.</param>
-    public virtual GossipSet<T> GetSet<T>(string name) where T : notnull => throw new NotSupportedException();
+    public virtual GossipSet<T> GetSet<T>(string name)
+        where T : notnull => throw new NotSupportedException();
 
     /// <summary>Gets a counter that sums the additions made at all members.</summary>
     /// <param name="name">The name of the counter.</param>
@@ -42,16 +44,17 @@ public abstract class QuorateGossip
     /// <param name="kind">The kind to list, or <see langword="null"/> for all kinds.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
-        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        string prefix = "",
+        QuoratePrimitiveKind? kind = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Removes the entries of a primitive that the connected member has. Concurrent writes at other members survive.</summary>
     /// <param name="kind">The kind of the primitive.</param>
     /// <param name="name">The name of the primitive.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns><see langword="false"/> if there was nothing to delete.</returns>
-    public virtual Task<bool> DeletePrimitiveAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+    public virtual Task<bool> DeletePrimitiveAsync(QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 }
 
@@ -72,7 +75,8 @@ public sealed class Seen<T>
 }
 
 /// <summary>Represents an eventually consistent map. Concurrent writes to one key are all kept until a later write replaces them.</summary>
-public abstract class GossipMap<TKey, TValue> where TKey : notnull
+public abstract class GossipMap<TKey, TValue>
+    where TKey : notnull
 {
     /// <summary>Gets an entry from the connected member. The result may be stale.</summary>
     /// <param name="key">The key of the entry.</param>
@@ -142,12 +146,15 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry's value after any merge, or the type's default value if the key does not exist.</returns>
     public virtual Task<TValue?> MergeAsync(
-        TKey key, Func<IReadOnlyList<TValue>, TValue> merge, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
+        TKey key,
+        Func<IReadOnlyList<TValue>, TValue> merge,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>Represents an eventually consistent set. If clients add and remove an item concurrently, the item stays in the set.</summary>
-public abstract class GossipSet<T> where T : notnull
+public abstract class GossipSet<T>
+    where T : notnull
 {
     /// <summary>Adds an item to the set.</summary>
     /// <param name="item">The item.</param>

@@ -14,7 +14,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     /// <summary>The clients by slot (partitions.md §1). Names in one slot always share a partition.</summary>
     private readonly PartitionClient?[] _bySlot;
 
-    private volatile KeyLayout? _layout, _formerLayout;
+    private volatile KeyLayout? _layout,
+        _formerLayout;
 
     /// <summary>Creates the default group, whose names are all in the root partition.</summary>
     public ConnectedGroup(ConnectedClient client)
@@ -43,7 +44,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     /// <summary>Records how the group is partitioned. Called on the root's thread.</summary>
     public void Adopt(GroupRow row)
     {
-        if (_layout?.TryContinue(row, _client.Identity.Generation) == true) return;
+        if (_layout?.TryContinue(row, _client.Identity.Generation) == true)
+            return;
         _formerLayout = _layout ?? _formerLayout;
         _layout = row.IsByKey ? new KeyLayout(_client, this, row) : null;
     }
@@ -58,19 +60,23 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(permits);
         return new ConnectedSemaphore(
-            new WaitQueueClient(PartitionOf(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits });
+            new WaitQueueClient(PartitionOf(name), PrimitiveKind.Semaphore, name, "semaphore") { Capacity = permits }
+        );
     }
 
     public override QuorateElection GetElection(string name, string? candidate = null) =>
-        new ConnectedElection(PartitionOf(name),
-            new WaitQueueClient(PartitionOf(name), PrimitiveKind.Election, name, "election") { HolderName = candidate });
+        new ConnectedElection(
+            PartitionOf(name),
+            new WaitQueueClient(PartitionOf(name), PrimitiveKind.Election, name, "election") { HolderName = candidate }
+        );
 
     public override QuorateMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
         new ConnectedMap<TKey, TValue>(PartitionOf(name), RowsOf(PrimitiveKind.Map, name), KeyFormats.Of<TKey>(), KeyRange.All);
 
     public override QuorateVariable<T> GetVariable<T>(string name) =>
         new ConnectedVariable<T>(
-            new ConnectedMap<string, T>(PartitionOf(name), RowsOf(PrimitiveKind.Variable, name), KeyFormats.Of<string>(), KeyRange.All));
+            new ConnectedMap<string, T>(PartitionOf(name), RowsOf(PrimitiveKind.Variable, name), KeyFormats.Of<string>(), KeyRange.All)
+        );
 
     public override QuorateCounter GetCounter(string name) => new ConnectedCounter(RowsOf(PrimitiveKind.Counter, name));
 
@@ -111,13 +117,16 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public override QuorateTopic<T> GetTopic<T>(string name) => new ConnectedTopic<T>(PartitionOf(name), RowsOf(PrimitiveKind.Topic, name));
 
-    public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => kind switch
-    {
-        TopicKind.Ordered => GetTopic<T>(name),
-        TopicKind.Quick =>
-            new QuickTopic<T>(new ConnectedMessages(_client), ValidateName(Route is null ? name : $"{Name}/{ValidateName(name)}")),
-        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use TopicKind.Ordered or TopicKind.Quick."),
-    };
+    public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) =>
+        kind switch
+        {
+            TopicKind.Ordered => GetTopic<T>(name),
+            TopicKind.Quick => new QuickTopic<T>(
+                new ConnectedMessages(_client),
+                ValidateName(Route is null ? name : $"{Name}/{ValidateName(name)}")
+            ),
+            _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use TopicKind.Ordered or TopicKind.Quick."),
+        };
 
     public override QuorateLog<T> GetLog<T>(string name) => new ConnectedLog<T>(PartitionOf(name), RowsOf(PrimitiveKind.Log, name));
 
@@ -127,27 +136,35 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
+        if (kind.Contains('/', StringComparison.Ordinal))
+            throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
         return new ConnectedCustom(RowsOf(PrimitiveKind.Own, $"{kind}/{name}"), name);
     }
 
     public override IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
-        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
-        new PrimitivePages(_client, Name).ReadAsync(prefix, kind, cancellationToken);
+        string prefix = "",
+        QuoratePrimitiveKind? kind = null,
+        CancellationToken cancellationToken = default
+    ) => new PrimitivePages(_client, Name).ReadAsync(prefix, kind, cancellationToken);
 
     public override IAsyncEnumerable<LockRequestInfo> ListLockRequestsAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
-        new LockRequestPages(this, kind, name).ReadAsync(cancellationToken);
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken = default
+    ) => new LockRequestPages(this, kind, name).ReadAsync(cancellationToken);
 
     public override Task<bool> DeletePrimitiveAsync(
-        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
-        PrimitiveDeletion.RunAsync(_client, this, kind, ValidateName(name), cancellationToken);
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken = default
+    ) => PrimitiveDeletion.RunAsync(_client, this, kind, ValidateName(name), cancellationToken);
 
     /// <summary>Validates a name, and gets the client of its partition.</summary>
     public PartitionClient PartitionOf(string name)
     {
         ValidateName(name);
-        if (_bySlot is [{ } root]) return root;
+        if (_bySlot is [{ } root])
+            return root;
         return PartitionAt(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)));
     }
 
@@ -165,8 +182,10 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         ArgumentException.ThrowIfNullOrEmpty(name);
         int bytes = Encoding.UTF8.GetByteCount(name);
         if (bytes > PrimitiveRequest.MaxNameBytes)
-            throw new ArgumentException($"The name has {bytes} bytes in UTF-8. The limit is {PrimitiveRequest.MaxNameBytes}.",
-                nameof(name));
+            throw new ArgumentException(
+                $"The name has {bytes} bytes in UTF-8. The limit is {PrimitiveRequest.MaxNameBytes}.",
+                nameof(name)
+            );
         return name;
     }
 }

@@ -9,8 +9,11 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
     /// <summary>The polling interval for a group that is being created or deleted.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RouteRetryMicros / 1000.0);
 
-    private readonly DataRows _rows = new(client.DefaultGroup.PartitionOf(GroupRow.CatalogName), PrimitiveKind.Groups,
-        GroupRow.CatalogName);
+    private readonly DataRows _rows = new(
+        client.DefaultGroup.PartitionOf(GroupRow.CatalogName),
+        PrimitiveKind.Groups,
+        GroupRow.CatalogName
+    );
 
     public override async Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default)
     {
@@ -19,12 +22,14 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         ArgumentException.ThrowIfNullOrEmpty(options.Protocol, nameof(options));
         ArgumentException.ThrowIfNullOrEmpty(options.Storage, nameof(options));
         ArgumentNullException.ThrowIfNull(options.Labels, nameof(options));
-        if (!Enum.IsDefined(options.PartitionBy)) throw new ArgumentException("PartitionBy must be Name or Key.", nameof(options));
+        if (!Enum.IsDefined(options.PartitionBy))
+            throw new ArgumentException("PartitionBy must be Name or Key.", nameof(options));
         var labels = Labels.Parse(options.Labels, isChoice: true, out string reason)
             ?? throw new ArgumentException(reason, nameof(options));
         if (options.Protocol == GroupRow.Gossip && !string.IsNullOrWhiteSpace(options.Labels))
             throw new InvalidOperationException(
-                $"Cannot create the gossip group \"{name}\" with labels: every member keeps all of its data. Omit the option.");
+                $"Cannot create the gossip group \"{name}\" with labels: every member keeps all of its data. Omit the option."
+            );
         long until = Deadline(cancellationToken);
         await WaitWhileAsync(name, static g => g.State == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
         var call = _rows.Client.Calls.Begin(_rows);
@@ -37,8 +42,8 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         GroupRow.WriteOptions(call.Arguments, labels, options.PartitionBy == QuoratePartitionBy.Key);
         await RunAsync(call, GroupOperation.Create, "create", cancellationToken).ConfigureAwait(false);
         call.Recycle();
-        var created = await WaitWhileAsync(
-            name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken).ConfigureAwait(false);
+        var created = await WaitWhileAsync(name, static g => g.State is GroupState.Wanted or GroupState.Offered, until, cancellationToken)
+            .ConfigureAwait(false);
         if (created is not { State: GroupState.Listed })
             throw new QuorateException($"The group \"{name}\" was deleted by another client while it was being created.");
         await Task.WhenAll(ConnectAll(created.Name, created.Partitions.Count, cancellationToken)).ConfigureAwait(false);
@@ -48,7 +53,8 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         [.. (await ReadAsync("", cancellationToken).ConfigureAwait(false)).Select(View)];
 
     /// <summary>Gets the catalog's row of a group, or null for the default group. Throws if the group does not exist.</summary>
-    public async Task<GroupRow?> GetAsync(string name, CancellationToken cancellationToken) => name == GroupRow.DefaultName ? null
+    public async Task<GroupRow?> GetAsync(string name, CancellationToken cancellationToken) =>
+        name == GroupRow.DefaultName ? null
         : await ReadAsync(name, cancellationToken).ConfigureAwait(false) is [{ State: not GroupState.Leaving } row] ? row
         : throw new NoGroupException($"The group \"{name}\" does not exist. \"quorate groups\" lists the groups.");
 
@@ -67,7 +73,8 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         ArgumentException.ThrowIfNullOrEmpty(name);
         var call = _rows.Client.Calls.Begin(_rows);
         call.Arguments.Text(name);
-        if (force) call.Arguments.Bool(true);
+        if (force)
+            call.Arguments.Bool(true);
         bool isDone = await RunAsync(call, GroupOperation.Delete, "delete", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return isDone;
@@ -83,9 +90,10 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         call.Arguments.Int32(replicas);
         await RunAsync(call, GroupOperation.SetReplicas, "set replicas", cancellationToken).ConfigureAwait(false);
         call.Recycle();
-        if (replicas == 0) return; // only the members know what the default amounts to
-        var group = await WaitWhileAsync(
-            name, g => IsWanted(g) && !g.Partitions.All(IsDone), until, cancellationToken).ConfigureAwait(false);
+        if (replicas == 0)
+            return; // only the members know what the default amounts to
+        var group = await WaitWhileAsync(name, g => IsWanted(g) && !g.Partitions.All(IsDone), until, cancellationToken)
+            .ConfigureAwait(false);
         if (group is null || !IsWanted(group))
             throw new QuorateException($"The group \"{name}\" was changed or deleted by another client while its replicas were changing.");
         bool IsWanted(GroupRow g) => g.State == GroupState.Listed && g.Replicas == replicas;
@@ -128,7 +136,8 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         int[] members = [.. row.Partitions.SelectMany(p => p.Present.Members).Select(m => (int)m.Id.Value).Distinct().Order()];
         return new(row.Name, state, row.Protocol, row.PartitionCount, replicas, members, RefusalTexts.RewordPhrases(row.Trouble))
         {
-            Storage = row.Storage, Labels = Labels.Text(row.Labels),
+            Storage = row.Storage,
+            Labels = Labels.Text(row.Labels),
             Replication = row.IsAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
             PartitionBy = row.IsByKey ? QuoratePartitionBy.Key : QuoratePartitionBy.Name,
         };
@@ -153,12 +162,18 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
 
     /// <summary>Polls a group until the condition no longer holds. Returns null if the group does not exist.</summary>
     private async Task<GroupRow?> WaitWhileAsync(
-        string name, Func<GroupRow, bool> condition, long until, CancellationToken cancellationToken)
+        string name,
+        Func<GroupRow, bool> condition,
+        long until,
+        CancellationToken cancellationToken
+    )
     {
         while (await ReadAsync(name, cancellationToken).ConfigureAwait(false) is [var group, ..])
         {
-            if (!condition(group)) return group;
-            if (ClientClock.Micros() >= until) throw TimedOut(group);
+            if (!condition(group))
+                return group;
+            if (ClientClock.Micros() >= until)
+                throw TimedOut(group);
             await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
         }
         return null;
@@ -173,8 +188,10 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
             _ => "is still being created",
         };
         string trouble = group.Trouble.Length > 0 ? ": " + RefusalTexts.RewordPhrases(group.Trouble) : "";
-        return new($"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows the group's progress. Pass a "
-            + "cancellation token to wait longer.");
+        return new(
+            $"The group \"{group.Name}\" {what}{trouble}. \"quorate groups\" shows the group's progress. Pass a "
+                + "cancellation token to wait longer."
+        );
     }
 
     public async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)
@@ -206,7 +223,8 @@ internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? r
         var groups = new List<GroupRow>();
         for (int left = r.Count(4); left > 0 && r.Ok; left--)
         {
-            if (GroupRow.Decode(r.Sized()) is not { } group) return null;
+            if (GroupRow.Decode(r.Sized()) is not { } group)
+                return null;
             groups.Add(group);
         }
         return r.Ok ? groups : null;

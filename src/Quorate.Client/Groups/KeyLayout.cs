@@ -6,7 +6,8 @@ namespace Quorate.Client;
 internal sealed class KeyLayout
 {
     private uint _epoch;
-    private int _generation, _routing;
+    private int _generation,
+        _routing;
 
     public KeyLayout(ConnectedClient client, ConnectedGroup group, GroupRow row)
     {
@@ -34,7 +35,8 @@ internal sealed class KeyLayout
     /// </summary>
     public bool TryContinue(GroupRow row, int generation)
     {
-        if (!row.IsByKey || row.PartitionCount != Partitions.Length || (row.Epoch != _epoch && generation == _generation)) return false;
+        if (!row.IsByKey || row.PartitionCount != Partitions.Length || (row.Epoch != _epoch && generation == _generation))
+            return false;
         (_epoch, _generation) = (row.Epoch, generation);
         return true;
     }

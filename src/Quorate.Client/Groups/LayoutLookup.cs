@@ -11,13 +11,18 @@ internal sealed class LayoutLookup(PartitionClient client) : Call
     public static ValueTask<KeyLayout?> FindAsync(DataRows rows, CancellationToken cancellationToken)
     {
         var client = rows.Client;
-        if (client.Session is { HasEnded: false, IsByKey: false }) return new((KeyLayout?)null);
+        if (client.Session is { HasEnded: false, IsByKey: false })
+            return new((KeyLayout?)null);
         return client.Group.Layout is { MayBeOutdated: false } layout ? new(layout) : new(QueryAsync(rows, cancellationToken));
     }
 
-    private static Task<KeyLayout?> QueryAsync(DataRows rows, CancellationToken cancellationToken) => Deadline.RunAsync(
-        rows.Timeout, new LayoutLookup(rows.Client).RunAsync, () => throw rows.Client.TimedOut(rows.ToString(), rows.Timeout!.Value),
-        cancellationToken);
+    private static Task<KeyLayout?> QueryAsync(DataRows rows, CancellationToken cancellationToken) =>
+        Deadline.RunAsync(
+            rows.Timeout,
+            new LayoutLookup(rows.Client).RunAsync,
+            () => throw rows.Client.TimedOut(rows.ToString(), rows.Timeout!.Value),
+            cancellationToken
+        );
 
     protected internal override void OnUnavailable(string reason) => _found.TrySetException(client.Unavailable(null, reason));
 
@@ -25,13 +30,15 @@ internal sealed class LayoutLookup(PartitionClient client) : Call
     {
         cancellationToken.ThrowIfCancellationRequested();
         WaitsIndefinitely = cancellationToken.CanBeCanceled;
-        if (!client.TryPost(this, _ => _found.TrySetResult(client.Group.Layout))) _found.TrySetException(client.Closed());
+        if (!client.TryPost(this, _ => _found.TrySetResult(client.Group.Layout)))
+            _found.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((LayoutLookup)call!).Cancel(canceled), this);
         return await _found.Task.ConfigureAwait(false);
     }
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_found.TrySetCanceled(cancellationToken)) client.End(this, static _ => { });
+        if (_found.TrySetCanceled(cancellationToken))
+            client.End(this, static _ => { });
     }
 }

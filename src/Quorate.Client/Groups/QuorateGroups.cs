@@ -178,7 +178,14 @@ public enum QuorateReplication
 /// <param name="Members">The ids of the members that hold at least one partition.</param>
 /// <param name="Trouble">The problem that keeps the group from making progress, or an empty string.</param>
 public sealed record QuorateGroupView(
-    string Name, QuorateGroupState State, string Protocol, int Partitions, int Replicas, IReadOnlyList<int> Members, string Trouble)
+    string Name,
+    QuorateGroupState State,
+    string Protocol,
+    int Partitions,
+    int Replicas,
+    IReadOnlyList<int> Members,
+    string Trouble
+)
 {
     /// <summary>Gets the storage level. See <see cref="QuorateGroupOptions.Storage"/>.</summary>
     public string Storage { get; init; } = "disk";

@@ -9,7 +9,8 @@ internal sealed class ClientHealthCheck(QuorateClient client) : IHealthCheck
     {
         // A mock client has no connection to check.
         string? trouble = client is ConnectedClient connected
-            ? await connected.FindProblemAsync(cancellationToken).ConfigureAwait(false) : null;
+            ? await connected.FindProblemAsync(cancellationToken).ConfigureAwait(false)
+            : null;
         return trouble is null ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, trouble);
     }
 }

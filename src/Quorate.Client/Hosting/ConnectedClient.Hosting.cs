@@ -13,8 +13,9 @@ internal sealed partial class ConnectedClient
     private static readonly TimeSpan s_firstConnection = TimeSpan.FromSeconds(1);
 
     /// <summary>The product version, such as 0.1.0, without build metadata.</summary>
-    private static readonly string s_version = (typeof(QuorateClient).Assembly
-        .GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0").Split('+')[0];
+    private static readonly string s_version = (
+        typeof(QuorateClient).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0"
+    ).Split('+')[0];
 
     /// <summary>Gets an embedded member that exists only for this client, and is disposed with it.</summary>
     public IAsyncDisposable? Member { get; init; }
@@ -31,11 +32,17 @@ internal sealed partial class ConnectedClient
     {
         var wait = s_firstConnection - TimeSpan.FromMicroseconds(Root.UnservedMicros);
         if (wait > TimeSpan.Zero && !Root.Core.IsServed)
-            await ConnectAsync(CancellationToken.None).WaitAsync(wait, cancellationToken)
+            await ConnectAsync(CancellationToken.None)
+                .WaitAsync(wait, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var answer = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Root.Deliver(root => answer.TrySetResult(root.Core is { LostAt: not Instant.Never, IsClosed: false } ? null
-            : DefaultGroup.PartitionOf(Name).TimedOut("", TimeSpan.FromMicroseconds(root.UnservedMicros)).Message));
+        Root.Deliver(root =>
+            answer.TrySetResult(
+                root.Core is { LostAt: not Instant.Never, IsClosed: false }
+                    ? null
+                    : DefaultGroup.PartitionOf(Name).TimedOut("", TimeSpan.FromMicroseconds(root.UnservedMicros)).Message
+            )
+        );
         return await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

@@ -28,21 +28,25 @@ internal sealed class LeaderService<TService>(QuorateElection election, IService
         scope.ServiceProvider.GetRequiredService<Leadership>();
         var service = scope.ServiceProvider.GetRequiredService<TService>();
         var lifecycle = service as IHostedLifecycleService;
-        if (lifecycle is not null) await lifecycle.StartingAsync(over).ConfigureAwait(false);
+        if (lifecycle is not null)
+            await lifecycle.StartingAsync(over).ConfigureAwait(false);
         await service.StartAsync(over).ConfigureAwait(false);
         var work = (service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask;
         try
         {
-            if (lifecycle is not null) await lifecycle.StartedAsync(over).ConfigureAwait(false);
+            if (lifecycle is not null)
+                await lifecycle.StartedAsync(over).ConfigureAwait(false);
             await work.WaitAsync(over).ConfigureAwait(false);
             // Keep the leadership after the work is done. Otherwise the next instance would repeat the work.
             await Task.Delay(Timeout.Infinite, over).ConfigureAwait(false);
         }
         finally
         {
-            if (lifecycle is not null) await lifecycle.StoppingAsync(_shutdownToken).ConfigureAwait(false);
+            if (lifecycle is not null)
+                await lifecycle.StoppingAsync(_shutdownToken).ConfigureAwait(false);
             await service.StopAsync(_shutdownToken).ConfigureAwait(false);
-            if (lifecycle is not null) await lifecycle.StoppedAsync(_shutdownToken).ConfigureAwait(false);
+            if (lifecycle is not null)
+                await lifecycle.StoppedAsync(_shutdownToken).ConfigureAwait(false);
             await work.ConfigureAwait(false); // StopAsync may return early on the host's timeout; this also reports a failure
         }
     }

@@ -37,7 +37,10 @@ public static class QuorateClientServiceCollectionExtensions
     /// <param name="name">The service key. It is also the name of the client's connection string: <c>ConnectionStrings:{name}</c>.</param>
     /// <param name="configure">A callback that configures the client's options.</param>
     public static IServiceCollection AddKeyedQuorateClient(
-        this IServiceCollection services, string name, Action<QuorateClientOptions>? configure = null)
+        this IServiceCollection services,
+        string name,
+        Action<QuorateClientOptions>? configure = null
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         Configure(services, name, configure);
@@ -63,8 +66,10 @@ public static class QuorateClientServiceCollectionExtensions
     /// The name of the check. If a keyed client has the same name, the check tests that client instead of the default client.
     /// </param>
     public static IHealthChecksBuilder AddQuorateClient(
-        this IHealthChecksBuilder builder, IEnumerable<string> tags, string name = DefaultName) =>
-        builder.AddQuorateClient(failureStatus: null, tags, name);
+        this IHealthChecksBuilder builder,
+        IEnumerable<string> tags,
+        string name = DefaultName
+    ) => builder.AddQuorateClient(failureStatus: null, tags, name);
 
     /// <summary>Adds a health check that reports the specified status while the client has no session.</summary>
     /// <param name="builder">The health checks builder.</param>
@@ -74,11 +79,21 @@ public static class QuorateClientServiceCollectionExtensions
     /// The name of the check. If a keyed client has the same name, the check tests that client instead of the default client.
     /// </param>
     public static IHealthChecksBuilder AddQuorateClient(
-        this IHealthChecksBuilder builder, HealthStatus? failureStatus, IEnumerable<string>? tags = null, string name = DefaultName)
+        this IHealthChecksBuilder builder,
+        HealthStatus? failureStatus,
+        IEnumerable<string>? tags = null,
+        string name = DefaultName
+    )
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new HealthCheckRegistration(
-            name, provider => new ClientHealthCheck(provider.GetKeyedService<QuorateClient>(name) ?? Find(provider)), failureStatus, tags));
+        return builder.Add(
+            new HealthCheckRegistration(
+                name,
+                provider => new ClientHealthCheck(provider.GetKeyedService<QuorateClient>(name) ?? Find(provider)),
+                failureStatus,
+                tags
+            )
+        );
     }
 
     /// <summary>
@@ -95,28 +110,34 @@ public static class QuorateClientServiceCollectionExtensions
     /// <param name="services">The service collection.</param>
     /// <param name="election">The name of the election.</param>
     public static IServiceCollection AddLeaderService<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
-        this IServiceCollection services, string election)
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService
+    >(this IServiceCollection services, string election)
         where TService : class, IHostedService
     {
         ArgumentException.ThrowIfNullOrEmpty(election);
         services.TryAddScoped<LeaderTerm>();
         services.TryAddScoped(provider => provider.GetRequiredService<LeaderTerm>().Leadership);
         services.TryAddScoped<TService>();
-        return services.AddSingleton<IHostedService>(provider =>
-            new LeaderService<TService>(Find(provider).GetElection(election), provider.GetRequiredService<IServiceScopeFactory>()));
+        return services.AddSingleton<IHostedService>(provider => new LeaderService<TService>(
+            Find(provider).GetElection(election),
+            provider.GetRequiredService<IServiceScopeFactory>()
+        ));
     }
 
     private static void Configure(IServiceCollection services, string name, Action<QuorateClientOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(services);
         var options = services.AddOptions<QuorateClientOptions>(name);
-        options.Configure<IServiceProvider>((o, provider) =>
-        {
-            if (provider.GetService<IConfiguration>()?.GetConnectionString(name) is { } found) o.ConnectionString = found;
-            o.LoggerFactory ??= provider.GetService<ILoggerFactory>();
-        });
-        if (configure is not null) options.Configure(configure);
+        options.Configure<IServiceProvider>(
+            (o, provider) =>
+            {
+                if (provider.GetService<IConfiguration>()?.GetConnectionString(name) is { } found)
+                    o.ConnectionString = found;
+                o.LoggerFactory ??= provider.GetService<ILoggerFactory>();
+            }
+        );
+        if (configure is not null)
+            options.Configure(configure);
         services.AddSingleton<IValidateOptions<QuorateClientOptions>>(new ClientOptionsCheck(name));
         services.TryAddSingleton<HostedClients>();
         options.ValidateOnStart();
@@ -125,6 +146,7 @@ public static class QuorateClientServiceCollectionExtensions
     private static QuorateClient Create(IServiceProvider provider, string name) =>
         provider.GetRequiredService<HostedClients>().Create(provider.GetRequiredService<IOptionsMonitor<QuorateClientOptions>>().Get(name));
 
-    private static QuorateClient Find(IServiceProvider provider) => provider.GetService<QuorateClient>()
+    private static QuorateClient Find(IServiceProvider provider) =>
+        provider.GetService<QuorateClient>()
         ?? throw new InvalidOperationException("No QuorateClient is registered. Call services.AddQuorateClient().");
 }

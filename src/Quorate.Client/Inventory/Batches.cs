@@ -7,14 +7,18 @@ internal static class Batches
 
     /// <returns>The number of writes that returned <see langword="true"/>.</returns>
     public static async Task<long> CountAsync<TItem, TKey>(
-        IAsyncEnumerable<TItem> items, Func<TItem, TKey> keyOf, Func<TKey, Task<bool>> write)
+        IAsyncEnumerable<TItem> items,
+        Func<TItem, TKey> keyOf,
+        Func<TKey, Task<bool>> write
+    )
     {
         long count = 0;
         var keys = new List<TKey>(Size);
         await foreach (var item in items.ConfigureAwait(false))
         {
             keys.Add(keyOf(item));
-            if (keys.Count == Size) await FlushAsync().ConfigureAwait(false);
+            if (keys.Count == Size)
+                await FlushAsync().ConfigureAwait(false);
         }
         await FlushAsync().ConfigureAwait(false);
         return count;

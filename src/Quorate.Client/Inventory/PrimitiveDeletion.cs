@@ -16,47 +16,73 @@ internal static class PrimitiveDeletion
 
     /// <returns><see langword="false"/> if there was nothing to delete.</returns>
     public static async Task<bool> RunAsync(
-        ConnectedClient client, ConnectedGroup group, QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken)
+        ConnectedClient client,
+        ConnectedGroup group,
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         var row = await new ConnectedGroups(client).GetAsync(group.Name, cancellationToken).ConfigureAwait(false);
         if (row?.Protocol == GroupRow.Gossip)
             return await RunAsync(new ConnectedGossip(client, group.Name), kind, name, cancellationToken).ConfigureAwait(false);
-        if (KindNames.CodeOf(kind, isGossip: false) is not { } code) return false;
+        if (KindNames.CodeOf(kind, isGossip: false) is not { } code)
+            return false;
         var rows = group.RowsOf(code, name).WithReads(ReadConsistency.Linearizable).InThisCluster();
-        return await (code switch
-        {
-            <= PrimitiveKind.Election => RefuseIfRequestedAsync(group, kind, name, cancellationToken),
-            PrimitiveKind.Barrier => RefuseIfAwaitedAsync(rows, cancellationToken),
-            PrimitiveKind.IdGenerator => throw new PrimitiveInUseException(
-                $"Cannot delete the id generator \"{name}\": it stores only its highest id, and would repeat its ids without that."),
-            PrimitiveKind.Queue or PrimitiveKind.WorkQueue => ClearQueueAsync(rows, cancellationToken),
-            PrimitiveKind.List => ClearListAsync(rows, cancellationToken),
-            PrimitiveKind.Own => RowRemoval.RepeatAsync(rows, (byte)CustomOperation.Clear, [], cancellationToken),
-            PrimitiveKind.Log => rows.RemoveAsync([1], [2], Verb, cancellationToken),
-            _ => rows.RemoveAsync([], [], Verb, cancellationToken),
-        }).ConfigureAwait(false) > 0;
+        return await (
+                code switch
+                {
+                    <= PrimitiveKind.Election => RefuseIfRequestedAsync(group, kind, name, cancellationToken),
+                    PrimitiveKind.Barrier => RefuseIfAwaitedAsync(rows, cancellationToken),
+                    PrimitiveKind.IdGenerator => throw new PrimitiveInUseException(
+                        $"Cannot delete the id generator \"{name}\": it stores only its highest id, and would repeat its ids without that."
+                    ),
+                    PrimitiveKind.Queue or PrimitiveKind.WorkQueue => ClearQueueAsync(rows, cancellationToken),
+                    PrimitiveKind.List => ClearListAsync(rows, cancellationToken),
+                    PrimitiveKind.Own => RowRemoval.RepeatAsync(rows, (byte)CustomOperation.Clear, [], cancellationToken),
+                    PrimitiveKind.Log => rows.RemoveAsync([1], [2], Verb, cancellationToken),
+                    _ => rows.RemoveAsync([], [], Verb, cancellationToken),
+                }
+            ).ConfigureAwait(false) > 0;
     }
 
     public static async Task<bool> RunAsync(
-        ConnectedGossip group, QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken)
+        ConnectedGossip group,
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
-        if (KindNames.CodeOf(kind, isGossip: true) is not { } code) return false;
+        if (KindNames.CodeOf(kind, isGossip: true) is not { } code)
+            return false;
         var rows = new GossipRows(group, code, name);
-        return await Batches.CountAsync(rows.ListAsync(cancellationToken), static entry => entry.Key, async key =>
-        {
-            await rows.ChangeAsync(key, null, null, cancellationToken).ConfigureAwait(false);
-            return true;
-        }).ConfigureAwait(false) > 0;
+        return await Batches
+                .CountAsync(
+                    rows.ListAsync(cancellationToken),
+                    static entry => entry.Key,
+                    async key =>
+                    {
+                        await rows.ChangeAsync(key, null, null, cancellationToken).ConfigureAwait(false);
+                        return true;
+                    }
+                )
+                .ConfigureAwait(false) > 0;
     }
 
     /// <summary>A wait queue without requests has no rows. Nothing is written, so a request that arrives meanwhile is unaffected.</summary>
     private static async Task<long> RefuseIfRequestedAsync(
-        ConnectedGroup group, QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken)
+        ConnectedGroup group,
+        QuoratePrimitiveKind kind,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         await foreach (var _ in group.ListLockRequestsAsync(kind, name, cancellationToken).ConfigureAwait(false))
         {
-            throw new PrimitiveInUseException($"Cannot delete the {KindNames.Of(kind)} \"{name}\": it has holders or waiters. "
-                + "It disappears when the last one leaves. To remove a stuck holder safely, use \"quorate break\".");
+            throw new PrimitiveInUseException(
+                $"Cannot delete the {KindNames.Of(kind)} \"{name}\": it has holders or waiters. "
+                    + "It disappears when the last one leaves. To remove a stuck holder safely, use \"quorate break\"."
+            );
         }
         return 0;
     }
@@ -65,8 +91,11 @@ internal static class PrimitiveDeletion
     {
         var call = rows.Client.Calls.Begin(rows);
         await call.Start((DataOperation)BarrierOperation.Count, Verb, cancellationToken).ConfigureAwait(false);
-        return call.EndWithNumber() == 0 ? 0 : throw new PrimitiveInUseException(
-            $"Cannot delete the barrier \"{rows.Name}\": participants are waiting at it. It disappears when the last one leaves.");
+        return call.EndWithNumber() == 0
+            ? 0
+            : throw new PrimitiveInUseException(
+                $"Cannot delete the barrier \"{rows.Name}\": participants are waiting at it. It disappears when the last one leaves."
+            );
     }
 
     /// <summary>Removes the dead letters last, because an item can become one until it is removed.</summary>

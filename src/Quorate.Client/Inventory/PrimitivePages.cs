@@ -8,7 +8,8 @@ namespace Quorate.Client;
 internal sealed class PrimitivePages(ConnectedClient client, string group, bool isKnownGossip = false)
 {
     /// <summary>The number of primitives that a listing requests from all partitions together, and at least from each.</summary>
-    private const int Buffered = 4_096, MinPage = 32;
+    private const int Buffered = 4_096,
+        MinPage = 32;
 
     private static readonly Comparer<byte[]> s_order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
 
@@ -21,7 +22,10 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
     public static int ShareOf(int items, int partitions) => Math.Min(items, 2 * items / partitions + 4);
 
     public async IAsyncEnumerable<PrimitiveInfo> ReadAsync(
-        string prefix, QuoratePrimitiveKind? kind, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string prefix,
+        QuoratePrimitiveKind? kind,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         await foreach (var (_, primitive) in ReadFromAsync([], prefix, kind, cancellationToken).ConfigureAwait(false))
             yield return primitive;
@@ -29,7 +33,11 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
 
     /// <summary>Lists the primitives with the positions from which another listing can continue.</summary>
     public async IAsyncEnumerable<(byte[] Position, PrimitiveInfo Primitive)> ReadFromAsync(
-        byte[] from, string prefix, QuoratePrimitiveKind? kind, [EnumeratorCancellation] CancellationToken cancellationToken)
+        byte[] from,
+        string prefix,
+        QuoratePrimitiveKind? kind,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(prefix);
         byte[] start = Encoding.UTF8.GetBytes(prefix);
@@ -37,22 +45,27 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
             throw new ArgumentException($"A prefix has at most {PrimitiveRequest.MaxNameBytes} bytes, and no null.", nameof(prefix));
         var row = isKnownGossip ? null : await new ConnectedGroups(client).GetAsync(group, cancellationToken).ConfigureAwait(false);
         bool isGossip = isKnownGossip || row?.Protocol == GroupRow.Gossip;
-        if ((kind is { } only ? KindNames.CodeOf(only, isGossip) : default(PrimitiveKind)) is not { } code) yield break;
+        if ((kind is { } only ? KindNames.CodeOf(only, isGossip) : default(PrimitiveKind)) is not { } code)
+            yield break;
         PageReader[] readers = isGossip ? [ReadGossipAsync] : [.. PartitionsOf(row).Select(ReaderOf)];
         var query = new InventoryQuery(code, start, from, PageSize(readers.Length, row is { IsByKey: true }));
         var cursors = Array.ConvertAll(readers, reader => new Cursor(reader, query));
         await Task.WhenAll(cursors.Select(cursor => cursor.FillAsync(cancellationToken))).ConfigureAwait(false);
         var waiting = new PriorityQueue<Cursor, byte[]>(
-            cursors.Where(static cursor => cursor.Page.Count > 0).Select(static cursor => (cursor, cursor.Page.Peek().Position)), s_order);
+            cursors.Where(static cursor => cursor.Page.Count > 0).Select(static cursor => (cursor, cursor.Page.Peek().Position)),
+            s_order
+        );
         while (waiting.TryPeek(out _, out byte[]? position))
         {
-            long count = 0, bytes = 0;
+            long count = 0,
+                bytes = 0;
             while (waiting.TryPeek(out var cursor, out byte[]? other) && s_order.Compare(position, other) == 0)
             {
                 var part = waiting.Dequeue().Page.Dequeue();
                 (count, bytes) = (count + part.Count, bytes + part.Bytes);
                 await cursor.FillAsync(cancellationToken).ConfigureAwait(false);
-                if (cursor.Page.TryPeek(out var next)) waiting.Enqueue(cursor, next.Position);
+                if (cursor.Page.TryPeek(out var next))
+                    waiting.Enqueue(cursor, next.Position);
             }
             string name = Encoding.UTF8.GetString(position.AsSpan(1));
             yield return (position, new(KindNames.KindOf((PrimitiveKind)position[0], isGossip), name, count, bytes));
@@ -68,16 +81,25 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
     }
 
     /// <summary>The merge reads one primitive ahead. In a group that is partitioned by key, each partition may have every name.</summary>
-    private int PageSize(int partitions, bool isByKey) => Expected is not { } expected ? Math.Max(Buffered / partitions, MinPage)
-        : Math.Min(ShareOf(expected + 1, isByKey ? 1 : partitions), Math.Max(Buffered / partitions, 2 * MinPage));
+    private int PageSize(int partitions, bool isByKey) =>
+        Expected is not { } expected
+            ? Math.Max(Buffered / partitions, MinPage)
+            : Math.Min(ShareOf(expected + 1, isByKey ? 1 : partitions), Math.Max(Buffered / partitions, 2 * MinPage));
 
-    private IEnumerable<PartitionClient> PartitionsOf(GroupRow? row) => row is null ? [client.DefaultGroup.PartitionOf(InventoryQuery.Name)]
-        : Enumerable.Range(0, row.PartitionCount)
-            .Select(index => ((ConnectedGroup)client.GetGroup(group)).PartitionAt(GroupRow.FirstSlotOf(index, row.PartitionCount)));
+    private IEnumerable<PartitionClient> PartitionsOf(GroupRow? row) =>
+        row is null
+            ? [client.DefaultGroup.PartitionOf(InventoryQuery.Name)]
+            : Enumerable
+                .Range(0, row.PartitionCount)
+                .Select(index => ((ConnectedGroup)client.GetGroup(group)).PartitionAt(GroupRow.FirstSlotOf(index, row.PartitionCount)));
 
     private Task<byte[]> ReadGossipAsync(InventoryQuery query, CancellationToken cancellationToken) =>
-        new GossipRows(new ConnectedGossip(client, group), PrimitiveKind.Inventory, InventoryQuery.Name)
-            .SendAsync(GossipFrame.Inventory, [], query.Write, cancellationToken);
+        new GossipRows(new ConnectedGossip(client, group), PrimitiveKind.Inventory, InventoryQuery.Name).SendAsync(
+            GossipFrame.Inventory,
+            [],
+            query.Write,
+            cancellationToken
+        );
 
     private static PageReader ReaderOf(PartitionClient partition)
     {
@@ -88,7 +110,8 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
             var call = partition.Calls.Begin(rows);
             query.Write(call.Arguments);
             await call.Start((DataOperation)InventoryOperation.List, "list", cancellationToken).ConfigureAwait(false);
-            if ((first ??= call.Session) != call.Session) throw partition.Closed(); // it has begun again without its data
+            if ((first ??= call.Session) != call.Session)
+                throw partition.Closed(); // it has begun again without its data
             byte[] page = call.Bytes.Written.ToArray();
             call.Recycle();
             return page;
@@ -115,7 +138,8 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         private byte[] Receive(byte[] page)
         {
             var r = new ByteReader(page);
-            for (int left = r.Count(2 * sizeof(long)); left > 0; left--) Page.Enqueue((r.Sized().ToArray(), r.Int64(), r.Int64()));
+            for (int left = r.Count(2 * sizeof(long)); left > 0; left--)
+                Page.Enqueue((r.Sized().ToArray(), r.Int64(), r.Int64()));
             byte[] next = r.Sized().ToArray();
             return r.Ok ? next : throw new QuorateException("Cannot parse the list of primitives. The member may run a newer release.");
         }

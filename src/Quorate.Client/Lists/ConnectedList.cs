@@ -56,7 +56,8 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
             if (await TryReadAsync(view, index, count, cancellationToken).ConfigureAwait(false) is { } items)
                 return DecodedList<T>.Of(items);
         throw new QuorateException(
-            $"Cannot read {rows}: it changed during each of {MaxReadAttempts} attempts. Read fewer items at once with GetRangeAsync.");
+            $"Cannot read {rows}: it changed during each of {MaxReadAttempts} attempts. Read fewer items at once with GetRangeAsync."
+        );
     }
 
     /// <summary>Reads a range as it was at the time of its first page. Returns null if one of its items may have changed since.</summary>
@@ -73,11 +74,12 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
             int before = items.Count;
             var (length, revision) = ReadPage(call.Bytes, index, items);
             call.Recycle();
-            if (first is null) (first, count) = (revision, (int)Math.Clamp(length - index, 0, count));
+            if (first is null)
+                (first, count) = (revision, (int)Math.Clamp(length - index, 0, count));
             // A list loses its last items without a new revision only if its group loses acknowledged writes.
-            else if (revision != first || items.Count == before) return null;
-        }
-        while (items.Count < count);
+            else if (revision != first || items.Count == before)
+                return null;
+        } while (items.Count < count);
         return items;
     }
 
@@ -85,7 +87,8 @@ internal sealed class ConnectedList<T>(DataRows rows) : QuorateList<T>
     private (long Length, long Revision) ReadPage(ByteWriter page, long index, List<Decoded<T>> items)
     {
         var r = new ByteReader(page.Written);
-        long length = r.Int64(), revision = r.Int64();
+        long length = r.Int64(),
+            revision = r.Int64();
         for (int left = r.Count(sizeof(int)); left > 0; left--)
             items.Add(rows.Values.Read<T, long>(r.Sized(), rows, "index", index + items.Count));
         return r.Ok ? (length, revision) : throw rows.Unreadable();

@@ -15,23 +15,32 @@ internal sealed partial class ConnectedElection
     private static readonly KeyRange s_entries = new([1], [2], false);
 
     public override async IAsyncEnumerable<Holder?> FollowLeaderAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         using var follow = FollowedRows.Begin(
-            new DataRows(client, PrimitiveKind.Election, Name), s_entries, cancellationToken, isListed: false);
+            new DataRows(client, PrimitiveKind.Election, Name),
+            s_entries,
+            cancellationToken,
+            isListed: false
+        );
         var tracker = new LeaderTracker();
         var leaders = new List<Holder?>();
-        for (int generation = client.Generation; ;)
+        for (int generation = client.Generation; ; )
         {
             var events = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
             bool isReplaced = generation != client.Generation; // the terms of the new cluster may be lower
-            if (isReplaced) (generation, tracker) = (client.Generation, new LeaderTracker());
+            if (isReplaced)
+                (generation, tracker) = (client.Generation, new LeaderTracker());
             bool mustAsk = isReplaced || tracker.Read(events, leaders);
-            foreach (var leader in leaders) yield return leader;
+            foreach (var leader in leaders)
+                yield return leader;
             leaders.Clear();
-            if (!mustAsk) continue;
+            if (!mustAsk)
+                continue;
             var asked = await queue.QueryHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
-            if (tracker.Learn(asked)) yield return asked;
+            if (tracker.Learn(asked))
+                yield return asked;
         }
     }
 }
@@ -41,7 +50,8 @@ internal sealed class LeaderTracker
 {
     /// <summary>The key of the leader's entry, or null if there is no leader or it was learned from a query.</summary>
     private byte[]? _key;
-    private Holder? _leader, _reported;
+    private Holder? _leader,
+        _reported;
     private long _highest;
     private bool _hasBegun;
 
@@ -49,16 +59,21 @@ internal sealed class LeaderTracker
     public bool Read(ByteWriter events, List<Holder?> leaders)
     {
         bool mustAsk = false;
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind == RowEventKind.Missed) mustAsk = true;
-            else if (one.Kind == RowEventKind.Present) Grant(one.Key, one.Value);
-            else if (one.Kind == RowEventKind.Complete && !mustAsk && IsChanged(_leader)) leaders.Add(_leader);
+            if (one.Kind == RowEventKind.Missed)
+                mustAsk = true;
+            else if (one.Kind == RowEventKind.Present)
+                Grant(one.Key, one.Value);
+            else if (one.Kind == RowEventKind.Complete && !mustAsk && IsChanged(_leader))
+                leaders.Add(_leader);
             else if (one.Kind == RowEventKind.Removed && _leader is not null)
             {
-                if (_key is null) mustAsk = true; // the removed entry may be the leader's
-                else if (one.Key.SequenceEqual(_key)) (_leader, _key) = (null, null);
+                if (_key is null)
+                    mustAsk = true; // the removed entry may be the leader's
+                else if (one.Key.SequenceEqual(_key))
+                    (_leader, _key) = (null, null);
             }
         }
         return mustAsk;
@@ -67,7 +82,8 @@ internal sealed class LeaderTracker
     /// <summary>Applies a query's result, which may be newer than the next changes. Returns false if the leader is unchanged.</summary>
     public bool Learn(Holder? leader)
     {
-        if (leader is null || leader.Token != _leader?.Token) (_leader, _key) = (leader, null);
+        if (leader is null || leader.Token != _leader?.Token)
+            (_leader, _key) = (leader, null);
         _highest = Math.Max(_highest, leader?.Token ?? 0);
         return IsChanged(leader);
     }
@@ -76,16 +92,21 @@ internal sealed class LeaderTracker
     {
         var r = new ByteReader(value);
         var entry = WaiterEntry.Read(ref r);
-        if (r.Failed || entry.Token < _highest || entry.Token == 0) return; // a waiter, or older than the queried leader
+        if (r.Failed || entry.Token < _highest || entry.Token == 0)
+            return; // a waiter, or older than the queried leader
         _highest = entry.Token;
         _key = key.ToArray();
-        _leader = new Holder(Encoding.UTF8.GetString(entry.Description), entry.Token,
-            DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis));
+        _leader = new Holder(
+            Encoding.UTF8.GetString(entry.Description),
+            entry.Token,
+            DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis)
+        );
     }
 
     private bool IsChanged(Holder? leader)
     {
-        if (_hasBegun && leader?.Token == _reported?.Token) return false;
+        if (_hasBegun && leader?.Token == _reported?.Token)
+            return false;
         (_hasBegun, _reported) = (true, leader);
         return true;
     }

@@ -98,7 +98,8 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
     {
         var r = new ByteReader(answer.Written);
         var candidates = new List<ElectionCandidate>();
-        for (int left = r.Count(1); left > 0; left--) candidates.Add(new(IsLeader: r.Bool(), Name: r.Text()));
+        for (int left = r.Count(1); left > 0; left--)
+            candidates.Add(new(IsLeader: r.Bool(), Name: r.Text()));
         return r.Ok ? candidates : null;
     }
 
@@ -110,13 +111,15 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
             // Back off, so that work that always fails does not rotate the leadership in a tight loop.
             var pause = TimeSpan.FromMilliseconds(failures == 0 ? 0 : 100 << Math.Min(failures, 7));
             await Task.Delay(pause < s_maxPause ? pause : s_maxPause, cancellationToken).ConfigureAwait(false);
-            if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term) continue;
+            if (await EnterAsync(cancellationToken).ConfigureAwait(false) is not { } term)
+                continue;
             await using var given = term.ConfigureAwait(false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, term.Lost);
             try
             {
                 await lead(term, either.Token).ConfigureAwait(false);
-                if (!term.Fence.Waiter!.IsLost || cancellationToken.IsCancellationRequested) return;
+                if (!term.Fence.Waiter!.IsLost || cancellationToken.IsCancellationRequested)
+                    return;
                 failures = -1; // it may have returned only because of the loss
             }
             catch (OperationCanceledException) when (term.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)

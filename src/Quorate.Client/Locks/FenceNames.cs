@@ -10,7 +10,11 @@ namespace Quorate.Client;
 internal static class FenceNames
 {
     private static readonly (PrimitiveKind Kind, string Word)[] s_prefixes =
-        [(PrimitiveKind.Lock, "lock"), (PrimitiveKind.ReaderWriterLock, "writer"), (PrimitiveKind.Election, "election")];
+    [
+        (PrimitiveKind.Lock, "lock"),
+        (PrimitiveKind.ReaderWriterLock, "writer"),
+        (PrimitiveKind.Election, "election"),
+    ];
 
     public static Fence Of(GrantWaiter waiter)
     {
@@ -43,10 +47,13 @@ internal static class FenceNames
         if (word is null || lockName.Length == 0 || head is not ([_] or [_, { Length: > 0 }]))
             throw new ArgumentException($"\"{name}\" is not a fence name. Use a Fence.Name such as \"lock/orders\".", nameof(fence));
         byte[] mark = Encoding.UTF8.GetBytes(lockName);
-        if (head is [_, var group]) mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
-        if (mark.Length <= PrimitiveRequest.MaxNameBytes) return (kind, lockName, mark);
+        if (head is [_, var group])
+            mark = [.. Encoding.UTF8.GetBytes(group), FenceName.Separator, .. mark];
+        if (mark.Length <= PrimitiveRequest.MaxNameBytes)
+            return (kind, lockName, mark);
         throw new ArgumentException(
             $"The names of the {kind} and its group total {mark.Length} bytes, which is too long for a fence. Use shorter names.",
-            nameof(fence));
+            nameof(fence)
+        );
     }
 }

@@ -32,10 +32,15 @@ internal sealed class FenceRegistration
     /// <summary>Gets the generation of the cluster in which the fence was first used. Its token means nothing in a later one.</summary>
     public int Generation { get; }
 
-    public bool IsRegistered =>
-        _registeredIn is { } layout ? layout == _first!.Client.Group.Layout : _registeredAt is { HasEnded: false };
+    public bool IsRegistered => _registeredIn is { } layout ? layout == _first!.Client.Group.Layout : _registeredAt is { HasEnded: false };
 
-    public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = Fence.Token };
+    public FenceMark Mark =>
+        new()
+        {
+            Kind = _kind,
+            Name = _name,
+            Token = Fence.Token,
+        };
 
     public bool IsOf(Fence fence) => FenceNames.AreOfOneLock(fence, Fence);
 
@@ -55,15 +60,17 @@ internal sealed class FenceRegistration
 
     public void ThrowIfLost(DataRows rows)
     {
-        if (IsLost(rows.Client)) throw Lost(rows);
+        if (IsLost(rows.Client))
+            throw Lost(rows);
     }
 
-    public QuorateLostException Lost(DataRows rows) => new(
-        $"Cannot use {rows}: it is fenced by a grant of the {_kind} \"{_lockName}\" that is no longer held. Nothing was changed.");
+    public QuorateLostException Lost(DataRows rows) =>
+        new($"Cannot use {rows}: it is fenced by a grant of the {_kind} \"{_lockName}\" that is no longer held. Nothing was changed.");
 
     private async Task SendAsync()
     {
-        if (IsRegistered) return; // registered since the caller checked
+        if (IsRegistered)
+            return; // registered since the caller checked
         var parts = await _first!.SplitAsync(default).ConfigureAwait(false);
         var sessions = await Task.WhenAll(parts.Select(MarkAsync)).ConfigureAwait(false);
         var layout = parts[0].Client.Layout;
@@ -92,8 +99,10 @@ internal sealed class FenceRegistrations
     {
         lock (_gate)
         {
-            if (_newest.TryGetValue(fence.Name, out var known) && known.Is(fence) && known.Generation == generation) return known;
-            if (_newest.Count >= MaxEntries) _newest.Clear();
+            if (_newest.TryGetValue(fence.Name, out var known) && known.Is(fence) && known.Generation == generation)
+                return known;
+            if (_newest.Count >= MaxEntries)
+                _newest.Clear();
             return _newest[fence.Name] = new FenceRegistration(fence, generation);
         }
     }

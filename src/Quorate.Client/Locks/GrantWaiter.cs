@@ -65,14 +65,16 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         cancellationToken.ThrowIfCancellationRequested();
         using var measurement = Telemetry.Begin(operation, NameText, client);
         var granted = _granted!.Task; // read before posting, because the grant clears the field
-        if (!client.TryPost(this, BeginAt)) _granted?.TrySetException(client.Closed());
+        if (!client.TryPost(this, BeginAt))
+            _granted?.TrySetException(client.Closed());
         try
         {
             using var canceling = cancellationToken.UnsafeRegister(static (waiter, token) => ((GrantWaiter)waiter!).Cancel(token), this);
             using var fenced = (View?.FenceEnded ?? default).UnsafeRegister(static entered => ((GrantWaiter)entered!).OnFenceEnded(), this);
             Blocking.Wait(granted);
             var grant = await granted.ConfigureAwait(false);
-            if (grant is not null) measurement.Granted(Token);
+            if (grant is not null)
+                measurement.Granted(Token);
             return grant;
         }
         catch (Exception failed)
@@ -85,7 +87,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Joins the wait queue, unless the wait was already canceled. Called on the partition's thread.</summary>
     protected virtual void Begin(PartitionSession at)
     {
-        if (_granted is { Task.IsCompleted: false }) at.Core.Waiters.Enter(this);
+        if (_granted is { Task.IsCompleted: false })
+            at.Core.Waiters.Enter(this);
     }
 
     /// <summary>Gets whether it may wait for a lost partition to restart. A waiter that takes over a grant may not.</summary>
@@ -93,7 +96,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     private bool TryRestart()
     {
-        if (!MayRestart || !client.TryRepost(_at, this, BeginAt)) return false;
+        if (!MayRestart || !client.TryRepost(_at, this, BeginAt))
+            return false;
         (_at, WatchId) = (null, 0);
         return true;
     }
@@ -107,8 +111,10 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Transfers the grant to another waiter of this client. Returns false if it is no longer held.</summary>
     public bool TryHandOver(PartitionClient to)
     {
-        if (to != client) throw new ArgumentException($"The {Kind} \"{NameText}\" is held by another client.");
-        if (!IsHeld || !TryEnd()) return false;
+        if (to != client)
+            throw new ArgumentException($"The {Kind} \"{NameText}\" is held by another client.");
+        if (!IsHeld || !TryEnd())
+            return false;
         _left.TrySetResult();
         return true;
     }
@@ -116,13 +122,15 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Ends the wait because the caller's token was canceled. Called on any thread.</summary>
     protected virtual void Cancel(CancellationToken cancellationToken)
     {
-        if (_granted?.TrySetCanceled(cancellationToken) == true) client.End(this, at => at.Core.Waiters.Leave(this));
+        if (_granted?.TrySetCanceled(cancellationToken) == true)
+            client.End(this, at => at.Core.Waiters.Leave(this));
     }
 
     /// <summary>Ends the wait because the grant of its view's fence is over. Called on any thread.</summary>
     protected virtual void OnFenceEnded()
     {
-        if (_granted?.TrySetException(View!.FenceLost()) == true) client.End(this, at => at.Core.Waiters.Leave(this));
+        if (_granted?.TrySetException(View!.FenceLost()) == true)
+            client.End(this, at => at.Core.Waiters.Leave(this));
     }
 
     /// <summary>Posts <see cref="WaiterTracker.Withdraw"/>. A waiter that has not started yet is rejected when it starts.</summary>
@@ -132,7 +140,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     public Task ReleaseAsync()
     {
         _wasReleased |= IsHeld;
-        if ((TryEnd() || IsDisplaced) && !_at!.TryPost(at => at.LeaveAndNotify(this, _left))) _left.TrySetResult();
+        if ((TryEnd() || IsDisplaced) && !_at!.TryPost(at => at.LeaveAndNotify(this, _left)))
+            _left.TrySetResult();
         return _left.Task;
     }
 
@@ -153,9 +162,12 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// </summary>
     public void ReleaseUndisposed()
     {
-        if (!TryEnd()) return;
-        client.LogUndisposed($"the {Kind} \"{NameText}\" was never disposed. The garbage collector found the grant, "
-            + "so it is released now; use \"await using\" or RunAsync");
+        if (!TryEnd())
+            return;
+        client.LogUndisposed(
+            $"the {Kind} \"{NameText}\" was never disposed. The garbage collector found the grant, "
+                + "so it is released now; use \"await using\" or RunAsync"
+        );
         var limit = Deadline.After(TimeSpan.FromSeconds(1));
         limit.Token.UnsafeRegister(_ => Release(), null);
         client.Losses.Fire(_lost, then: Release);
@@ -176,7 +188,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         Telemetry.Held(1);
         bool isTaken = _granted!.TrySetResult(grant);
         _granted = null;
-        if (isTaken) return;
+        if (isTaken)
+            return;
         // The grant raced with the caller's cancellation, so release it.
         GC.SuppressFinalize(grant);
         TryEnd();
@@ -185,19 +198,26 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == WaitFailure.Closed && TryRestart()) return;
-        if (end == WaitFailure.Taken) EndWait(null);
-        else if (end == WaitFailure.Lost) EndWait(LostWhileWaiting(reason));
-        else OnRefused(end switch
-        {
-            WaitFailure.Closed => client.Closed(),
-            WaitFailure.Fenced => View!.FenceLost(),
-            WaitFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
-            WaitFailure.Unavailable => new QuorateUnavailableException($"The {Kind} \"{NameText}\" is unavailable: {reason}"),
-            WaitFailure.NoRoom => CapacityErrors.Of(reason),
-            _ => new InvalidOperationException(
-                $"The cluster rejected the request for the {Kind} \"{NameText}\": {RefusalTexts.Reword(reason)}"),
-        });
+        if (end == WaitFailure.Closed && TryRestart())
+            return;
+        if (end == WaitFailure.Taken)
+            EndWait(null);
+        else if (end == WaitFailure.Lost)
+            EndWait(LostWhileWaiting(reason));
+        else
+            OnRefused(
+                end switch
+                {
+                    WaitFailure.Closed => client.Closed(),
+                    WaitFailure.Fenced => View!.FenceLost(),
+                    WaitFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
+                    WaitFailure.Unavailable => new QuorateUnavailableException($"The {Kind} \"{NameText}\" is unavailable: {reason}"),
+                    WaitFailure.NoRoom => CapacityErrors.Of(reason),
+                    _ => new InvalidOperationException(
+                        $"The cluster rejected the request for the {Kind} \"{NameText}\": {RefusalTexts.Reword(reason)}"
+                    ),
+                }
+            );
     }
 
     protected internal override void OnLost()
@@ -211,7 +231,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
 
     private void Lose()
     {
-        if (!TryEnd()) return;
+        if (!TryEnd())
+            return;
         Telemetry.Lost();
         client.Losses.Fire(_lost);
     }
@@ -221,8 +242,10 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Ends the caller's wait without a grant: with an exception, or otherwise with <see langword="null"/>.</summary>
     protected void EndWait(Exception? failure)
     {
-        if (failure is null) _granted?.TrySetResult(null);
-        else _granted?.TrySetException(failure);
+        if (failure is null)
+            _granted?.TrySetResult(null);
+        else
+            _granted?.TrySetException(failure);
     }
 
     /// <summary>Reports that the members have refused the waiter. It may still be leaving.</summary>
@@ -239,8 +262,10 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     /// <summary>Marks the grant as released or lost. Returns false if it had already ended.</summary>
     private bool TryEnd()
     {
-        if (Interlocked.Exchange(ref _end, 1) != 0) return false;
-        if (_lease is not null) Telemetry.Held(-1);
+        if (Interlocked.Exchange(ref _end, 1) != 0)
+            return false;
+        if (_lease is not null)
+            Telemetry.Held(-1);
         Volatile.Read(ref _ended)?.Cancel();
         return true;
     }

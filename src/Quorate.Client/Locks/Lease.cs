@@ -16,9 +16,11 @@ internal sealed class Lease(long until)
             long until = Interlocked.Read(ref _until);
             while (until != Expired)
             {
-                if (ClientClock.Micros() < until) return true;
+                if (ClientClock.Micros() < until)
+                    return true;
                 long seen = Interlocked.CompareExchange(ref _until, Expired, until);
-                if (seen == until) return false;
+                if (seen == until)
+                    return false;
                 until = seen;
             }
             return false;

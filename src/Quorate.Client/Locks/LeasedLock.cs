@@ -15,27 +15,30 @@ internal sealed class LeasedLock(PartitionClient client, string name)
     {
         var queue = new WaitQueueClient(client, PrimitiveKind.Lock, name, "lock") { HolderName = who };
         var grant = await queue.TryEnterAsync<ExclusiveGrant>(wait, cancellationToken).ConfigureAwait(false);
-        if (grant is null) return null;
+        if (grant is null)
+            return null;
         await using var given = grant.ConfigureAwait(false); // releases the lock unless it becomes a lease
         var waiter = grant.Fence.Waiter!;
         cancellationToken.ThrowIfCancellationRequested();
         bool isLeased = await SendAsync(WaitQueueOperation.Lease, "lease", w =>
-        {
-            w.Int64(waiter.JoinNumber);
-            w.Int64(waiter.Token);
-            w.Int64(TimesToLive.Millis(lease));
-        }).ConfigureAwait(false);
-        if (!isLeased) throw new QuorateLostException($"The lock \"{name}\" was lost before its lease began. Try again.");
+            {
+                w.Int64(waiter.JoinNumber);
+                w.Int64(waiter.Token);
+                w.Int64(TimesToLive.Millis(lease));
+            })
+            .ConfigureAwait(false);
+        if (!isLeased)
+            throw new QuorateLostException($"The lock \"{name}\" was lost before its lease began. Try again.");
         waiter.Drop();
         return waiter.Token;
     }
 
     /// <summary>Restarts the lease. Returns false if this token no longer holds the lock.</summary>
     public Task<bool> RenewAsync(long token, TimeSpan lease) => SendAsync(WaitQueueOperation.Renew, "renew", w =>
-    {
-        w.Int64(token);
-        w.Int64(TimesToLive.Millis(lease));
-    });
+        {
+            w.Int64(token);
+            w.Int64(TimesToLive.Millis(lease));
+        });
 
     /// <summary>Releases the lock. Returns false if this token no longer holds it.</summary>
     public Task<bool> ReleaseAsync(long token) => SendAsync(WaitQueueOperation.Return, "release", w => w.Int64(token));

@@ -50,7 +50,8 @@ public abstract class QuorateLock
         {
             throw new QuorateLostException(LostText, canceled);
         }
-        if (!grant.IsHeld) throw new QuorateLostException(LostText);
+        if (!grant.IsHeld)
+            throw new QuorateLostException(LostText);
     }
 
     /// <summary>Acquires the lock, runs the work, releases the lock, and returns the work's result.</summary>

@@ -9,7 +9,8 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     private static readonly Func<GrantWaiter, Grant> s_shared = static waiter => new SharedGrant(waiter);
     private static readonly Func<GrantWaiter, Grant> s_leadership = static waiter => new HeldLeadership(waiter);
 
-    private readonly string _acquire = operations + ".acquire", _holders = operations + ".get_holders",
+    private readonly string _acquire = operations + ".acquire",
+        _holders = operations + ".get_holders",
         _downgrade = operations + ".downgrade";
 
     public string Name => name;
@@ -37,11 +38,20 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     {
         if (timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan)
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be non-negative or infinite.");
-        long until = timeout == TimeSpan.Zero ? 0 : timeout == Timeout.InfiniteTimeSpan || timeout.TotalDays > 10_000 ? Instant.Never
+        long until =
+            timeout == TimeSpan.Zero ? 0
+            : timeout == Timeout.InfiniteTimeSpan || timeout.TotalDays > 10_000 ? Instant.Never
             : ClientClock.Micros() + (long)timeout.TotalMicroseconds;
         var limit = until == Instant.Never ? null : timeout + client.OperationTimeout;
-        return (TGrant?)await Deadline.RunAsync(limit, token => EnterAsync(until, isShared, isPatient: limit is not null, token),
-            () => throw client.TimedOut(Subject, limit!.Value), cancellationToken).ConfigureAwait(false);
+        return (TGrant?)
+            await Deadline
+                .RunAsync(
+                    limit,
+                    token => EnterAsync(until, isShared, isPatient: limit is not null, token),
+                    () => throw client.TimedOut(Subject, limit!.Value),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
     }
 
     public async Task<Grant> DowngradeAsync(ExclusiveGrant writer, CancellationToken cancellationToken)
@@ -50,9 +60,15 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
         cancellationToken.ThrowIfCancellationRequested();
         if (writer.Fence.Waiter is not { } held || held.Kind != kind || held.NameText != name)
             throw new ArgumentException($"The grant is not this process's write lock on \"{name}\".", nameof(writer));
-        if (!held.TryHandOver(client)) throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
-        var waiter = new DowngradeWaiter(client, held) { CreateGrant = s_shared, IsShared = true, IsUnrepeatable = true,
-            WaitsIndefinitely = true };
+        if (!held.TryHandOver(client))
+            throw new QuorateLostException($"The write lock \"{name}\" is no longer held.");
+        var waiter = new DowngradeWaiter(client, held)
+        {
+            CreateGrant = s_shared,
+            IsShared = true,
+            IsUnrepeatable = true,
+            WaitsIndefinitely = true,
+        };
         return (await waiter.EnterAsync(_downgrade, cancellationToken).ConfigureAwait(false))!;
     }
 
@@ -78,8 +94,14 @@ internal sealed class WaitQueueClient(PartitionClient client, PrimitiveKind kind
     {
         var waiter = new GrantWaiter(client, kind, name)
         {
-            WaitDeadline = until, WaitsIndefinitely = isPatient, IsShared = isShared, Capacity = Capacity, Description = HolderName,
-            CreateGrant = kind == PrimitiveKind.Election ? s_leadership : isShared || kind == PrimitiveKind.Semaphore ? s_shared
+            WaitDeadline = until,
+            WaitsIndefinitely = isPatient,
+            IsShared = isShared,
+            Capacity = Capacity,
+            Description = HolderName,
+            CreateGrant =
+                kind == PrimitiveKind.Election ? s_leadership
+                : isShared || kind == PrimitiveKind.Semaphore ? s_shared
                 : s_exclusive,
         };
         return await waiter.EnterAsync(_acquire, cancellationToken).ConfigureAwait(false);

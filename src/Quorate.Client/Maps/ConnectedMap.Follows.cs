@@ -14,7 +14,9 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         WatchAsync(withPrevious: true, cancellationToken);
 
     private async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
-        bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
+        bool withPrevious,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
@@ -22,25 +24,30 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         while (true)
         {
             ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes, reported);
-            foreach (var change in changes) yield return change;
+            foreach (var change in changes)
+                yield return change;
             changes.Clear();
         }
     }
 
     public override async IAsyncEnumerable<IReadOnlyDictionary<TKey, TValue>> FollowAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
         var entries = new FollowedMap<TKey, TValue>.Builder(keys.Order);
         while (true)
         {
             var events = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
-            if (ReadStates(events, entries) is { } state) yield return state;
+            if (ReadStates(events, entries) is { } state)
+                yield return state;
         }
     }
 
     public override async IAsyncEnumerable<Entry<TKey, TValue>?> FollowAsync(
-        TKey key, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        TKey key,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         byte[] only = keys.BytesOf(key);
         var part = range.Contains(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
@@ -49,8 +56,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>
         while (true)
         {
             bool isWhole = ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes);
-            if (isWhole) yield return changes.Count > 0 ? changes[^1].Entry : null;
-            if (isWhole) changes.Clear();
+            if (isWhole)
+                yield return changes.Count > 0 ? changes[^1].Entry : null;
+            if (isWhole)
+                changes.Clear();
         }
     }
 
@@ -58,12 +67,14 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     private bool ReadChanges(ByteWriter events, List<MapChange<TKey, TValue>> changes, ReportedRows? reported = null)
     {
         bool isWhole = false;
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
             isWhole = one.Kind == RowEventKind.Complete;
-            if (isWhole) continue;
-            if (!TryReadKey(one.Key, out var key)) continue;
+            if (isWhole)
+                continue;
+            if (!TryReadKey(one.Key, out var key))
+                continue;
             var entry = one.Kind == RowEventKind.Present ? DecodeEntry(key, one.Version, one.Value) : null;
             var previous = reported?.Exchange(one) is { } before ? DecodeEntry(key, before.Version, before.Value) : null;
             changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting) { Previous = previous });
@@ -75,13 +86,17 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     private IReadOnlyDictionary<TKey, TValue>? ReadStates(ByteWriter events, FollowedMap<TKey, TValue>.Builder entries)
     {
         IReadOnlyDictionary<TKey, TValue>? state = null;
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind == RowEventKind.Complete) state = entries.ToImmutable();
-            if (one.Kind == RowEventKind.Complete || !TryReadKey(one.Key, out var key)) continue;
-            if (one.Kind == RowEventKind.Removed) entries.Remove(key);
-            else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable) client.LogSkipped(unreadable);
+            if (one.Kind == RowEventKind.Complete)
+                state = entries.ToImmutable();
+            if (one.Kind == RowEventKind.Complete || !TryReadKey(one.Key, out var key))
+                continue;
+            if (one.Kind == RowEventKind.Removed)
+                entries.Remove(key);
+            else if (entries.Set(key, ValueOf(key, one.Value)) is { } unreadable)
+                client.LogSkipped(unreadable);
         }
         return state;
     }
@@ -90,7 +105,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     private bool TryReadKey(ReadOnlySpan<byte> bytes, [MaybeNullWhen(false)] out TKey key)
     {
         var read = rows.ReadKey(keys, bytes);
-        if (read.Error is { } unreadable) client.LogSkipped(unreadable);
+        if (read.Error is { } unreadable)
+            client.LogSkipped(unreadable);
         return read.TryGet(out key);
     }
 }

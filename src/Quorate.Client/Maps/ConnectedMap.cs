@@ -4,7 +4,8 @@ namespace Quorate.Client;
 
 /// <summary>Implements a map, or a view of a key range, with one row per entry.</summary>
 internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client, DataRows rows, KeyFormat<TKey> keys, KeyRange range)
-    : QuorateMap<TKey, TValue> where TKey : notnull
+    : QuorateMap<TKey, TValue>
+    where TKey : notnull
 {
     public override string Name => rows.Name;
 
@@ -43,13 +44,18 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 
     /// <summary>Reads first, so that finding an entry costs no write, and works while the members refuse new data.</summary>
     public override async Task<Entry<TKey, TValue>> GetOrAddAsync(
-        TKey key, Func<TKey, TValue> valueFactory, CancellationToken cancellationToken = default)
+        TKey key,
+        Func<TKey, TValue> valueFactory,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(valueFactory);
-        if (await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } found) return found;
+        if (await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } found)
+            return found;
         var value = valueFactory(key);
         var call = Begin(key, value, DataCondition.IsAbsent, 0, 0);
-        if (await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false)) return new(key, value, call.EndWithVersion());
+        if (await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false))
+            return new(key, value, call.EndWithVersion());
         var existing = ReadCurrentEntry(call, key) ?? throw rows.Unreadable();
         call.Recycle();
         return existing;
@@ -75,7 +81,10 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         TrySetAsync(key, value, DataCondition.HasVersion, version, TimesToLive.Millis(timeToLive), "update", CancellationToken.None);
 
     public override async Task<Entry<TKey, TValue>> UpdateAsync(
-        TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default)
+        TKey key,
+        Func<Entry<TKey, TValue>?, TValue> change,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(change);
         int generation = client.Generation;
@@ -106,8 +115,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     {
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
-        var row = new RegisteredRow(
-            client, rows, Family, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
+        var row = new RegisteredRow(client, rows, Family, call.Bytes.Written[..length].ToArray(), call.Bytes.Written[length..].ToArray());
         client.Calls.Return(call);
         await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         return await row.RegisterAsync(cancellationToken).ConfigureAwait(false);
@@ -116,8 +124,9 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     // ---- Many entries
 
     public override Task<IReadOnlyList<Entry<TKey, TValue>?>> GetManyAsync(
-        IEnumerable<TKey> keys, CancellationToken cancellationToken = default) =>
-        MapBatches.ReadAsync(keys, key => GetAsync(key, mayBeUnreadable: true, cancellationToken));
+        IEnumerable<TKey> keys,
+        CancellationToken cancellationToken = default
+    ) => MapBatches.ReadAsync(keys, key => GetAsync(key, mayBeUnreadable: true, cancellationToken));
 
     public override Task SetManyAsync(IEnumerable<KeyValuePair<TKey, TValue>> entries, CancellationToken cancellationToken = default) =>
         MapBatches.SetAsync(this, entries, cancellationToken);
@@ -136,13 +145,15 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         RowPages.CountAsync(rows, range, "count", cancellationToken);
 
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
-        range.IsEmpty ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
+        range.IsEmpty
+            ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
             : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
 
     private async Task<Entry<TKey, TValue>?> GetAsync(TKey key, bool mayBeUnreadable, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
-        if (!WriteKey(call, key)) return null;
+        if (!WriteKey(call, key))
+            return null;
         call.Get(call.Bytes.Written);
         bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
         var entry = exists ? EntryOf(call, key, mayBeUnreadable) : null;
@@ -158,7 +169,14 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     private async Task<long?> TrySetAsync(
-        TKey key, TValue value, DataCondition condition, long version, long ttl, string verb, CancellationToken cancellationToken)
+        TKey key,
+        TValue value,
+        DataCondition condition,
+        long version,
+        long ttl,
+        string verb,
+        CancellationToken cancellationToken
+    )
     {
         var call = Begin(key, value, condition, version, ttl);
         if (await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false))
@@ -168,15 +186,30 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     }
 
     private async Task<bool> ChangeAsync(
-        TKey key, DataAction action, DataCondition condition, long version, long ttl, string verb, CancellationToken cancellationToken)
+        TKey key,
+        DataAction action,
+        DataCondition condition,
+        long version,
+        long ttl,
+        string verb,
+        CancellationToken cancellationToken
+    )
     {
         var call = rows.Begin();
-        if (!WriteKey(call, key)) return false;
-        if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
-        call.Change(new DataChange
-        {
-            Action = action, Condition = condition, Version = version, Key = call.Bytes.Written, TtlMillis = ttl,
-        });
+        if (!WriteKey(call, key))
+            return false;
+        if (condition == DataCondition.HasVersion)
+            call.Generation = client.Generation;
+        call.Change(
+            new DataChange
+            {
+                Action = action,
+                Condition = condition,
+                Version = version,
+                Key = call.Bytes.Written,
+                TtlMillis = ttl,
+            }
+        );
         bool done = await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;
@@ -188,13 +221,21 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var call = rows.Begin();
         int length = WriteEntry(call, key, value);
         var written = call.Bytes.Written;
-        if (condition == DataCondition.HasVersion) call.Generation = client.Generation;
-        else version = Family.Code;
-        call.Change(new DataChange
-        {
-            Action = DataAction.Set, Condition = condition, Version = version, Key = written[..length], Value = written[length..],
-            TtlMillis = ttl,
-        });
+        if (condition == DataCondition.HasVersion)
+            call.Generation = client.Generation;
+        else
+            version = Family.Code;
+        call.Change(
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Condition = condition,
+                Version = version,
+                Key = written[..length],
+                Value = written[length..],
+                TtlMillis = ttl,
+            }
+        );
         return call;
     }
 
@@ -223,7 +264,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         var r = new ByteReader(call.Bytes.Written);
         long version = r.Int64();
         var value = r.Sized();
-        if (r.Failed) throw rows.Unreadable();
+        if (r.Failed)
+            throw rows.Unreadable();
         return mayBeUnreadable ? DecodeEntry(key, version, value) : new(key, ValueOf(key, value).Value, version);
     }
 
@@ -239,7 +281,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
         bool exists = r.Bool();
         long version = r.Int64();
         var value = r.Sized();
-        if (r.Failed) throw rows.Unreadable();
+        if (r.Failed)
+            throw rows.Unreadable();
         return exists ? new(key, ValueOf(key, value).Value, version) : null;
     }
 
@@ -256,6 +299,8 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 internal static class TimesToLive
 {
     /// <summary>Converts a time to live to whole milliseconds, rounding up.</summary>
-    public static long Millis(TimeSpan timeToLive) => timeToLive > TimeSpan.Zero ? (long)Math.Ceiling(timeToLive.TotalMilliseconds)
-        : throw new ArgumentOutOfRangeException(nameof(timeToLive), timeToLive, "The time to live must be positive.");
+    public static long Millis(TimeSpan timeToLive) =>
+        timeToLive > TimeSpan.Zero
+            ? (long)Math.Ceiling(timeToLive.TotalMilliseconds)
+            : throw new ArgumentOutOfRangeException(nameof(timeToLive), timeToLive, "The time to live must be positive.");
 }

@@ -3,7 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Implements a multimap with one row per pair. The row's key holds both parts, so the values of a key form one range.</summary>
-internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMultimap<TKey, TValue> where TKey : notnull
+internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMultimap<TKey, TValue>
+    where TKey : notnull
 {
     private readonly KeyFormat<TKey> _keys = KeyFormats.Of<TKey>();
 
@@ -28,7 +29,14 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         var call = ofKey.Begin();
         call.Bytes.Bytes(range.First);
         Values.Write(value, call.Bytes);
-        call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
+        call.Change(
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Condition = DataCondition.IsAbsent,
+                Key = call.Bytes.Written,
+            }
+        );
         bool done = await ofKey.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;
@@ -43,8 +51,8 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     public override async Task<bool> RemoveAllAsync(TKey key, CancellationToken cancellationToken = default)
     {
         var range = RangeOf(key);
-        return await rows.ForKey(range.First).RemoveAsync(range.First, range.End, "remove_all", cancellationToken)
-            .ConfigureAwait(false) > 0;
+        return await rows.ForKey(range.First).RemoveAsync(range.First, range.End, "remove_all", cancellationToken).ConfigureAwait(false)
+            > 0;
     }
 
     public override async Task<IReadOnlyList<TValue>> GetAsync(TKey key, CancellationToken cancellationToken = default)
@@ -53,8 +61,15 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         int length = range.First.Length;
         var values = new List<Decoded<TValue>>();
         var read = RowPages.ReadAsync(
-            rows.ForKey(range.First), range, withValues: false, "get", (whole, _, _) => Values.Read(whole[length..]), cancellationToken);
-        await foreach (var value in read.ConfigureAwait(false)) values.Add(value);
+            rows.ForKey(range.First),
+            range,
+            withValues: false,
+            "get",
+            (whole, _, _) => Values.Read(whole[length..]),
+            cancellationToken
+        );
+        await foreach (var value in read.ConfigureAwait(false))
+            values.Add(value);
         return DecodedList<TValue>.Of(values);
     }
 
@@ -68,8 +83,18 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     {
         var range = RangeOf(key);
         var found = new List<long>();
-        await RowPages.ReadPageAsync(rows.ForKey(range.First), range, withValues: false, max: 1, "contains_key",
-            static (_, version, _) => version, found, cancellationToken).ConfigureAwait(false);
+        await RowPages
+            .ReadPageAsync(
+                rows.ForKey(range.First),
+                range,
+                withValues: false,
+                max: 1,
+                "contains_key",
+                static (_, version, _) => version,
+                found,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return found.Count > 0;
     }
 
@@ -103,7 +128,12 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
 
     private IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(DataRows view, KeyRange range, CancellationToken cancellationToken) =>
         ReportedRows.WatchKeysAsync<KeyValuePair<TKey, TValue>, MultimapChange<TKey, TValue>>(
-            view, range, Read, static change => new(change.Item.Key, change.Item.Value, change.Added, change.Existing), cancellationToken);
+            view,
+            range,
+            Read,
+            static change => new(change.Item.Key, change.Item.Value, change.Added, change.Existing),
+            cancellationToken
+        );
 
     private KeyRange RangeOf(TKey key)
     {

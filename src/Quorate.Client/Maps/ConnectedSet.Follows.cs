@@ -11,25 +11,31 @@ internal sealed partial class ConnectedSet<T>
         ReportedRows.WatchKeysAsync(rows, KeyRange.All, (key, _, _) => Items.Read(key), static change => change, cancellationToken);
 
     public override async IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         using var follow = await rows.FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
         var items = new FollowedItems(new SameItem(this));
         while (true)
-            if (ReadStates(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), items) is { } state) yield return state;
+            if (ReadStates(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), items) is { } state)
+                yield return state;
     }
 
     /// <summary>Applies changes, and returns the last complete snapshot among them, if any.</summary>
     private ImmutableHashSet<T>? ReadStates(ByteWriter events, FollowedItems items)
     {
         ImmutableHashSet<T>? state = null;
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind == RowEventKind.Complete) state = items.ToImmutable();
-            else if (one.Kind == RowEventKind.Removed) items.Remove(one.Key);
-            else if (Items.Read(one.Key) is var read && read.Error is { } unreadable) rows.Client.LogSkipped(unreadable);
-            else if (read.Value is { } item) items.Add(one.Key, item);
+            if (one.Kind == RowEventKind.Complete)
+                state = items.ToImmutable();
+            else if (one.Kind == RowEventKind.Removed)
+                items.Remove(one.Key);
+            else if (Items.Read(one.Key) is var read && read.Error is { } unreadable)
+                rows.Client.LogSkipped(unreadable);
+            else if (read.Value is { } item)
+                items.Add(one.Key, item);
         }
         return state;
     }
@@ -43,16 +49,20 @@ internal sealed partial class ConnectedSet<T>
 
         public void Add(ReadOnlySpan<byte> key, T item)
         {
-            if (!_stored.TryAdd(Convert.ToBase64String(key), item)) return;
+            if (!_stored.TryAdd(Convert.ToBase64String(key), item))
+                return;
             _encodings[item] = _encodings.GetValueOrDefault(item) + 1;
             _items.Add(item);
         }
 
         public void Remove(ReadOnlySpan<byte> key)
         {
-            if (!_stored.Remove(Convert.ToBase64String(key), out var item) || !_encodings.Remove(item, out int encodings)) return;
-            if (encodings > 1) _encodings[item] = encodings - 1;
-            else _items.Remove(item);
+            if (!_stored.Remove(Convert.ToBase64String(key), out var item) || !_encodings.Remove(item, out int encodings))
+                return;
+            if (encodings > 1)
+                _encodings[item] = encodings - 1;
+            else
+                _items.Remove(item);
         }
 
         public ImmutableHashSet<T> ToImmutable() => _items.ToImmutable();

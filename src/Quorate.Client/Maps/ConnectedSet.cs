@@ -3,7 +3,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Implements a set with one row per item. The item is the row's key.</summary>
-internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> where T : notnull
+internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T>
+    where T : notnull
 {
     public override string Name => rows.Name;
 
@@ -21,7 +22,14 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
     public override async Task<bool> AddAsync(T item, CancellationToken cancellationToken = default)
     {
         var call = Begin(item);
-        call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
+        call.Change(
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Condition = DataCondition.IsAbsent,
+                Key = call.Bytes.Written,
+            }
+        );
         bool done = await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;
@@ -37,7 +45,8 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
         RowPages.CountAsync(rows, KeyRange.All, "count", cancellationToken);
 
     public override IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) =>
-        RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => Items.Read(key), cancellationToken)
+        RowPages
+            .ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => Items.Read(key), cancellationToken)
             .ReadableFirst();
 
     public byte[] KeyOf(T item)

@@ -32,11 +32,14 @@ internal sealed class ConnectedTree<T>(PartitionClient client, DataRows rows) : 
     }
 
     public override IAsyncEnumerable<MapChange<string, T>> WatchAsync(string path, CancellationToken cancellationToken = default) =>
-        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path)))
-            .WatchAsync(cancellationToken);
+        new ConnectedMap<string, T>(client, rows, PathKeys.Instance, KeyRange.WithPrefix(PathKeys.Bytes(path))).WatchAsync(
+            cancellationToken
+        );
 
     public override async IAsyncEnumerable<Entry<string, T?>> ReadChildrenAsync(
-        string path, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        string path,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         byte[] parent = PathKeys.Bytes(path);
         var page = new List<(byte[] Child, Entry<string, T?> Entry)>();
@@ -46,22 +49,26 @@ internal sealed class ConnectedTree<T>(PartitionClient client, DataRows rows) : 
         while (rest is not null)
         {
             page.Clear();
-            rest = await RowPages.ReadPageAsync(view, rest, withValues: true, PageRows, "read_children", Read, page, cancellationToken)
+            rest = await RowPages
+                .ReadPageAsync(view, rest, withValues: true, PageRows, "read_children", Read, page, cancellationToken)
                 .ConfigureAwait(false);
             foreach (var (child, entry) in page)
             {
-                if (child.AsSpan().SequenceEqual(last)) continue; // a descendant of the previous child
+                if (child.AsSpan().SequenceEqual(last))
+                    continue; // a descendant of the previous child
                 last = child;
                 yield return entry;
             }
-            if (rest is not null) rest = rest.From([.. last[..^1], 1]); // skip the rest of this child's subtree
+            if (rest is not null)
+                rest = rest.From([.. last[..^1], 1]); // skip the rest of this child's subtree
         }
 
         (byte[] Child, Entry<string, T?> Entry) Read(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
         {
             var child = key[..(parent.Length + key[parent.Length..].IndexOf((byte)0) + 1)];
             string at = PathKeys.Instance.Read(child);
-            if (child.Length < key.Length) return (child.ToArray(), new(at, default, 0));
+            if (child.Length < key.Length)
+                return (child.ToArray(), new(at, default, 0));
             return (child.ToArray(), new(at, default, version) { Decoded = rows.Values.Read<T?, string>(value, rows, "path", at) });
         }
     }
@@ -83,17 +90,18 @@ internal sealed class PathKeys() : KeyFormat<string>(default(Wire.KeyFamily))
     public override void Write(string key, ByteWriter into)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (key == "/") return;
+        if (key == "/")
+            return;
         bool isPath = key.StartsWith('/') && !key.EndsWith('/') && !key.Contains('\0') && !key.Contains("//", StringComparison.Ordinal);
-        if (!isPath) throw new ArgumentException($"\"{key}\" is not a valid path. Use a path such as \"/eu/berlin\".", nameof(key));
+        if (!isPath)
+            throw new ArgumentException($"\"{key}\" is not a valid path. Use a path such as \"/eu/berlin\".", nameof(key));
         int start = into.Length;
         s_text.Write(key[1..], into);
         into.WrittenMutable[start..].Replace((byte)'/', (byte)0);
         into.Byte(0);
     }
 
-    public override string Read(ReadOnlySpan<byte> key) =>
-        key.IsEmpty ? "/" : "/" + s_text.Read(key[..^1]).Replace('\0', '/');
+    public override string Read(ReadOnlySpan<byte> key) => key.IsEmpty ? "/" : "/" + s_text.Read(key[..^1]).Replace('\0', '/');
 
     public override string ReadFirst(ReadOnlySpan<byte> keys, out int length) =>
         throw new NotSupportedException("A path must be the last part of a key.");

@@ -34,8 +34,12 @@ internal sealed class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateV
         byte[] wanted = rows.Values.BytesOf(expected);
         return await SingleRow.SetIfAsync(rows, Matches, rows.Values.BytesOf(value), cancellationToken).ConfigureAwait(false);
 
-        bool Matches(byte[]? stored) => stored is not null && (stored.AsSpan().SequenceEqual(wanted)
-            || EqualityComparer<T>.Default.Equals(rows.Values.Read<T>(stored, rows).Value, expected));
+        bool Matches(byte[]? stored) =>
+            stored is not null
+            && (
+                stored.AsSpan().SequenceEqual(wanted)
+                || EqualityComparer<T>.Default.Equals(rows.Values.Read<T>(stored, rows).Value, expected)
+            );
     }
 
     public override Task<long?> TryUpdateAsync(T value, long version, CancellationToken cancellationToken = default) =>

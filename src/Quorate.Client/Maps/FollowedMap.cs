@@ -10,8 +10,10 @@ namespace Quorate.Client;
 /// never taken for absent.
 /// </summary>
 internal sealed class FollowedMap<TKey, TValue>(
-    ImmutableSortedDictionary<TKey, TValue> readable, ImmutableSortedDictionary<TKey, Exception> unreadable)
-    : IReadOnlyDictionary<TKey, TValue> where TKey : notnull
+    ImmutableSortedDictionary<TKey, TValue> readable,
+    ImmutableSortedDictionary<TKey, Exception> unreadable
+) : IReadOnlyDictionary<TKey, TValue>
+    where TKey : notnull
 {
     public int Count => readable.Count;
     public IEnumerable<TKey> Keys => readable.Keys;
@@ -29,23 +31,28 @@ internal sealed class FollowedMap<TKey, TValue>(
 
     private TKey Checked(TKey key)
     {
-        if (unreadable.TryGetValue(key, out var error)) ExceptionDispatchInfo.Throw(error);
+        if (unreadable.TryGetValue(key, out var error))
+            ExceptionDispatchInfo.Throw(error);
         return key;
     }
 
     /// <summary>Applies changes to a followed map, and creates its snapshots.</summary>
     internal sealed class Builder(IComparer<TKey> order)
     {
-        private readonly ImmutableSortedDictionary<TKey, TValue>.Builder _readable =
-            ImmutableSortedDictionary.CreateBuilder<TKey, TValue>(order, new NeverEqual());
+        private readonly ImmutableSortedDictionary<TKey, TValue>.Builder _readable = ImmutableSortedDictionary.CreateBuilder<TKey, TValue>(
+            order,
+            new NeverEqual()
+        );
 
         private ImmutableSortedDictionary<TKey, Exception> _unreadable = ImmutableSortedDictionary.Create<TKey, Exception>(order);
 
         /// <returns>Why the value cannot be read, or <see langword="null"/>.</returns>
         public Exception? Set(TKey key, Decoded<TValue> value)
         {
-            if (value.Error is null) _readable[key] = value.Value;
-            else _readable.Remove(key);
+            if (value.Error is null)
+                _readable[key] = value.Value;
+            else
+                _readable.Remove(key);
             _unreadable = value.Error is null ? _unreadable.Remove(key) : _unreadable.SetItem(key, value.Error);
             return value.Error;
         }

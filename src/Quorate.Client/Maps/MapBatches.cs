@@ -14,30 +14,48 @@ internal static class MapBatches
         ArgumentNullException.ThrowIfNull(keys);
         TKey[] all = [.. keys]; // the caller may modify its collection during the reads
         var results = new List<T>(all.Length);
-        foreach (var some in all.Chunk(ConcurrentReads)) results.AddRange(await Task.WhenAll(some.Select(read)).ConfigureAwait(false));
+        foreach (var some in all.Chunk(ConcurrentReads))
+            results.AddRange(await Task.WhenAll(some.Select(read)).ConfigureAwait(false));
         return results;
     }
 
     public static Task SetAsync<TKey, TValue>(
-        ConnectedMap<TKey, TValue> map, IEnumerable<KeyValuePair<TKey, TValue>> entries, CancellationToken cancellationToken)
+        ConnectedMap<TKey, TValue> map,
+        IEnumerable<KeyValuePair<TKey, TValue>> entries,
+        CancellationToken cancellationToken
+    )
         where TKey : notnull =>
         WriteAsync(map.Rows, entries, nameof(entries), (batch, entry) => batch.Set(map, entry.Key, entry.Value), cancellationToken);
 
     public static Task RemoveAsync<TKey, TValue>(
-        ConnectedMap<TKey, TValue> map, IEnumerable<TKey> keys, CancellationToken cancellationToken) where TKey : notnull =>
-        WriteAsync(map.Rows, keys, nameof(keys), (batch, key) => batch.Remove(map, key), cancellationToken);
+        ConnectedMap<TKey, TValue> map,
+        IEnumerable<TKey> keys,
+        CancellationToken cancellationToken
+    )
+        where TKey : notnull => WriteAsync(map.Rows, keys, nameof(keys), (batch, key) => batch.Remove(map, key), cancellationToken);
 
     private static async Task WriteAsync<T>(
-        DataRows rows, IEnumerable<T> items, string parameter, Action<QuorateTransaction, T> write, CancellationToken cancellationToken)
+        DataRows rows,
+        IEnumerable<T> items,
+        string parameter,
+        Action<QuorateTransaction, T> write,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(items, parameter);
         T[] all = [.. items.Take(MaxWrites + 1)];
         if (all.Length > MaxWrites)
             throw new ArgumentException($"A batch for {rows} can have at most {MaxWrites} {parameter}. Split the batch.", parameter);
-        await rows.Client.Group.TransactAsync((transaction, _) =>
-        {
-            foreach (var item in all) write(transaction, item);
-            return Task.CompletedTask;
-        }, cancellationToken).ConfigureAwait(false);
+        await rows
+            .Client.Group.TransactAsync(
+                (transaction, _) =>
+                {
+                    foreach (var item in all)
+                        write(transaction, item);
+                    return Task.CompletedTask;
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 }

@@ -11,7 +11,8 @@ namespace Quorate;
 /// </remarks>
 /// <typeparam name="TKey">The key type.</typeparam>
 /// <typeparam name="TValue">The value type.</typeparam>
-public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<TKey, TValue>> where TKey : notnull
+public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<TKey, TValue>>
+    where TKey : notnull
 {
     /// <summary>Gets the entry with the specified key.</summary>
     /// <param name="key">The key of the entry.</param>
@@ -54,7 +55,10 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <returns>The existing entry, or the added one. Of several concurrent callers, only one adds the entry.</returns>
     /// <exception cref="QuorateUnreadableException">The stored value cannot be deserialized.</exception>
     public virtual Task<Entry<TKey, TValue>> GetOrAddAsync(
-        TKey key, Func<TKey, TValue> valueFactory, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+        TKey key,
+        Func<TKey, TValue> valueFactory,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Adds or replaces an entry. If the entry has a time to live, the write restarts it.</summary>
     /// <param name="key">The key of the entry.</param>
@@ -111,8 +115,10 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry that was written.</returns>
     public virtual Task<Entry<TKey, TValue>> UpdateAsync(
-        TKey key, Func<Entry<TKey, TValue>?, TValue> change, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        TKey key,
+        Func<Entry<TKey, TValue>?, TValue> change,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Sets or restarts an entry's time to live without sending the entry's value again.</summary>
     /// <param name="key">The key of the entry.</param>
@@ -146,7 +152,9 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// cannot be deserialized, only the <see cref="Versioned{T}.Value"/> of that entry throws.
     /// </returns>
     public virtual Task<IReadOnlyList<Entry<TKey, TValue>?>> GetManyAsync(
-        IEnumerable<TKey> keys, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+        IEnumerable<TKey> keys,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Adds or replaces several entries in one transaction: all of them are written, or none.</summary>
     /// <remarks>If a key occurs several times, its last value is stored. If an entry has a time to live, the write restarts it.</remarks>
@@ -216,7 +224,8 @@ public static class QuorateMapExtensions
     {
         ArgumentNullException.ThrowIfNull(map);
         ArgumentNullException.ThrowIfNull(prefix);
-        if (prefix.Length == 0) return map;
+        if (prefix.Length == 0)
+            return map;
         var from = map.From(prefix);
         return PrefixEnd(prefix) is { } next ? from.Until(next) : from;
     }
@@ -227,7 +236,8 @@ public static class QuorateMapExtensions
         while (prefix.Length > 0 && Rune.DecodeLastFromUtf16(prefix, out var last, out int length) == System.Buffers.OperationStatus.Done)
         {
             prefix = prefix[..^length];
-            if (last.Value == 0x10ffff) continue; // the last code point has no successor
+            if (last.Value == 0x10ffff)
+                continue; // the last code point has no successor
             return prefix + new Rune(last.Value == 0xd7ff ? 0xe000 : last.Value + 1); // skip the surrogates
         }
         return null;

@@ -2,7 +2,8 @@ namespace Quorate;
 
 /// <summary>Represents a replicated map that holds a set of values under each key.</summary>
 /// <remarks>Two values are equal if their serialized bytes are equal. A key and a value together can have at most 4,096 bytes.</remarks>
-public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultimap<TKey, TValue>> where TKey : notnull
+public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultimap<TKey, TValue>>
+    where TKey : notnull
 {
     /// <summary>Adds a value under a key.</summary>
     /// <param name="key">The key.</param>

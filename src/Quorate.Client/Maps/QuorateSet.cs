@@ -2,7 +2,8 @@ namespace Quorate;
 
 /// <summary>Represents a replicated set. Two items are equal if their serialized bytes are equal.</summary>
 /// <remarks>An item can have at most 4,096 bytes.</remarks>
-public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>> where T : notnull
+public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>>
+    where T : notnull
 {
     /// <summary>Adds an item to the set.</summary>
     /// <param name="item">The item.</param>

@@ -12,8 +12,14 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
     public override async Task<IReadOnlyList<QuoratePeer>> ListAsync(CancellationToken cancellationToken = default)
     {
         var update = await Root.WithTimeoutAsync("", token => AskAsync(0, 0, token), cancellationToken).ConfigureAwait(false);
-        return [.. update.Peers.OrderBy(static l => !l.IsMember).ThenBy(static l => l.Name, StringComparer.Ordinal)
-            .ThenBy(static l => l.Id).Select(View)];
+        return
+        [
+            .. update
+                .Peers.OrderBy(static l => !l.IsMember)
+                .ThenBy(static l => l.Name, StringComparer.Ordinal)
+                .ThenBy(static l => l.Id)
+                .Select(View),
+        ];
     }
 
     public override async IAsyncEnumerable<QuoratePeer> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -23,7 +29,8 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
         while (true)
         {
             update = await AskAsync(update.Table, update.Version, cancellationToken).ConfigureAwait(false);
-            foreach (var peer in Differences(known, update)) yield return View(peer);
+            foreach (var peer in Differences(known, update))
+                yield return View(peer);
         }
     }
 
@@ -37,7 +44,8 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
         if (text.Length > byte.MaxValue)
             throw new ArgumentException($"The labels have {text.Length} characters. The limit is {byte.MaxValue}.", nameof(labels));
         client.Root.TryPost(at =>
-            at.Core.Presence.Update((at.Core.Presence.Current ?? ConnectedClient.NewPresence()) with { Labels = text, Load = (byte)load }));
+            at.Core.Presence.Update((at.Core.Presence.Current ?? ConnectedClient.NewPresence()) with { Labels = text, Load = (byte)load })
+        );
     }
 
     /// <summary>Updates the known peers, and returns the changes. After a failover, the new member sends its complete table.</summary>
@@ -50,11 +58,14 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
             changes.AddRange(known.Values.Where(l => !there.Contains(l.Id)).Select(static l => l with { State = PeerRecord.Dead }));
         }
         foreach (var peer in update.Peers)
-            if (known.TryGetValue(peer.Id, out var before) ? before != peer : peer.IsAlive) changes.Add(peer);
+            if (known.TryGetValue(peer.Id, out var before) ? before != peer : peer.IsAlive)
+                changes.Add(peer);
         foreach (var peer in changes)
         {
-            if (peer.IsAlive) known[peer.Id] = peer;
-            else known.Remove(peer.Id);
+            if (peer.IsAlive)
+                known[peer.Id] = peer;
+            else
+                known.Remove(peer.Id);
         }
         return changes;
     }
@@ -62,14 +73,24 @@ internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
     private Task<PeerUpdate> AskAsync(ulong table, long version, CancellationToken cancellationToken) =>
         new PeersQuery(Root, table, version) { IsLinearizable = false }.RunAsync(cancellationToken);
 
-    private static QuoratePeer View(PeerRecord peer) => new(
-        peer.Id.ToString(peer.IsMember ? "d" : "x", CultureInfo.InvariantCulture), peer.IsMember, peer.State switch
-        {
-            PeerRecord.Alive => QuoratePeerState.Here,
-            PeerRecord.Suspected => QuoratePeerState.Silent,
-            PeerRecord.Left => QuoratePeerState.Left,
-            _ => QuoratePeerState.Gone,
-        }, peer.Name, peer.Address, peer.Version, peer.Labels, peer.Load, (int)peer.ViaMember);
+    private static QuoratePeer View(PeerRecord peer) =>
+        new(
+            peer.Id.ToString(peer.IsMember ? "d" : "x", CultureInfo.InvariantCulture),
+            peer.IsMember,
+            peer.State switch
+            {
+                PeerRecord.Alive => QuoratePeerState.Here,
+                PeerRecord.Suspected => QuoratePeerState.Silent,
+                PeerRecord.Left => QuoratePeerState.Left,
+                _ => QuoratePeerState.Gone,
+            },
+            peer.Name,
+            peer.Address,
+            peer.Version,
+            peer.Labels,
+            peer.Load,
+            (int)peer.ViaMember
+        );
 }
 
 /// <summary>An update of a member's membership table up to a version. It lists all live peers if complete, or else changes.</summary>

@@ -48,7 +48,16 @@ public abstract class QuorateMembers
 /// <param name="Load">For a member, its processor usage in percent. For a client, the load that it reported.</param>
 /// <param name="Member">For a member, its own id. For a client, the id of the member that it is connected to.</param>
 public sealed record QuoratePeer(
-    string Id, bool IsMember, QuoratePeerState State, string Name, string Address, string Version, string Labels, int Load, int Member)
+    string Id,
+    bool IsMember,
+    QuoratePeerState State,
+    string Name,
+    string Address,
+    string Version,
+    string Labels,
+    int Load,
+    int Member
+)
 {
     /// <summary>
     /// Gets whether the peer is considered alive: its state is <see cref="QuoratePeerState.Here"/> or
@@ -64,7 +73,8 @@ public sealed record QuoratePeer(
     /// <summary>Omits <see cref="IsAlive"/>, so that the text is the same as in earlier releases.</summary>
     private bool PrintMembers(StringBuilder builder)
     {
-        builder.Append(CultureInfo.CurrentCulture, $"Id = {Id}, IsMember = {IsMember}, State = {State}, Name = {Name}, ")
+        builder
+            .Append(CultureInfo.CurrentCulture, $"Id = {Id}, IsMember = {IsMember}, State = {State}, Name = {Name}, ")
             .Append(CultureInfo.CurrentCulture, $"Address = {Address}, Version = {Version}, Labels = {Labels}, Load = {Load}, ")
             .Append(CultureInfo.CurrentCulture, $"Member = {Member}, IsThere = {IsThere}");
         return true;

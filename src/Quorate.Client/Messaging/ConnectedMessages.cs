@@ -16,7 +16,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         byte[] message = Arguments(topic, value, static _ => { });
         await new MessageCall(client, topic, MessageOperation.Publish, message)
-            .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public override async Task SendAsync<T>(string topic, T value, string? to = null, CancellationToken cancellationToken = default)
@@ -24,12 +25,19 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         ulong recipient = NumberOf(to);
         byte[] message = Arguments(topic, value, w => w.UInt64(recipient));
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Send, message)
-            .RunAsync(client.Messaging.Sends, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
-        if (FailureOf(answer, topic, to, "subscriber", default) is { } failure) throw failure;
+            .RunAsync(client.Messaging.Sends, client.OperationTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        if (FailureOf(answer, topic, to, "subscriber", default) is { } failure)
+            throw failure;
     }
 
     public override async Task<TReply> AskAsync<TRequest, TReply>(
-        string topic, TRequest request, string? to = null, TimeSpan? patience = null, CancellationToken cancellationToken = default)
+        string topic,
+        TRequest request,
+        string? to = null,
+        TimeSpan? patience = null,
+        CancellationToken cancellationToken = default
+    )
     {
         var max = patience ?? s_timeout;
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(max, TimeSpan.Zero, nameof(patience));
@@ -41,8 +49,10 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
             w.Int32((int)Math.Ceiling(max.TotalMilliseconds));
         });
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Ask, query)
-            .RunAsync(client.Messaging.Requests, max + client.OperationTimeout, cancellationToken).ConfigureAwait(false);
-        if (FailureOf(answer, topic, to, "handler", max) is { } failure) throw failure;
+            .RunAsync(client.Messaging.Requests, max + client.OperationTimeout, cancellationToken)
+            .ConfigureAwait(false);
+        if (FailureOf(answer, topic, to, "handler", max) is { } failure)
+            throw failure;
         return client.Values.Read<TReply>(answer.AsSpan(1), RowsOf(topic)).Value;
     }
 
@@ -63,7 +73,10 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     }
 
     public override async Task AnswerAsync<TRequest, TReply>(
-        string topic, Func<TRequest, CancellationToken, Task<TReply>> handler, CancellationToken cancellationToken)
+        string topic,
+        Func<TRequest, CancellationToken, Task<TReply>> handler,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(handler);
         client.DefaultGroup.PartitionOf(topic);
@@ -78,18 +91,22 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     }
 
     private async IAsyncEnumerable<Message<T>> ReadAsync<T>(
-        Subscription subscription, DataRows topic, CancellationToken subscribed,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        Subscription subscription,
+        DataRows topic,
+        CancellationToken subscribed,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         using var ending = subscription;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
         var duplicates = new MessageDeduplicator();
-        for (long position = 0; ;)
+        for (long position = 0; ; )
         {
             // Without a token, the reader gets an exception when no member answers for the session timeout.
             var token = subscribed.CanBeCanceled || cancellationToken.CanBeCanceled ? either.Token : default;
             byte[] answer = await subscription.TakeAsync(isAhead: true, token).ConfigureAwait(false);
-            foreach (var message in Read<T>(answer, topic, duplicates, ref position)) yield return message;
+            foreach (var message in Read<T>(answer, topic, duplicates, ref position))
+                yield return message;
         }
     }
 
@@ -99,16 +116,20 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         var r = new ByteReader(answer);
         for (int left = r.Int32(); left > 0 && r.Ok; left--)
         {
-            long missed = r.Int64(), time = r.Int64();
+            long missed = r.Int64(),
+                time = r.Int64();
             r.UInt64();
             bool isNew = duplicates.IsNew(MessageId.Read(ref r));
             var value = r.Sized();
-            if (!isNew) continue;
+            if (!isNew)
+                continue;
             position += missed + 1;
-            messages.Add(new Message<T>(default!, position, DateTimeOffset.FromUnixTimeMilliseconds(time), missed)
-            {
-                Decoded = topic.Values.Read<T, long>(value, topic, "position", position),
-            });
+            messages.Add(
+                new Message<T>(default!, position, DateTimeOffset.FromUnixTimeMilliseconds(time), missed)
+                {
+                    Decoded = topic.Values.Read<T, long>(value, topic, "position", position),
+                }
+            );
         }
         return messages;
     }
@@ -125,7 +146,11 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     }
 
     private async Task<(MessageOutcome End, byte[] Reply)> ReplyToAsync<TRequest, TReply>(
-        string topic, byte[] request, Func<TRequest, CancellationToken, Task<TReply>> handler, CancellationToken cancellationToken)
+        string topic,
+        byte[] request,
+        Func<TRequest, CancellationToken, Task<TReply>> handler,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -148,7 +173,8 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         try
         {
             await new MessageCall(client, topic, MessageOperation.Reply, w.Array)
-                .RunAsync(client.Messaging.Messages, cancellationToken).ConfigureAwait(false);
+                .RunAsync(client.Messaging.Messages, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is QuorateOutcomeUnknownException or QuorateUnavailableException)
         {
@@ -171,9 +197,12 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     {
         client.DefaultGroup.PartitionOf(topic); // checks the name
         byte[] bytes = client.Values.BytesOf(value);
-        return bytes.Length <= MessageLimits.MaxBytes ? bytes : throw new ArgumentException(
-            $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MaxBytes}. Store the data in a map and send its key.",
-            nameof(value));
+        return bytes.Length <= MessageLimits.MaxBytes
+            ? bytes
+            : throw new ArgumentException(
+                $"The message has {bytes.Length} bytes. The limit is {MessageLimits.MaxBytes}. Store the data in a map and send its key.",
+                nameof(value)
+            );
     }
 
     private DataRows RowsOf(string topic) => client.DefaultGroup.RowsOf(PrimitiveKind.Topic, topic);
@@ -181,10 +210,12 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
     /// <summary>Parses a <see cref="QuoratePeer.Id"/>, which is decimal for a member and hexadecimal for a client.</summary>
     private static ulong NumberOf(string? to)
     {
-        if (to is null) return 0;
+        if (to is null)
+            return 0;
         if (to.Length <= 3 && byte.TryParse(to, NumberStyles.None, CultureInfo.InvariantCulture, out byte member) && member > 0)
             return member;
-        return ulong.TryParse(to, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && id > byte.MaxValue ? id
+        return ulong.TryParse(to, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && id > byte.MaxValue
+            ? id
             : throw new ArgumentException($"\"{to}\" is not a valid QuoratePeer.Id.", nameof(to));
     }
 
@@ -198,15 +229,20 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         {
             MessageOutcome.Taken => null,
             MessageOutcome.Nobody => new QuorateUnavailableException(
-                $"The topic \"{topic}\" has no {role}{where}. The message was not delivered."),
+                $"The topic \"{topic}\" has no {role}{where}. The message was not delivered."
+            ),
             MessageOutcome.Crowded => new QuorateUnavailableException(
-                $"The {role} of the topic \"{topic}\"{where} has a full buffer. The message was dropped."),
+                $"The {role} of the topic \"{topic}\"{where} has a full buffer. The message was dropped."
+            ),
             MessageOutcome.Gone => new QuorateOutcomeUnknownException(
-                $"The {role} of the topic \"{topic}\" disconnected. It may or may not have processed the message."),
+                $"The {role} of the topic \"{topic}\" disconnected. It may or may not have processed the message."
+            ),
             MessageOutcome.Late => new QuorateOutcomeUnknownException(
-                $"The request to the topic \"{topic}\" timed out{After(timeout)}. The {role} may or may not have processed it."),
+                $"The request to the topic \"{topic}\" timed out{After(timeout)}. The {role} may or may not have processed it."
+            ),
             MessageOutcome.Failed => new QuorateException(
-                $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"),
+                $"The handler of the topic \"{topic}\" failed: {Encoding.UTF8.GetString(answer.AsSpan(1))}"
+            ),
             _ => new QuorateException("Cannot parse the member's response. The member may run a newer release."),
         };
     }

@@ -26,34 +26,44 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     protected internal override bool ProbesMember => Window is not null;
 
     /// <summary>Runs the call, and ends it after the timeout. While a member serves, the message may be on its way by then.</summary>
-    public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
-        timeout, token => RunAsync(window, token),
-        () => throw (IsSent || client.Root.Core.IsServed
-            ? new QuorateOutcomeUnknownException($"The call timed out. The message to \"{topic}\" may or may not be delivered.")
-            : client.DefaultGroup.PartitionOf(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)),
-        cancellationToken);
+    public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        Deadline.RunAsync(
+            timeout,
+            token => RunAsync(window, token),
+            () =>
+                throw (
+                    IsSent || client.Root.Core.IsServed
+                        ? new QuorateOutcomeUnknownException($"The call timed out. The message to \"{topic}\" may or may not be delivered.")
+                        : client.DefaultGroup.PartitionOf(topic).TimedOut($"the topic \"{topic}\"", timeout!.Value)
+                ),
+            cancellationToken
+        );
 
     /// <summary>Waits for its turn in the window, and for the answer.</summary>
     public async Task<byte[]> RunAsync(MessageWindow? window, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         (IsLinearizable, WaitsIndefinitely, Window) = (false, cancellationToken.CanBeCanceled, window);
-        if (!client.Root.TryPost(Begin)) _answer.TrySetException(client.Closed());
+        if (!client.Root.TryPost(Begin))
+            _answer.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (call, token) => ((MessageCall)call!).Cancel(token), this);
         return await _answer.Task.ConfigureAwait(false);
     }
 
     public void Cancel(CancellationToken cancellationToken)
     {
-        if (_answer.TrySetCanceled(cancellationToken)) client.Root.TryPost(Forget);
+        if (_answer.TrySetCanceled(cancellationToken))
+            client.Root.TryPost(Forget);
     }
 
     protected internal override void Write(ByteWriter into) => into.Bytes(arguments);
 
     protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
     {
-        if (code == AnswerCode.Done) _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
-        else Fail(RefusalOf(code, rest.Text()));
+        if (code == AnswerCode.Done)
+            _answer.TrySetResult(rest.Bytes(rest.Remaining).ToArray());
+        else
+            Fail(RefusalOf(code, rest.Text()));
         Window?.Ended(this);
     }
 
@@ -65,14 +75,18 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     protected internal override void OnConnectionLost(string reason)
     {
-        Fail(new QuorateOutcomeUnknownException(
-            $"The connection broke before the member answered: {reason}. The message to \"{topic}\" may or may not be delivered."));
+        Fail(
+            new QuorateOutcomeUnknownException(
+                $"The connection broke before the member answered: {reason}. The message to \"{topic}\" may or may not be delivered."
+            )
+        );
         Window?.Ended(this);
     }
 
     private Exception RefusalOf(AnswerCode code, string reason)
     {
-        if (code == AnswerCode.NotAllowed) return RefusalTexts.NotAllowed(reason);
+        if (code == AnswerCode.NotAllowed)
+            return RefusalTexts.NotAllowed(reason);
         string message = $"The member rejected the request for the topic \"{topic}\": {reason}.";
         return code == AnswerCode.Invalid ? new InvalidOperationException(message) : new QuorateException(message);
     }
@@ -81,14 +95,18 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     private void Begin(PartitionSession at)
     {
-        if (operation is MessageOperation.Publish or MessageOperation.Send) Window = client.Messaging.FindWaiting(topic) ?? Window;
-        if (Window is { } window) window.Add(at, this);
-        else if (!IsCompleted) at.Core.Queries.Submit(this);
+        if (operation is MessageOperation.Publish or MessageOperation.Send)
+            Window = client.Messaging.FindWaiting(topic) ?? Window;
+        if (Window is { } window)
+            window.Add(at, this);
+        else if (!IsCompleted)
+            at.Core.Queries.Submit(this);
     }
 
     private void Forget(PartitionSession at)
     {
-        if (IsSent && Window is not null) return; // it counts toward the member's limits until the member answers
+        if (IsSent && Window is not null)
+            return; // it counts toward the member's limits until the member answers
         at.Core.Queries.Cancel(this);
         Window?.Ended(this);
     }
@@ -117,7 +135,8 @@ internal sealed class MessageWindow(int maxBytes, int max)
 
     public void Ended(MessageCall call)
     {
-        if (!_open.Remove(call)) return;
+        if (!_open.Remove(call))
+            return;
         _bytes -= call.Bytes;
         SendWaiting();
     }
@@ -125,14 +144,17 @@ internal sealed class MessageWindow(int maxBytes, int max)
     /// <summary>Fails the waiting calls together when no member answers, so that they do not time out one after another.</summary>
     public void Unavailable(MessageCall call, string reason)
     {
-        if (!_open.Remove(call)) return;
+        if (!_open.Remove(call))
+            return;
         _bytes -= call.Bytes;
         MessageCall[] others = [.. _waiting];
         _waiting.Clear();
         _waitingByTopic.Clear();
         foreach (var other in others)
-            if (other.WaitsIndefinitely && !_at!.Core.IsClosed) Enqueue(other);
-            else other.OnUnavailable(reason);
+            if (other.WaitsIndefinitely && !_at!.Core.IsClosed)
+                Enqueue(other);
+            else
+                other.OnUnavailable(reason);
         SendWaiting();
     }
 
@@ -147,8 +169,10 @@ internal sealed class MessageWindow(int maxBytes, int max)
         while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < max && _bytes + next.Bytes <= maxBytes)))
         {
             _waiting.Dequeue();
-            if (--_waitingByTopic[next.Topic] == 0) _waitingByTopic.Remove(next.Topic);
-            if (next.IsCompleted) continue; // its caller gave up
+            if (--_waitingByTopic[next.Topic] == 0)
+                _waitingByTopic.Remove(next.Topic);
+            if (next.IsCompleted)
+                continue; // its caller gave up
             _open.Add(next);
             _bytes += next.Bytes;
             _at!.Core.Queries.Submit(next);

@@ -43,8 +43,12 @@ public abstract class QuorateMessages
     /// </exception>
     /// <exception cref="QuorateException">The handler threw an exception, or its reply was too large.</exception>
     public virtual Task<TReply> AskAsync<TRequest, TReply>(
-        string topic, TRequest request, string? to = null, TimeSpan? patience = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        string topic,
+        TRequest request,
+        string? to = null,
+        TimeSpan? patience = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Subscribes to a topic. The task completes when the subscription is active.</summary>
     /// <param name="topic">The name of the topic.</param>
@@ -64,8 +68,10 @@ public abstract class QuorateMessages
     /// <param name="handler">The function that computes a reply. If it throws, the requester receives the exception's message.</param>
     /// <param name="cancellationToken">A token that stops the handler.</param>
     public virtual Task AnswerAsync<TRequest, TReply>(
-        string topic, Func<TRequest, CancellationToken, Task<TReply>> handler, CancellationToken cancellationToken) =>
-        throw new NotSupportedException();
+        string topic,
+        Func<TRequest, CancellationToken, Task<TReply>> handler,
+        CancellationToken cancellationToken
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>Specifies the delivery guarantees of a topic.</summary>

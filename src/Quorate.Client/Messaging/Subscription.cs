@@ -87,7 +87,10 @@ internal sealed class Messaging
     public MessageWindow Sends { get; } = new(MessageLimits.AheadBytes, MessageLimits.AheadMessages);
 
     /// <summary>Returns the window in which messages to the topic wait, if any. Later ones must follow them to stay in order.</summary>
-    public MessageWindow? FindWaiting(string topic) => Sends.HasWaiting(topic) ? Sends : Messages.HasWaiting(topic) ? Messages : null;
+    public MessageWindow? FindWaiting(string topic) =>
+        Sends.HasWaiting(topic) ? Sends
+        : Messages.HasWaiting(topic) ? Messages
+        : null;
 
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
     public MessageWindow Requests { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);

@@ -33,9 +33,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
         {
             using var follow = await rows.InThisCluster().FollowAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
             var tracker = new CountdownTracker(initialCount);
-            while (!tracker.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false)))
-            {
-            }
+            while (!tracker.HasEnded(await follow.TakeAsync(cancellationToken).ConfigureAwait(false))) { }
         }
         catch (Exception failed)
         {
@@ -44,8 +42,7 @@ internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, 
         }
     }
 
-    private async Task<long> ChangeAsync(
-        CountdownOperation operation, long count, string verb, CancellationToken cancellationToken)
+    private async Task<long> ChangeAsync(CountdownOperation operation, long count, string verb, CancellationToken cancellationToken)
     {
         var call = rows.Begin();
         call.Arguments.Int64(count);
@@ -63,12 +60,15 @@ internal sealed class CountdownTracker(long initialCount)
     /// <summary>Applies changes. Returns true if the count is zero, or has been zero since the wait began.</summary>
     public bool HasEnded(ByteWriter events)
     {
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind == RowEventKind.Present) _row = CountdownRow.Read(one.Value);
-            else if (one.Kind == RowEventKind.Removed) _row = _row with { Left = initialCount };
-            else if (_row.Left == 0 || WasZero()) return true;
+            if (one.Kind == RowEventKind.Present)
+                _row = CountdownRow.Read(one.Value);
+            else if (one.Kind == RowEventKind.Removed)
+                _row = _row with { Left = initialCount };
+            else if (_row.Left == 0 || WasZero())
+                return true;
         }
         return false;
     }

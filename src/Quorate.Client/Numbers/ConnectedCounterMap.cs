@@ -4,7 +4,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Implements a counter map with one row per key, whose value is an Int64.</summary>
-internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterMap<TKey> where TKey : notnull
+internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterMap<TKey>
+    where TKey : notnull
 {
     public override string Name => rows.Name;
 
@@ -43,7 +44,8 @@ internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterM
         while (true)
         {
             var (version, current) = await ReadAsync(view, key, cancellationToken).ConfigureAwait(false);
-            if (current != expected) return false;
+            if (current != expected)
+                return false;
             var condition = version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion;
             if (await TrySetAsync(view, key, value, condition, version, "compare_and_set", cancellationToken).ConfigureAwait(false))
                 return true;
@@ -73,7 +75,14 @@ internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterM
     }
 
     private async Task<bool> TrySetAsync(
-        DataRows view, TKey key, long value, DataCondition condition, long version, string verb, CancellationToken cancellationToken)
+        DataRows view,
+        TKey key,
+        long value,
+        DataCondition condition,
+        long version,
+        string verb,
+        CancellationToken cancellationToken
+    )
     {
         var call = Begin(view, key, DataAction.Set, value, condition, version);
         bool isSet = await view.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
@@ -86,23 +95,30 @@ internal sealed class ConnectedCounterMap<TKey>(DataRows rows) : QuorateCounterM
         var call = view.Begin();
         call.Bytes.Int64(number);
         Keys.Write(key, call.Bytes);
-        call.Change(new DataChange
-        {
-            Action = action, Condition = condition, Version = condition == DataCondition.HasVersion ? version : Keys.Family.Code,
-            Key = call.Bytes.Written[sizeof(long)..], Value = call.Bytes.Written[..sizeof(long)],
-        });
+        call.Change(
+            new DataChange
+            {
+                Action = action,
+                Condition = condition,
+                Version = condition == DataCondition.HasVersion ? version : Keys.Family.Code,
+                Key = call.Bytes.Written[sizeof(long)..],
+                Value = call.Bytes.Written[..sizeof(long)],
+            }
+        );
         return call;
     }
 
     /// <summary>Decodes a value. Only a client that implements the wire protocol can have stored something else.</summary>
-    private Decoded<long> NumberOf(ReadOnlySpan<byte> value) => value.Length == sizeof(long)
-        ? new(BinaryPrimitives.ReadInt64LittleEndian(value))
-        : Decoded<long>.Failed(new FormatException($"Cannot read a value of {rows}: it has {value.Length} bytes instead of 8."));
+    private Decoded<long> NumberOf(ReadOnlySpan<byte> value) =>
+        value.Length == sizeof(long)
+            ? new(BinaryPrimitives.ReadInt64LittleEndian(value))
+            : Decoded<long>.Failed(new FormatException($"Cannot read a value of {rows}: it has {value.Length} bytes instead of 8."));
 
     private Decoded<KeyValuePair<TKey, long>> ReadCounter(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
         var (name, number) = (rows.ReadKey(Keys, key), NumberOf(value));
-        return (name.Error ?? number.Error) is { } error ? Decoded<KeyValuePair<TKey, long>>.Failed(error)
+        return (name.Error ?? number.Error) is { } error
+            ? Decoded<KeyValuePair<TKey, long>>.Failed(error)
             : new(new(name.Value, number.Value));
     }
 }

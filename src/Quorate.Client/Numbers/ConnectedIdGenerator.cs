@@ -8,14 +8,18 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class ConnectedIdGenerator : QuorateIdGenerator
 {
-    private const long MinBlock = 16, MaxBlock = 1 << 20;
-    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1), s_long = TimeSpan.FromSeconds(10);
+    private const long MinBlock = 16,
+        MaxBlock = 1 << 20;
+    private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1),
+        s_long = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly DataRows _rows;
     private readonly SharedWork _fetching;
-    private Block _current, _spare;
-    private long _size = MinBlock, _fetchedAt;
+    private Block _current,
+        _spare;
+    private long _size = MinBlock,
+        _fetchedAt;
     private bool _isAhead;
 
     public ConnectedIdGenerator(DataRows rows)
@@ -28,7 +32,8 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
 
     public override Task<long> NextAsync(CancellationToken cancellationToken = default)
     {
-        if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<long>(cancellationToken);
+        if (cancellationToken.IsCancellationRequested)
+            return Task.FromCanceled<long>(cancellationToken);
         return TryTake(out long id) ? Task.FromResult(id) : WaitAndTakeAsync(cancellationToken);
     }
 
@@ -46,14 +51,17 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         lock (_gate)
         {
             DropOutdated();
-            if (_current.IsEmpty) (_current, _spare) = (_spare, default);
+            if (_current.IsEmpty)
+                (_current, _spare) = (_spare, default);
             id = _current.Next;
-            if (_current.IsEmpty) return false;
+            if (_current.IsEmpty)
+                return false;
             _current.Next++;
             isLow = !_isAhead && _spare.IsEmpty && _current.Left < _size / 4;
             _isAhead |= isLow;
         }
-        if (isLow) _ = FetchAheadAsync();
+        if (isLow)
+            _ = FetchAheadAsync();
         return true;
     }
 
@@ -61,7 +69,8 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
     {
         // Ignore failures here. The caller that runs out of ids fetches again, and receives the exception.
         await _fetching.RunAsync(_rows, default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate) _isAhead = false;
+        lock (_gate)
+            _isAhead = false;
     }
 
     private async Task FetchAsync()
@@ -70,29 +79,41 @@ internal sealed class ConnectedIdGenerator : QuorateIdGenerator
         lock (_gate)
         {
             DropOutdated();
-            if (!_spare.IsEmpty) return;
+            if (!_spare.IsEmpty)
+                return;
             var since = Stopwatch.GetElapsedTime(_fetchedAt);
-            if (_fetchedAt != 0 && since < s_short) _size = Math.Min(_size * 4, MaxBlock);
-            else if (since > s_long) _size = Math.Max(_size / 4, MinBlock);
+            if (_fetchedAt != 0 && since < s_short)
+                _size = Math.Min(_size * 4, MaxBlock);
+            else if (since > s_long)
+                _size = Math.Max(_size / 4, MinBlock);
             (size, _fetchedAt) = (_size, Stopwatch.GetTimestamp());
         }
         int generation = _rows.Client.Generation;
         long last = await ConnectedCounter.AddAsync(_rows.WithoutTimeout(), size, "next", default).ConfigureAwait(false);
-        lock (_gate) _spare = new Block { Next = last - size + 1, Last = last, Generation = generation };
+        lock (_gate)
+            _spare = new Block
+            {
+                Next = last - size + 1,
+                Last = last,
+                Generation = generation,
+            };
     }
 
     /// <summary>Drops the blocks of a cluster that was replaced, because its successor may give the same ids to other clients.</summary>
     private void DropOutdated()
     {
         int generation = _rows.Client.Generation;
-        if (_current.Generation != generation) _current = default;
-        if (_spare.Generation != generation) _spare = default;
+        if (_current.Generation != generation)
+            _current = default;
+        if (_spare.Generation != generation)
+            _spare = default;
     }
 
     /// <summary>A reserved range of ids.</summary>
     private struct Block
     {
-        public long Next, Last;
+        public long Next,
+            Last;
         public int Generation;
 
         public readonly bool IsEmpty => Left <= 0;

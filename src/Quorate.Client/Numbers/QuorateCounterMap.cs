@@ -6,7 +6,8 @@ namespace Quorate;
 /// </summary>
 /// <remarks>Every write creates its key. The key exists until it is removed, even if its value is 0.</remarks>
 /// <typeparam name="TKey">The key type.</typeparam>
-public abstract class QuorateCounterMap<TKey> : QuorateData<QuorateCounterMap<TKey>> where TKey : notnull
+public abstract class QuorateCounterMap<TKey> : QuorateData<QuorateCounterMap<TKey>>
+    where TKey : notnull
 {
     /// <summary>Gets the value of a counter.</summary>
     /// <param name="key">The key of the counter.</param>

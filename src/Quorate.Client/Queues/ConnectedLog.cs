@@ -37,13 +37,15 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
         Records.AppendAsync(rows, value, "append", cancellationToken);
 
     public override async IAsyncEnumerable<Message<T>> ReadAsync(
-        long from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        long from,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         var view = rows.InThisCluster().WithoutTimeout();
         var pages = view.WithReads(ReadConsistency.Session); // never older than the last notified position
         using var follow = await view.FollowAsync(s_last, cancellationToken).ConfigureAwait(false);
         var records = new List<Message<T>>();
-        for (long next = Math.Max(from, 1); ;)
+        for (long next = Math.Max(from, 1); ; )
         {
             long last = LastOf(await follow.TakeAsync(cancellationToken).ConfigureAwait(false));
             while (next <= last)
@@ -51,10 +53,14 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
                 records.Clear();
                 var rest = new KeyRange(KeyOf(next), [2], false);
                 await RowPages.ReadPageAsync(pages, rest, true, PageRows, "read", Read, records, cancellationToken).ConfigureAwait(false);
-                if (records.Count == 0) break; // trimmed; the next record reports how many were missed
+                if (records.Count == 0)
+                    break; // trimmed; the next record reports how many were missed
                 foreach (var record in records)
                 {
-                    yield return record with { Missed = record.Position - next };
+                    yield return record with
+                    {
+                        Missed = record.Position - next,
+                    };
                     next = record.Position + 1;
                 }
             }
@@ -75,10 +81,11 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
     private static long LastOf(ByteWriter events)
     {
         long last = 0;
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind == RowEventKind.Present) last = new ByteReader(one.Value).Int64();
+            if (one.Kind == RowEventKind.Present)
+                last = new ByteReader(one.Value).Int64();
         }
         return last;
     }
@@ -117,20 +124,28 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     }
 
     private async IAsyncEnumerable<Message<T>> ReadAsync(
-        IRowFollow follow, List<Message<T>> messages, long next, CancellationToken subscribed,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        IRowFollow follow,
+        List<Message<T>> messages,
+        long next,
+        CancellationToken subscribed,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         using var followed = follow;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
-        for (long previous = 0; ;)
+        for (long previous = 0; ; )
         {
             foreach (var message in messages)
             {
-                if (message.Position <= previous) next = 1; // the topic was deleted
+                if (message.Position <= previous)
+                    next = 1; // the topic was deleted
                 previous = message.Position;
 
                 // A message that was published during the subscription may arrive although it was already counted.
-                yield return message with { Missed = Math.Max(0, message.Position - next) };
+                yield return message with
+                {
+                    Missed = Math.Max(0, message.Position - next),
+                };
                 next = message.Position + 1;
             }
             messages.Clear();
@@ -157,10 +172,11 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
 
     private void Read(ByteWriter events, List<Message<T>> messages)
     {
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind != RowEventKind.Present) continue;
+            if (one.Kind != RowEventKind.Present)
+                continue;
             long position = new ByteReader(one.Value).Int64();
             messages.Add(Records.Read<T>(rows, position, one.Value[sizeof(long)..]));
         }

@@ -11,8 +11,12 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 {
     private const int MaxBytes = Limits.LargestRequestBytes - 1024;
 
-    private static readonly WorkQueueOptions s_options =
-        new() { MaxAttempts = int.MaxValue, RetryDelay = TimeSpan.Zero, MaxDuration = Timeout.InfiniteTimeSpan };
+    private static readonly WorkQueueOptions s_options = new()
+    {
+        MaxAttempts = int.MaxValue,
+        RetryDelay = TimeSpan.Zero,
+        MaxDuration = Timeout.InfiniteTimeSpan,
+    };
 
     private readonly ConnectedWorkQueue<T> _items = new(client, rows, QueuePart.Items, s_options);
 
@@ -35,12 +39,16 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
         await rows.WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         var waiter = new EnqueueWaiter(client, rows, capacity, value)
         {
-            View = rows, CreateGrant = static put => new SharedGrant(put), IsUnrepeatable = true,
-                WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            View = rows,
+            CreateGrant = static put => new SharedGrant(put),
+            IsUnrepeatable = true,
+            WaitsIndefinitely = cancellationToken.CanBeCanceled,
         };
         var room = await waiter.EnterAsync(rows.OperationName("enqueue"), cancellationToken).ConfigureAwait(false);
-        if (room is null) return; // the item was added just before its wait was ended
-        if (!waiter.HasWaited) waiter.Drop();
+        if (room is null)
+            return; // the item was added just before its wait was ended
+        if (!waiter.HasWaited)
+            waiter.Drop();
         _ = room.DisposeAsync().AsTask(); // removes the waiter's row; this never throws, and the caller need not wait for it
     }
 
@@ -53,7 +61,8 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
             try
             {
                 var removal = new ItemRemoval<T>(rows.WithoutTimeout(), item);
-                if (await removal.RunAsync().ConfigureAwait(false) is { } removed) return removed.Value;
+                if (await removal.RunAsync().ConfigureAwait(false) is { } removed)
+                    return removed.Value;
             }
             catch (QuorateLostException)
             {
@@ -94,27 +103,41 @@ internal sealed class EnqueueWaiter(PartitionClient client, DataRows rows, int c
     protected internal override void ReadEntry(long token, ref ByteReader rest) => HasWaited = rest.Remaining > 0;
 
     protected internal override void ReadLeaveAnswer(AnswerCode code, ref ByteReader rest) =>
-        _wasAdded = code == AnswerCode.NotHeld ? false : code == AnswerCode.Done && !rest.AtEnd ? rest.Bool() : null;
+        _wasAdded =
+            code == AnswerCode.NotHeld ? false
+            : code == AnswerCode.Done && !rest.AtEnd ? rest.Bool()
+            : null;
 
     /// <summary>The item may be added at any moment, so the caller waits until the members have removed the waiter.</summary>
     protected override void OnFenceEnded() => Withdraw();
 
     protected override void OnRefused(Exception refusal)
     {
-        if (State == WaiterState.Leaving) _refusal = refusal;
-        else EndWait(refusal);
+        if (State == WaiterState.Leaving)
+            _refusal = refusal;
+        else
+            EndWait(refusal);
     }
 
     protected internal override void OnLeft()
     {
         base.OnLeft();
-        if ((_refusal ?? (HasFenceEnded ? rows.FenceLost() : null)) is not { } reason) return;
-        EndWait(_wasAdded == true ? null : _wasAdded == false ? reason : new QuorateOutcomeUnknownException(
-            $"The wait for capacity in the queue \"{NameText}\" was interrupted. The item was added once or not at all; "
-            + "check before you retry.", reason));
+        if ((_refusal ?? (HasFenceEnded ? rows.FenceLost() : null)) is not { } reason)
+            return;
+        EndWait(
+            _wasAdded == true ? null
+            : _wasAdded == false ? reason
+            : new QuorateOutcomeUnknownException(
+                $"The wait for capacity in the queue \"{NameText}\" was interrupted. The item was added once or not at all; "
+                    + "check before you retry.",
+                reason
+            )
+        );
     }
 
-    protected override Exception LostWhileWaiting(string reason) => new QuorateOutcomeUnknownException(
-        $"{SessionLost(reason)} while an item waited for capacity in the queue \"{NameText}\". The item was added once or not at all; "
-            + "check before you retry.");
+    protected override Exception LostWhileWaiting(string reason) =>
+        new QuorateOutcomeUnknownException(
+            $"{SessionLost(reason)} while an item waited for capacity in the queue \"{NameText}\". The item was added once or not at all; "
+                + "check before you retry."
+        );
 }

@@ -9,13 +9,17 @@ internal sealed partial class ConnectedWorkQueue<T>
     private const int MaxPauseMillis = 10_000;
 
     public override async Task RunAsync(
-        int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+        int parallelism,
+        Func<WorkItem<T>, CancellationToken, Task> work,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(parallelism);
         ArgumentNullException.ThrowIfNull(work);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var workers = new Task[parallelism + 1];
-        for (int i = 0; i < parallelism; i++) workers[i] = WithoutTimeout.WorkAsync(work, stopping);
+        for (int i = 0; i < parallelism; i++)
+            workers[i] = WithoutTimeout.WorkAsync(work, stopping);
         workers[parallelism] = StopWithFenceAsync(stopping);
         try
         {
@@ -31,8 +35,10 @@ internal sealed partial class ConnectedWorkQueue<T>
     /// <summary>Completes an item idempotently. The item's id and token remain valid if the session ends before the answer.</summary>
     public async Task CompleteAsync(ItemWaiter waiter, CancellationToken cancellationToken)
     {
-        if (waiter.IsDone) return;
-        bool wasSent = waiter.MayBeCompleted, done;
+        if (waiter.IsDone)
+            return;
+        bool wasSent = waiter.MayBeCompleted,
+            done;
         waiter.MayBeCompleted = true;
         try
         {
@@ -50,15 +56,20 @@ internal sealed partial class ConnectedWorkQueue<T>
             return;
         }
         await waiter.ReleaseAsync().ConfigureAwait(false);
-        if (!wasSent) throw Lost(waiter);
+        if (!wasSent)
+            throw Lost(waiter);
         throw new QuorateOutcomeUnknownException(
             $"Item {waiter.Id} of {rows} was removed or taken by another worker. An earlier request to complete it was not answered, "
-                + "and may have succeeded.");
+                + "and may have succeeded."
+        );
     }
 
     /// <summary>Repeats a completion whose answer was lost. If it cannot be sent, the outcome of the first one stays unknown.</summary>
     private async Task<bool> CompleteAgainAsync(
-        ItemWaiter waiter, QuorateOutcomeUnknownException first, CancellationToken cancellationToken)
+        ItemWaiter waiter,
+        QuorateOutcomeUnknownException first,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -73,9 +84,11 @@ internal sealed partial class ConnectedWorkQueue<T>
     public async Task RetryAsync(ItemWaiter waiter, TimeSpan delay, CancellationToken cancellationToken)
     {
         long millis = Queues.Delay(delay, nameof(delay));
-        bool done = !waiter.IsDone
+        bool done =
+            !waiter.IsDone
             && await SendItemCommandAsync(waiter, QueueOperation.Retry, "retry", cancellationToken, millis).ConfigureAwait(false);
-        if (!done) throw Lost(waiter);
+        if (!done)
+            throw Lost(waiter);
         LogIfDeadLetter(waiter);
         waiter.IsDone = true;
         waiter.Drop();
@@ -88,7 +101,8 @@ internal sealed partial class ConnectedWorkQueue<T>
         Utf8.FromUtf16(message, error, out _, out int length); // stops before the first character that does not fit
         var call = BeginItemCommand(waiter);
         call.Arguments.Sized(error.AsSpan(0, length));
-        if (!await SendAsync(call, QueueOperation.Report, "report_error", cancellationToken).ConfigureAwait(false)) throw Lost(waiter);
+        if (!await SendAsync(call, QueueOperation.Report, "report_error", cancellationToken).ConfigureAwait(false))
+            throw Lost(waiter);
     }
 
     /// <summary>Records a callback's exception. The attempt fails in any case, so a refusal, as by older members, is only logged.</summary>
@@ -108,7 +122,8 @@ internal sealed partial class ConnectedWorkQueue<T>
     {
         try
         {
-            while (true) await WorkOnceAsync(work, stopping.Token).ConfigureAwait(false);
+            while (true)
+                await WorkOnceAsync(work, stopping.Token).ConfigureAwait(false);
         }
         catch
         {
@@ -152,11 +167,14 @@ internal sealed partial class ConnectedWorkQueue<T>
         try
         {
             await work(item, either.Token).ConfigureAwait(false);
-            if (item.Waiter.IsDone) return;
+            if (item.Waiter.IsDone)
+                return;
             if (item.Waiter.IsLost || either.IsCancellationRequested)
             {
-                client.LogWork(2,
-                    $"the callback for item {item.Id} of {rows} returned after its token was canceled, so the item is not completed");
+                client.LogWork(
+                    2,
+                    $"the callback for item {item.Id} of {rows} returned after its token was canceled, so the item is not completed"
+                );
                 stopping.ThrowIfCancellationRequested();
                 return;
             }
@@ -171,18 +189,22 @@ internal sealed partial class ConnectedWorkQueue<T>
         {
             string what = item.IsHeld ? "failed" : "was lost";
             client.LogWork(2, $"item {item.Id} of {rows} {what} in attempt {item.Attempt}: {failed}");
-            if (item.IsHeld) await TryReportAsync(item, failed, either.Token).ConfigureAwait(false);
+            if (item.IsHeld)
+                await TryReportAsync(item, failed, either.Token).ConfigureAwait(false);
         }
     }
 
     /// <summary>Logs that an item becomes a dead letter, if this was its last attempt. The members do not report that.</summary>
     public void LogIfDeadLetter(ItemWaiter waiter)
     {
-        if (part == QueuePart.DeadLetters || waiter.Attempt < options.MaxAttempts) return;
+        if (part == QueuePart.DeadLetters || waiter.Attempt < options.MaxAttempts)
+            return;
         client.LogWork(2, $"item {waiter.Id} of {rows} was moved to the dead-letter queue after attempt {waiter.Attempt}");
     }
 
-    private QuorateLostException Lost(ItemWaiter waiter) => new(
-        $"Item {waiter.Id} of {rows} is no longer held. It was removed, or it returned to the queue because MaxDuration elapsed "
-        + "or the session expired.");
+    private QuorateLostException Lost(ItemWaiter waiter) =>
+        new(
+            $"Item {waiter.Id} of {rows} is no longer held. It was removed, or it returned to the queue because MaxDuration elapsed "
+                + "or the session expired."
+        );
 }

@@ -8,15 +8,18 @@ namespace Quorate.Client;
 internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, DataRows rows, QueuePart part, WorkQueueOptions options)
     : QuorateWorkQueue<T>
 {
-    private readonly TakeTerms _terms =
-        new(part, ItemWaiter.ReservationMillis(options.MaxDuration), options.MaxAttempts,
-            (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds));
+    private readonly TakeTerms _terms = new(
+        part,
+        ItemWaiter.ReservationMillis(options.MaxDuration),
+        options.MaxAttempts,
+        (long)Math.Ceiling(options.RetryDelay.TotalMilliseconds)
+    );
 
     public override string Name => rows.Name;
 
     /// <summary>Gets the view to which a transaction adds an item.</summary>
-    public DataRows Rows => part == QueuePart.Items ? rows
-        : throw new InvalidOperationException($"A transaction cannot add to the dead letters of {rows}.");
+    public DataRows Rows =>
+        part == QueuePart.Items ? rows : throw new InvalidOperationException($"A transaction cannot add to the dead letters of {rows}.");
 
     /// <summary>Gets the dead-letter queue. A dead letter that fails again stays there.</summary>
     public override QuorateWorkQueue<T> DeadLetters =>
@@ -35,9 +38,11 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     public override async Task AddRangeAsync(IEnumerable<T> values, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(values);
-        if (part != QueuePart.Items) throw new InvalidOperationException($"Cannot add several items to the dead letters of {rows}.");
+        if (part != QueuePart.Items)
+            throw new InvalidOperationException($"Cannot add several items to the dead letters of {rows}.");
         var call = rows.Begin();
-        int at = call.Arguments.Length, count = 0;
+        int at = call.Arguments.Length,
+            count = 0;
         call.Arguments.Int32(0);
         foreach (var value in values)
         {
@@ -59,7 +64,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     {
         var view = rows.InThisCluster();
         var items = new List<WorkItemInfo<T>>();
-        for (bool hasMore = true; hasMore;)
+        for (bool hasMore = true; hasMore; )
         {
             var call = view.Begin();
             call.Arguments.Byte((byte)part);
@@ -67,7 +72,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             await view.RunAsync(call, (DataOperation)QueueOperation.List, "read", cancellationToken).ConfigureAwait(false);
             hasMore = ReadPage(call.Bytes, items);
             call.Recycle();
-            foreach (var item in items) yield return item;
+            foreach (var item in items)
+                yield return item;
         }
     }
 
@@ -83,7 +89,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     public override async Task<bool> RetryDeadLetterAsync(long id, CancellationToken cancellationToken = default)
     {
         var call = rows.Begin();
-        if (call.Generation == 0) call.Generation = client.Generation;
+        if (call.Generation == 0)
+            call.Generation = client.Generation;
         call.Arguments.Int64(id);
         return await SendAsync(call, QueueOperation.Requeue, "retry_dead_letter", cancellationToken).ConfigureAwait(false);
     }
@@ -91,8 +98,11 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     public override Task<long> RetryAllDeadLettersAsync(CancellationToken cancellationToken = default)
     {
         var dead = new ConnectedWorkQueue<byte[]>(client, rows.InThisCluster(), QueuePart.DeadLetters, options);
-        return Batches.CountAsync(dead.ReadAllAsync(cancellationToken), static item => item.Id,
-            id => dead.RetryDeadLetterAsync(id, cancellationToken));
+        return Batches.CountAsync(
+            dead.ReadAllAsync(cancellationToken),
+            static item => item.Id,
+            id => dead.RetryDeadLetterAsync(id, cancellationToken)
+        );
     }
 
     public override async Task<long> CountAsync(CancellationToken cancellationToken = default)
@@ -137,13 +147,15 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
             {
                 MaxHoldMicros = _terms.TtlMillis == 0 ? Instant.Never : (long)options.MaxDuration.TotalMicroseconds,
                 ReassignAfterMicros = _terms.TtlMillis * Instant.MicrosPerMilli,
-                View = rows, CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken),
-                    WaitsIndefinitely = cancellationToken.CanBeCanceled,
+                View = rows,
+                CreateGrant = taken => new HeldItem<T>(this, (ItemWaiter)taken),
+                WaitsIndefinitely = cancellationToken.CanBeCanceled,
             };
             var item = (HeldItem<T>)(await waiter.EnterAsync(rows.OperationName("take"), cancellationToken).ConfigureAwait(false))!;
             try
             {
-                if (await WithoutTimeout.PrepareAsync(waiter, cancellationToken).ConfigureAwait(false)) return item;
+                if (await WithoutTimeout.PrepareAsync(waiter, cancellationToken).ConfigureAwait(false))
+                    return item;
             }
             catch (Exception failed) when (failed is not QuorateClusterReplacedException)
             {
@@ -164,7 +176,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         if (waiter.IsLate)
         {
             long begun = ClientClock.Micros();
-            if (!await SendItemCommandAsync(waiter, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false)) return false;
+            if (!await SendItemCommandAsync(waiter, QueueOperation.Extend, "extend", cancellationToken).ConfigureAwait(false))
+                return false;
             waiter.Limit(begun);
         }
         return waiter.Value is not null || await ReadLargeAsync(waiter, cancellationToken).ConfigureAwait(false);
@@ -176,7 +189,8 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         call.Generation = waiter.GrantedIn;
         call.Arguments.Int64(waiter.Id);
         bool exists = await RunAsync(call, QueueOperation.Get, "get", cancellationToken).ConfigureAwait(false);
-        if (exists) waiter.Value = ValueOf(call);
+        if (exists)
+            waiter.Value = ValueOf(call);
         call.Recycle();
         return exists;
     }
@@ -189,11 +203,15 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         for (int left = r.Count(sizeof(long)); left > 0; left--)
         {
             var item = ListedItem.Read(ref r);
-            items.Add(new WorkItemInfo<T>(item.Id, default!)
-            {
-                Decoded = rows.Values.Read<T, long>(item.Value, rows, "item", item.Id), State = (WorkItemState)item.Status,
-                Attempts = item.Attempts, LastError = item.Error.IsEmpty ? null : Encoding.UTF8.GetString(item.Error),
-            });
+            items.Add(
+                new WorkItemInfo<T>(item.Id, default!)
+                {
+                    Decoded = rows.Values.Read<T, long>(item.Value, rows, "item", item.Id),
+                    State = (WorkItemState)item.Status,
+                    Attempts = item.Attempts,
+                    LastError = item.Error.IsEmpty ? null : Encoding.UTF8.GetString(item.Error),
+                }
+            );
         }
         bool hasMore = r.Bool();
         return r.Ok && (items.Count > 0 || !hasMore) ? hasMore : throw rows.Unreadable();
@@ -210,10 +228,16 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     /// <summary>Sends a command for a taken item. Returns false if this token no longer holds it.</summary>
     private Task<bool> SendItemCommandAsync(
-        ItemWaiter waiter, QueueOperation operation, string verb, CancellationToken cancellationToken, long? delayMillis = null)
+        ItemWaiter waiter,
+        QueueOperation operation,
+        string verb,
+        CancellationToken cancellationToken,
+        long? delayMillis = null
+    )
     {
         var call = BeginItemCommand(waiter);
-        if (delayMillis is { } delay) call.Arguments.Int64(delay);
+        if (delayMillis is { } delay)
+            call.Arguments.Int64(delay);
         return SendAsync(call, operation, verb, cancellationToken);
     }
 
@@ -241,8 +265,10 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 /// <summary>Validates the delays and options of work queues.</summary>
 internal static class Queues
 {
-    public static long Delay(TimeSpan delay, string name) => delay >= TimeSpan.Zero ? (long)Math.Ceiling(delay.TotalMilliseconds)
-        : throw new ArgumentOutOfRangeException(name, delay, "The delay must not be negative.");
+    public static long Delay(TimeSpan delay, string name) =>
+        delay >= TimeSpan.Zero
+            ? (long)Math.Ceiling(delay.TotalMilliseconds)
+            : throw new ArgumentOutOfRangeException(name, delay, "The delay must not be negative.");
 
     public static WorkQueueOptions Checked(WorkQueueOptions? options)
     {
@@ -251,6 +277,11 @@ internal static class Queues
         Delay(options.RetryDelay, nameof(options.RetryDelay));
         if (options.MaxDuration <= TimeSpan.Zero && options.MaxDuration != Timeout.InfiniteTimeSpan)
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxDuration, "MaxDuration must be positive or infinite.");
-        return new() { MaxAttempts = options.MaxAttempts, RetryDelay = options.RetryDelay, MaxDuration = options.MaxDuration };
+        return new()
+        {
+            MaxAttempts = options.MaxAttempts,
+            RetryDelay = options.RetryDelay,
+            MaxDuration = options.MaxDuration,
+        };
     }
 }

@@ -29,7 +29,8 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter waiter
     public override async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        if (waiter.IsHeld) queue.LogIfDeadLetter(waiter);
+        if (waiter.IsHeld)
+            queue.LogIfDeadLetter(waiter);
         await base.DisposeAsync().ConfigureAwait(false);
         await waiter.Fail().ConfigureAwait(false);
     }

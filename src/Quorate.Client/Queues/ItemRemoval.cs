@@ -30,8 +30,10 @@ internal sealed class ItemRemoval<T>(DataRows rows, HeldItem<T> claim)
             await claim.CompleteAsync().ConfigureAwait(false);
             return claimed;
         }
-        if (answer is null) return null;
-        if (answer.Length > 0) return await ReceiveOtherAsync(answer).ConfigureAwait(false);
+        if (answer is null)
+            return null;
+        if (answer.Length > 0)
+            return await ReceiveOtherAsync(answer).ConfigureAwait(false);
         claim.Waiter.Drop();
         return claimed;
     }
@@ -50,9 +52,12 @@ internal sealed class ItemRemoval<T>(DataRows rows, HeldItem<T> claim)
         catch (Exception failure)
         {
             await claim.Waiter.Fail().ConfigureAwait(false);
-            if (claim.Waiter.IsLeaveConfirmed) throw;
+            if (claim.Waiter.IsLeaveConfirmed)
+                throw;
             throw new QuorateOutcomeUnknownException(
-                $"Item {id} of {rows} was dequeued but could not be read, and no member confirmed its return. It may be gone.", failure);
+                $"Item {id} of {rows} was dequeued but could not be read, and no member confirmed its return. It may be gone.",
+                failure
+            );
         }
     }
 

@@ -3,8 +3,7 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>A worker that waits at a work queue, and the item that it was granted.</summary>
-internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerms terms)
-    : GrantWaiter(client, rows.Kind, rows.Name)
+internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerms terms) : GrantWaiter(client, rows.Kind, rows.Name)
 {
     private volatile bool _hasFailed;
 
@@ -58,7 +57,8 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
     {
         var taken = TakenItem.ReadAfterToken(token, ref rest);
         (Id, Attempt) = (taken.Id, taken.Attempt);
-        if (!taken.HasValue) return;
+        if (!taken.HasValue)
+            return;
         Value = new ByteWriter(taken.Value.Length);
         Value.Bytes(taken.Value);
     }

@@ -40,8 +40,10 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     /// </param>
     /// <param name="cancellationToken">A token that stops all workers.</param>
     public virtual Task RunAsync(
-        int parallelism, Func<WorkItem<T>, CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        int parallelism,
+        Func<WorkItem<T>, CancellationToken, Task> work,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 
     /// <summary>Waits for the next item and takes it. Waiting workers receive items in the order of their requests.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call takes nothing.</param>

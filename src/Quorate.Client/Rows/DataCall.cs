@@ -14,11 +14,14 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private readonly PartitionClient _client;
     private readonly WriteCommand _write;
     private readonly ReadQuery _read;
-    private readonly Action<PartitionSession> _sendCommand, _sendQuery;
+    private readonly Action<PartitionSession> _sendCommand,
+        _sendQuery;
     private ManualResetValueTaskSourceCore<bool> _answer;
     private Exception? _failure;
     private bool _isDone;
-    private CancellationTokenRegistration _canceling, _fenceEnding, _expiring;
+    private CancellationTokenRegistration _canceling,
+        _fenceEnding,
+        _expiring;
     private Deadline? _deadline;
     private Telemetry.Measurement? _measurement;
     private DataRows _rows;
@@ -74,7 +77,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Writes the arguments for a single change.</summary>
     public void Change(in DataChange change)
     {
-        if (change.Action != DataAction.RemoveRange) KeySlot = _rows.SlotOf(change.Key);
+        if (change.Action != DataAction.RemoveRange)
+            KeySlot = _rows.SlotOf(change.Key);
         _rows.WriteChange(change, Arguments);
     }
 
@@ -91,19 +95,23 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         cancellationToken.ThrowIfCancellationRequested();
         int bytes = Arguments.Length - ((ExportOperation)operation == ExportOperation.Load ? ExportEntry.SpareBytes : 0);
         RequestSize.Check(bytes, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
-        if (_rows.FailsFast) _client.ClientOf(KeySlot).Guard.ThrowIfDown(_rows, Timeout!.Value);
+        if (_rows.FailsFast)
+            _client.ClientOf(KeySlot).Guard.ThrowIfDown(_rows, Timeout!.Value);
         _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(verb), _rows.Name, _client) : null;
-        bool isRead = _isReading = IsRead(operation), isWaitedFor = _isWaitedFor = Blocking.IsActive;
+        bool isRead = _isReading = IsRead(operation),
+            isWaitedFor = _isWaitedFor = Blocking.IsActive;
         Call call = isRead ? _read.Prepare(_rows, operation) : _write.Prepare(_rows, operation);
         (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
         call.KeySlot = KeySlot;
-        if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand)) Fail(_client.Closed());
+        if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand))
+            Fail(_client.Closed());
         _canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((DataCall)call!).Cancel(canceled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
         _deadline = Deadline.After(Timeout);
         _expiring = _deadline?.Token.UnsafeRegister(static call => ((DataCall)call!).OnTimeout(), this) ?? default;
         var answer = new ValueTask<bool>(this, _answer.Version);
-        if (isWaitedFor) AnswerGate.Wait(answer);
+        if (isWaitedFor)
+            AnswerGate.Wait(answer);
         return answer;
     }
 
@@ -141,7 +149,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _expiring.Dispose();
         _deadline?.Dispose();
         _deadline = null;
-        if (_measurement is not { } measurement) return _answer.GetResult(token);
+        if (_measurement is not { } measurement)
+            return _answer.GetResult(token);
         using (measurement)
         {
             try
@@ -159,8 +168,11 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     ValueTaskSourceStatus IValueTaskSource<bool>.GetStatus(short token) => _answer.GetStatus(token);
 
     void IValueTaskSource<bool>.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _answer.OnCompleted(continuation, state, token, flags);
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _answer.OnCompleted(continuation, state, token, flags);
 
     private bool IsRead(DataOperation operation) => OperationTable.Find(RequestPath.Ask, _rows.Kind, (byte)operation) is not null;
 
@@ -174,7 +186,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void SendQuery(PartitionSession at)
     {
         Session = at;
-        if (Volatile.Read(ref _isSettled) == 0) at.Core.Queries.Submit(_read);
+        if (Volatile.Read(ref _isSettled) == 0)
+            at.Core.Queries.Submit(_read);
         EndIfFenceLost(at);
     }
 
@@ -182,30 +195,38 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void OnUnavailable(string reason)
     {
         bool isOutdated = Generation != 0 && Generation != _client.Generation;
-        if ((isOutdated || Session is { Core.IsDeleted: true }) && FindLostFence() is { } lost) Fail(lost);
-        else if (isOutdated) Fail(QuorateClusterReplacedException.Of(_rows));
-        else if (_client.TryRepost(Session, _isReading ? _read : _write, _isReading ? _sendQuery : _sendCommand)) Session = null;
-        else Fail(_client.Unavailable(Session, reason));
+        if ((isOutdated || Session is { Core.IsDeleted: true }) && FindLostFence() is { } lost)
+            Fail(lost);
+        else if (isOutdated)
+            Fail(QuorateClusterReplacedException.Of(_rows));
+        else if (_client.TryRepost(Session, _isReading ? _read : _write, _isReading ? _sendQuery : _sendCommand))
+            Session = null;
+        else
+            Fail(_client.Unavailable(Session, reason));
     }
 
     private QuorateLostException? FindLostFence() => FindLostView()?.FenceLost();
 
     private DataRows? FindLostView() =>
-        Parts is { } parts ? parts.FirstOrDefault(static rows => rows.IsFenceOver) : _rows.IsFenceOver ? _rows : null;
+        Parts is { } parts ? parts.FirstOrDefault(static rows => rows.IsFenceOver)
+        : _rows.IsFenceOver ? _rows
+        : null;
 
     private void OnFenceEnded()
     {
         short use = _answer.Version;
         Session?.TryPost(at =>
         {
-            if (_answer.Version == use) EndIfFenceLost(at);
+            if (_answer.Version == use)
+                EndIfFenceLost(at);
         });
     }
 
     /// <summary>Ends a call that waits for a member, unless it is a write that was sent and may have taken effect.</summary>
     private void EndIfFenceLost(PartitionSession at)
     {
-        if (!at.Core.IsServed && _rows is { IsFenceOver: true } rows && (_isReading || _write.Number == 0)) Abandon(rows.FenceLost());
+        if (!at.Core.IsServed && _rows is { IsFenceOver: true } rows && (_isReading || _write.Number == 0))
+            Abandon(rows.FenceLost());
     }
 
     /// <summary>Claims the call's result. The answer, the timeout and cancellation can race, and only the first one counts.</summary>
@@ -213,29 +234,36 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
 
     private void OnResponse(AnswerCode code, ref ByteReader rest)
     {
-        if (!TrySettle()) return;
+        if (!TrySettle())
+            return;
         if (code is AnswerCode.Done or AnswerCode.No)
         {
             Bytes.Clear();
             Bytes.Bytes(rest.Bytes(rest.Remaining));
             _isDone = code == AnswerCode.Done;
         }
-        else _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
-        if (_isWaitedFor) ResumeCaller();
-        else Session!.ResumeCaller(this);
+        else
+            _failure = (code == AnswerCode.Fenced ? FindLostFence() : null) ?? _rows.Refusal(code, rest.Text());
+        if (_isWaitedFor)
+            ResumeCaller();
+        else
+            Session!.ResumeCaller(this);
     }
 
     void IThreadPoolWorkItem.Execute() => ResumeCaller();
 
     private void ResumeCaller()
     {
-        if (_failure is { } failure) _answer.SetException(failure);
-        else _answer.SetResult(_isDone);
+        if (_failure is { } failure)
+            _answer.SetException(failure);
+        else
+            _answer.SetResult(_isDone);
     }
 
     private void Fail(Exception failure)
     {
-        if (TrySettle()) Throw(failure);
+        if (TrySettle())
+            Throw(failure);
     }
 
     private void Cancel(CancellationToken cancellationToken) => Abandon(new OperationCanceledException(cancellationToken));
@@ -243,26 +271,33 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Ends the call after its timeout. Only the thread of its connection knows whether a write was sent.</summary>
     private void OnTimeout()
     {
-        if (!TrySettle()) return;
+        if (!TrySettle())
+            return;
         var timeout = Timeout!.Value;
-        if (_rows.FailsFast) _client.ClientOf(KeySlot).Guard.OnTimeout(_rows);
+        if (_rows.FailsFast)
+            _client.ClientOf(KeySlot).Guard.OnTimeout(_rows);
         var unanswered = _client.ClientOf(KeySlot).TimedOut(_rows.ToString(), timeout);
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
-        if (Session is not { } session) Throw(unanswered);
-        else session.Deliver(at =>
-        {
-            at.Core.CheckConnection();
-            Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no response within {timeout.TotalSeconds:0.###} s"));
-        });
+        if (Session is not { } session)
+            Throw(unanswered);
+        else
+            session.Deliver(at =>
+            {
+                at.Core.CheckConnection();
+                Throw(_isReading || _write.Number == 0 ? unanswered : OutcomeUnknown($"no response within {timeout.TotalSeconds:0.###} s"));
+            });
     }
 
-    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason) => new(
-        $"The outcome of a write to {_rows} is unknown: {FormattableString.Invariant(reason)}. "
-            + "It took effect once or not at all; check before you retry.");
+    private QuorateOutcomeUnknownException OutcomeUnknown(FormattableString reason) =>
+        new(
+            $"The outcome of a write to {_rows} is unknown: {FormattableString.Invariant(reason)}. "
+                + "It took effect once or not at all; check before you retry."
+        );
 
     private void Abandon(Exception reason)
     {
-        if (!TrySettle()) return;
+        if (!TrySettle())
+            return;
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
         Throw(reason);
     }
@@ -270,8 +305,10 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     private void Throw(Exception failure)
     {
         _failure = failure;
-        if (_isWaitedFor) ResumeCaller();
-        else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (_isWaitedFor)
+            ResumeCaller();
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     /// <summary>The command that a data call sends for a write.</summary>
@@ -329,7 +366,8 @@ internal sealed class DataCalls(PartitionClient client)
     public DataCall Begin(DataRows rows)
     {
         DataCall? call;
-        lock (_gate) _free.TryPop(out call);
+        lock (_gate)
+            _free.TryPop(out call);
         call ??= new DataCall(client, rows);
         call.Begin(rows);
         return call;
@@ -339,7 +377,8 @@ internal sealed class DataCalls(PartitionClient client)
     {
         lock (_gate)
         {
-            if (_free.Count < ClientLimits.MaxOpenCommands) _free.Push(call);
+            if (_free.Count < ClientLimits.MaxOpenCommands)
+                _free.Push(call);
         }
     }
 }

@@ -40,7 +40,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public override string ToString() => kind == PrimitiveKind.Inventory ? "the list of primitives" : $"the {kind} \"{name}\"";
 
     /// <summary>Gets an operation's name in traces and metrics.</summary>
-    public string OperationName(string operation) => $"{kind switch
+    public string OperationName(string operation) =>
+        $"{kind switch
     {
         PrimitiveKind.Map => "map",
         PrimitiveKind.Variable => "variable",
@@ -69,8 +70,10 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         _ => kind.ToString(),
     }}.{operation}";
 
-    public DataRows WithReads(ReadConsistency consistency) => Enum.IsDefined(consistency) ? With(view => view.Reads = consistency)
-        : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency must be Linearizable or Session.");
+    public DataRows WithReads(ReadConsistency consistency) =>
+        Enum.IsDefined(consistency)
+            ? With(view => view.Reads = consistency)
+            : throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency must be Linearizable or Session.");
 
     /// <summary>Gets a view for the calls inside a wait or a stream, to which the operation timeout does not apply.</summary>
     public DataRows WithoutTimeout() => Timeout is null ? this : With(static view => view.Timeout = null);
@@ -85,7 +88,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Throws if this is a view of <see cref="InThisCluster"/>, and that cluster was replaced.</summary>
     public void ThrowIfReplaced()
     {
-        if (Generation != 0 && Generation != client.Generation) throw QuorateClusterReplacedException.Of(this);
+        if (Generation != 0 && Generation != client.Generation)
+            throw QuorateClusterReplacedException.Of(this);
     }
 
     public DataRows FencedBy(Fence fence)
@@ -115,7 +119,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Gets a view for the rows of one key, which are in one partition. In a multimap, these rows begin with the key.</summary>
     public DataRows ForKey(ReadOnlySpan<byte> key)
     {
-        if (KeySlot != Call.AllKeys) return this;
+        if (KeySlot != Call.AllKeys)
+            return this;
         var (slot, length) = (KeySlots.Of(key), kind == PrimitiveKind.Multimap ? key.Length : 0);
         return With(view => (view.KeySlot, view.KeyLength) = (slot, length));
     }
@@ -126,7 +131,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Gets one view for each partition that holds rows of this view (keys.md §4).</summary>
     public async ValueTask<DataRows[]> SplitAsync(CancellationToken cancellationToken)
     {
-        if (KeySlot != Call.AllKeys) return [this];
+        if (KeySlot != Call.AllKeys)
+            return [this];
         Fence?.ThrowIfLost(this);
         var layout = await LayoutLookup.FindAsync(this, cancellationToken).ConfigureAwait(false);
         return layout is null ? [this] : Array.ConvertAll(layout.Partitions, In);
@@ -135,7 +141,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Gets a view whose <see cref="Client"/> is that of a row's partition.</summary>
     public async ValueTask<DataRows> PlaceAsync(byte[] key, CancellationToken cancellationToken) =>
         KeySlot != Call.NoKey && await LayoutLookup.FindAsync(this, cancellationToken).ConfigureAwait(false) is { } layout
-            ? In(layout.ClientOf(SlotOf(key))) : this;
+            ? In(layout.ClientOf(SlotOf(key)))
+            : this;
 
     /// <summary>Writes a list of one change. The members need the length of a multimap's key to check its partition (keys.md §3).</summary>
     public void WriteChange(in DataChange change, ByteWriter into) =>
@@ -147,15 +154,18 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         cancellationToken.ThrowIfCancellationRequested();
         await WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         var parts = await WithoutTimeout().SplitAsync(cancellationToken).ConfigureAwait(false);
-        if (parts.Length == 1) return Begin(0);
+        if (parts.Length == 1)
+            return Begin(0);
         await WithoutTimeout().CheckPartitionsAsync(cancellationToken).ConfigureAwait(false);
         return new MergedFollow(parts.Length, Begin);
 
         FollowedRows Begin(int index)
         {
             var follow = FollowedRows.Begin(parts[index], range, cancellationToken, isListed, parts.Length);
-            if (Generation != 0) follow.LimitTo(this);
-            if (IsFenced) follow.FenceBy(parts[index].WithReads(ReadConsistency.Session));
+            if (Generation != 0)
+                follow.LimitTo(this);
+            if (IsFenced)
+                follow.FenceBy(parts[index].WithReads(ReadConsistency.Session));
             return follow;
         }
     }
@@ -171,8 +181,10 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Writes the view's fence, which precedes the other arguments.</summary>
     public void WriteFence(ByteWriter into)
     {
-        if (Fence is { } fence) fence.Mark.Write(into);
-        else default(FenceMark).Write(into);
+        if (Fence is { } fence)
+            fence.Mark.Write(into);
+        else
+            default(FenceMark).Write(into);
     }
 
     /// <summary>Prepares a call whose arguments begin with the view's fence.</summary>
@@ -186,9 +198,11 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Starts a call, after registering the view's fence if necessary (primitives.md §4).</summary>
     public ValueTask<bool> RunAsync(DataCall call, DataOperation operation, string verb, CancellationToken cancellationToken)
     {
-        if (Fence is not { } fence) return call.Start(operation, verb, cancellationToken);
+        if (Fence is not { } fence)
+            return call.Start(operation, verb, cancellationToken);
         fence.ThrowIfLost(this);
-        return fence.IsRegistered ? call.Start(operation, verb, cancellationToken)
+        return fence.IsRegistered
+            ? call.Start(operation, verb, cancellationToken)
             : RegisterFenceFirstAsync(call, operation, verb, cancellationToken);
     }
 
@@ -225,7 +239,14 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     public async Task<bool> RemoveRowAsync(byte[] key, CancellationToken cancellationToken)
     {
         var call = Begin();
-        call.Change(new DataChange { Action = DataAction.Remove, Condition = DataCondition.Exists, Key = key });
+        call.Change(
+            new DataChange
+            {
+                Action = DataAction.Remove,
+                Condition = DataCondition.Exists,
+                Key = key,
+            }
+        );
         bool isRemoved = await ChangeAsync(call, "remove", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return isRemoved;
@@ -244,25 +265,32 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         }
     }
 
-    public FormatException UnreadableKey(ReadOnlySpan<byte> key, FormatException cause) => new(
-        $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
-        + "The key was written with another key type.", cause);
+    public FormatException UnreadableKey(ReadOnlySpan<byte> key, FormatException cause) =>
+        new(
+            $"Cannot read the key 0x{Convert.ToHexString(key[..Math.Min(key.Length, 64)])} of {this}: {cause.Message}. "
+                + "The key was written with another key type.",
+            cause
+        );
 
     /// <summary>Removes a range of rows in as many steps as needed, and returns their number.</summary>
     public Task<long> RemoveAsync(byte[] first, byte[] last, string verb, CancellationToken cancellationToken) =>
         RowRemoval.RunAsync(this, first, last, verb, cancellationToken);
 
-    public Exception Refusal(AnswerCode code, string reason) => code switch
-    {
-        AnswerCode.Fenced => FenceLost(),
-        AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
-        AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
-        AnswerCode.NoRoom => CapacityErrors.Of(reason),
-        AnswerCode.Invalid when kind is PrimitiveKind.Groups or PrimitiveKind.Sessions =>
-            new InvalidOperationException(RefusalTexts.RewordPhrases(RefusalTexts.Reword(reason))),
-        AnswerCode.Invalid => new InvalidOperationException($"The cluster rejected the request for {this}: {RefusalTexts.Reword(reason)}"),
-        _ => new QuorateException($"The cluster returned the unexpected code {code} for {this}: {reason}"),
-    };
+    public Exception Refusal(AnswerCode code, string reason) =>
+        code switch
+        {
+            AnswerCode.Fenced => FenceLost(),
+            AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
+            AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
+            AnswerCode.NoRoom => CapacityErrors.Of(reason),
+            AnswerCode.Invalid when kind is PrimitiveKind.Groups or PrimitiveKind.Sessions => new InvalidOperationException(
+                RefusalTexts.RewordPhrases(RefusalTexts.Reword(reason))
+            ),
+            AnswerCode.Invalid => new InvalidOperationException(
+                $"The cluster rejected the request for {this}: {RefusalTexts.Reword(reason)}"
+            ),
+            _ => new QuorateException($"The cluster returned the unexpected code {code} for {this}: {reason}"),
+        };
 
     public QuorateException Unreadable() => new($"Cannot parse the response for {this}. The member may run a newer release.");
 
@@ -279,7 +307,11 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     }
 
     private async ValueTask<bool> RegisterFenceFirstAsync(
-        DataCall call, DataOperation operation, string verb, CancellationToken cancellationToken)
+        DataCall call,
+        DataOperation operation,
+        string verb,
+        CancellationToken cancellationToken
+    )
     {
         await RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         return await call.Start(operation, verb, cancellationToken).ConfigureAwait(false);

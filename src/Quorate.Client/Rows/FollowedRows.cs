@@ -21,11 +21,13 @@ internal sealed class FollowedRows : IRowFollow
     private readonly PartitionClient _client;
     private readonly Receiver _receiver;
     private readonly Lock _gate = new();
-    private ByteWriter _received = new(), _read = new();
+    private ByteWriter _received = new(),
+        _read = new();
     private TaskCompletionSource _signal = NewSignal();
     private Exception? _end;
     private bool _isPaused;
-    private DataRows? _fenced, _limited;
+    private DataRows? _fenced,
+        _limited;
     private CancellationTokenRegistration _fenceEnding;
 
     /// <summary>The partition's session, or null while the follow is being routed.</summary>
@@ -46,23 +48,33 @@ internal sealed class FollowedRows : IRowFollow
     {
         get
         {
-            lock (_gate) return (_received.Length, _isPaused);
+            lock (_gate)
+                return (_received.Length, _isPaused);
         }
     }
 
     /// <summary>Starts a follow in one partition. With a cancellation token, it waits through outages of any length.</summary>
     /// <param name="partitions">The number of follows that share the credit.</param>
     public static FollowedRows Begin(
-        DataRows view, KeyRange range, CancellationToken cancellationToken, bool isListed = true, int partitions = 1)
+        DataRows view,
+        KeyRange range,
+        CancellationToken cancellationToken,
+        bool isListed = true,
+        int partitions = 1
+    )
     {
-        if (range.IsEmpty) range = KeyRange.None;
+        if (range.IsEmpty)
+            range = KeyRange.None;
         RequestSize.Check(range.First.Length + range.End.Length, "The keys that bound the watched range have");
         var receiver = new Receiver(view.Kind, view.NameBytes, range)
         {
-            WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListable = isListed, KeySlot = view.KeySlot,
+            WaitsIndefinitely = cancellationToken.CanBeCanceled,
+            IsListable = isListed,
+            KeySlot = view.KeySlot,
         };
         var rows = new FollowedRows(view.Client, receiver) { Credit = Math.Max(TotalCredit / partitions, MinCredit) };
-        if (!view.Client.TryPost(receiver, rows.Begin)) rows.End(view.Client.Closed());
+        if (!view.Client.TryPost(receiver, rows.Begin))
+            rows.End(view.Client.Closed());
         return rows;
     }
 
@@ -85,8 +97,10 @@ internal sealed class FollowedRows : IRowFollow
             if (TryTake(out var received, out bool wasPaused))
             {
                 _limited?.ThrowIfReplaced();
-                if (wasPaused) Post(at => at.Core.Follows.Resume(_receiver));
-                if (_fenced is { } view) await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
+                if (wasPaused)
+                    Post(at => at.Core.Follows.Resume(_receiver));
+                if (_fenced is { } view)
+                    await view.CheckFenceAsync(cancellationToken).ConfigureAwait(false);
                 return _read;
             }
             await received.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -109,12 +123,14 @@ internal sealed class FollowedRows : IRowFollow
         {
             received = _signal.Task;
             wasPaused = _isPaused;
-            if (_received.Length == 0) return _end is null ? false : throw _end;
+            if (_received.Length == 0)
+                return _end is null ? false : throw _end;
             (_received, _read) = (_read, _received);
             _received.Trim(Credit / 16);
             _received.Clear();
             _isPaused = false;
-            if (_end is null) _signal = NewSignal();
+            if (_end is null)
+                _signal = NewSignal();
             return true;
         }
     }
@@ -122,25 +138,30 @@ internal sealed class FollowedRows : IRowFollow
     private void Begin(PartitionSession at)
     {
         _at = at;
-        if (!_isDisposed) at.Core.Follows.Begin(_receiver);
+        if (!_isDisposed)
+            at.Core.Follows.Begin(_receiver);
     }
 
     /// <summary>A follow waits for a lost partition only if it was never answered. In a replaced cluster it always begins again.</summary>
     private void OnUnavailable(string reason)
     {
-        if ((!_receiver.WasAnswered || _at is { Core.IsReplaced: true }) && _client.TryRepost(_at, _receiver, Begin)) _at = null;
-        else End(_client.Unavailable(_at, reason));
+        if ((!_receiver.WasAnswered || _at is { Core.IsReplaced: true }) && _client.TryRepost(_at, _receiver, Begin))
+            _at = null;
+        else
+            End(_client.Unavailable(_at, reason));
     }
 
     private void Post(Action<PartitionSession> work)
     {
-        if (_at?.TryPost(work) == false) End(_client.Closed());
+        if (_at?.TryPost(work) == false)
+            End(_client.Closed());
     }
 
     /// <summary>Ends the follow with an error, which the reader gets after the buffered changes.</summary>
     private void End(Exception reason)
     {
-        lock (_gate) _end ??= reason;
+        lock (_gate)
+            _end ??= reason;
         _signal.TrySetResult();
     }
 
@@ -154,7 +175,8 @@ internal sealed class FollowedRows : IRowFollow
             _isPaused |= isFull;
             _signal.TrySetResult();
         }
-        if (isFull) _at!.Core.Follows.Pause(_receiver);
+        if (isFull)
+            _at!.Core.Follows.Pause(_receiver);
     }
 
     /// <summary>Receives the follow's callbacks on the client's thread.</summary>
@@ -163,11 +185,16 @@ internal sealed class FollowedRows : IRowFollow
         public FollowedRows Rows { get; set; } = null!;
 
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value) =>
-            Rows.Receive(new RowEvent
-            {
-                Kind = exists ? RowEventKind.Present
-                    : RowEventKind.Removed, IsExisting = !HasBegun, Version = version, Key = key, Value = value,
-            });
+            Rows.Receive(
+                new RowEvent
+                {
+                    Kind = exists ? RowEventKind.Present : RowEventKind.Removed,
+                    IsExisting = !HasBegun,
+                    Version = version,
+                    Key = key,
+                    Value = value,
+                }
+            );
 
         protected internal override void OnConsistent(long version) =>
             Rows.Receive(new RowEvent { Kind = RowEventKind.Complete, Version = version });

@@ -29,13 +29,16 @@ internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin
         _merge.Output.Clear();
         while (_merge.Output.Length == 0)
         {
-            while (_follows.Count < Math.Min(partitions, _merge.Listed + MaxListing)) _follows.Add(begin(_follows.Count));
+            while (_follows.Count < Math.Min(partitions, _merge.Listed + MaxListing))
+                _follows.Add(begin(_follows.Count));
             for (int i = 0; i < _follows.Count; i++)
-                if (_merge.Wants(i)) _taking[i] ??= _follows[i].TakeAsync(cancellationToken).AsTask();
+                if (_merge.Wants(i))
+                    _taking[i] ??= _follows[i].TakeAsync(cancellationToken).AsTask();
             await Task.WhenAny(_taking.OfType<Task>()).ConfigureAwait(false);
             for (int left = partitions; left > 0 && _merge.Output.Length < BatchBytes; left--, _next = (_next + 1) % partitions)
             {
-                if (_taking[_next] is not { IsCompleted: true } taken) continue;
+                if (_taking[_next] is not { IsCompleted: true } taken)
+                    continue;
                 _taking[_next] = null;
                 var events = await taken.ConfigureAwait(false);
                 _merge.Add(_next, events.Written);
@@ -47,7 +50,9 @@ internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin
 
     public void Dispose()
     {
-        foreach (var follow in _follows) follow.Dispose();
-        foreach (var abandoned in _taking.OfType<Task>()) CrossPartitionTransactions.Observe(abandoned);
+        foreach (var follow in _follows)
+            follow.Dispose();
+        foreach (var abandoned in _taking.OfType<Task>())
+            CrossPartitionTransactions.Observe(abandoned);
     }
 }

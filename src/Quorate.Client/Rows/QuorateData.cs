@@ -23,7 +23,8 @@ public enum ReadConsistency
 /// cluster.
 /// </remarks>
 /// <typeparam name="TSelf">The type of the primitive.</typeparam>
-public abstract class QuorateData<TSelf> where TSelf : QuorateData<TSelf>
+public abstract class QuorateData<TSelf>
+    where TSelf : QuorateData<TSelf>
 {
     /// <summary>Gets the name of the primitive.</summary>
     public virtual string Name => throw new NotSupportedException();

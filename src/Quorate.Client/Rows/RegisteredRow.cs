@@ -5,7 +5,8 @@ namespace Quorate.Client;
 
 /// <summary>An ephemeral entry, and the handle that its caller disposes to remove it.</summary>
 internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFamily family, byte[] key, byte[] value)
-    : Registration(rows.Kind, rows.NameBytes), IAsyncDisposable
+    : Registration(rows.Kind, rows.NameBytes),
+        IAsyncDisposable
 {
     private readonly TaskCompletionSource _created = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,9 +16,18 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     private volatile bool _isDisposed;
 
-    public Task<IAsyncDisposable> RegisterAsync(CancellationToken cancellationToken) => Deadline.RunAsync(rows.Timeout, CreateAsync,
-        () => throw (_at is { Core.IsServed: true } || WasSent ? OutcomeUnknown("the operation timeout passed")
-            : client.TimedOut(rows.ToString(), rows.Timeout!.Value)), cancellationToken);
+    public Task<IAsyncDisposable> RegisterAsync(CancellationToken cancellationToken) =>
+        Deadline.RunAsync(
+            rows.Timeout,
+            CreateAsync,
+            () =>
+                throw (
+                    _at is { Core.IsServed: true } || WasSent
+                        ? OutcomeUnknown("the operation timeout passed")
+                        : client.TimedOut(rows.ToString(), rows.Timeout!.Value)
+                ),
+            cancellationToken
+        );
 
     private async Task<IAsyncDisposable> CreateAsync(CancellationToken cancellationToken)
     {
@@ -26,7 +36,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         WriteCreate(arguments);
         RequestSize.Check(arguments.Length, "The key and value have");
         (WaitsIndefinitely, KeySlot) = (cancellationToken.CanBeCanceled, rows.SlotOf(key));
-        if (!client.TryPost(this, Begin)) _created.TrySetException(client.Closed());
+        if (!client.TryPost(this, Begin))
+            _created.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (row, token) => ((RegisteredRow)row!).Cancel(token), this);
         await _created.Task.ConfigureAwait(false);
         return this;
@@ -37,7 +48,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     {
         _isDisposed = true;
         Interlocked.MemoryBarrier(); // either a registration that is being routed again sees it, or its thread is seen here
-        if (_at?.TryPost(at => at.UnregisterAndNotify(this, _removed)) != true) _removed.TrySetResult();
+        if (_at?.TryPost(at => at.UnregisterAndNotify(this, _removed)) != true)
+            _removed.TrySetResult();
         await _removed.Task.ConfigureAwait(false);
     }
 
@@ -48,15 +60,27 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     protected internal override void WriteCreate(ByteWriter into)
     {
         rows.WriteFence(into);
-        new DataChange { Action = DataAction.Set, Version = family.Code, Key = key, Value = value, IsOwned = true }.WriteAsList(into);
+        new DataChange
+        {
+            Action = DataAction.Set,
+            Version = family.Code,
+            Key = key,
+            Value = value,
+            IsOwned = true,
+        }.WriteAsList(into);
     }
 
     /// <summary>Sends no fence: the version protects a later holder's entry, and the session's end would remove this one as well.</summary>
     protected internal override void WriteRemove(ByteWriter into, long version)
     {
         default(FenceMark).Write(into);
-        new DataChange { Action = DataAction.Remove, Condition = DataCondition.HasVersion, Version = version, Key = key }
-            .WriteAsList(into);
+        new DataChange
+        {
+            Action = DataAction.Remove,
+            Condition = DataCondition.HasVersion,
+            Version = version,
+            Key = key,
+        }.WriteAsList(into);
     }
 
     protected internal override void OnCreated() => _created.TrySetResult();
@@ -64,17 +88,20 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     protected internal override void OnRefused(AnswerCode code, string reason)
     {
         var refusal = rows.Refusal(code, reason);
-        if (_created.TrySetException(refusal)) return;
+        if (_created.TrySetException(refusal))
+            return;
         client.LogEntryLost($"a registered entry of {rows} could not be restored, and its registration has ended: {refusal.Message}");
     }
 
     protected internal override void OnDelayed(string reason) =>
         client.LogEntryLost(
-            $"a registered entry of {rows} expired with its session, and will be restored when the members have space: {reason}");
+            $"a registered entry of {rows} expired with its session, and will be restored when the members have space: {reason}"
+        );
 
     protected internal override void OnEnded()
     {
-        if (TryRestart()) return;
+        if (TryRestart())
+            return;
         if (_at!.Core.IsClosed && !_created.TrySetException(client.Closed()) && _at.Core.IsDeleted) // otherwise the caller gets the error
             client.LogEntryLost($"a registered entry of {rows} was deleted along with its partition group");
         _removed.TrySetResult();
@@ -82,7 +109,8 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
 
     protected internal override void OnUnavailable(string reason)
     {
-        if (TryRestart()) return;
+        if (TryRestart())
+            return;
         var failure = WasSent && _at is { Core.IsClosed: false } ? OutcomeUnknown(reason) : client.Unavailable(_at, reason);
         if (!_created.TrySetException(failure) && WasCreated)
             client.LogEntryLost($"a registered entry of {rows} could not be restored: {failure.Message}");
@@ -93,24 +121,29 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
     private bool TryRestart()
     {
         WaitsIndefinitely |= WasCreated;
-        if (!IsWanted || !client.TryRepost(_at, this, Begin)) return false;
+        if (!IsWanted || !client.TryRepost(_at, this, Begin))
+            return false;
         _at = null;
         return true;
     }
 
-    private QuorateOutcomeUnknownException OutcomeUnknown(string reason) => new(
-        $"The outcome of registering an entry of {rows} is unknown: {reason}. If the entry was written, it replaced the key's previous "
-        + "value. The entry will then be removed when the client reconnects or its session ends.");
+    private QuorateOutcomeUnknownException OutcomeUnknown(string reason) =>
+        new(
+            $"The outcome of registering an entry of {rows} is unknown: {reason}. If the entry was written, it replaced the key's previous "
+                + "value. The entry will then be removed when the client reconnects or its session ends."
+        );
 
     private void Begin(PartitionSession at)
     {
         _at = at;
         Interlocked.MemoryBarrier();
-        if (IsWanted) at.Core.Registrations.Register(this);
+        if (IsWanted)
+            at.Core.Registrations.Register(this);
     }
 
     private void Cancel(CancellationToken cancellationToken)
     {
-        if (_created.TrySetCanceled(cancellationToken)) client.End(this, at => at.Core.Registrations.Unregister(this));
+        if (_created.TrySetCanceled(cancellationToken))
+            client.End(this, at => at.Core.Registrations.Unregister(this));
     }
 }

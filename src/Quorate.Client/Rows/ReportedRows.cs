@@ -19,8 +19,10 @@ internal sealed class ReportedRows
     {
         byte[] key = change.Key.ToArray();
         bool existed = _rows.TryGetValue(key, out var before);
-        if (change.Kind == RowEventKind.Present) _rows[key] = (change.Version, change.Value.ToArray());
-        else _rows.Remove(key);
+        if (change.Kind == RowEventKind.Present)
+            _rows[key] = (change.Version, change.Value.ToArray());
+        else
+            _rows.Remove(key);
         return existed ? before : null;
     }
 
@@ -28,29 +30,37 @@ internal sealed class ReportedRows
     /// Watches which rows exist, for a set or a multimap. It omits a row that is only written again, and logs one that cannot be read.
     /// </summary>
     public static async IAsyncEnumerable<TChange> WatchKeysAsync<T, TChange>(
-        DataRows rows, KeyRange range, RowReader<Decoded<T>> read, Func<SetChange<T>, TChange> convert,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        DataRows rows,
+        KeyRange range,
+        RowReader<Decoded<T>> read,
+        Func<SetChange<T>, TChange> convert,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
         var reported = new ReportedRows();
         while (true)
         {
             var events = await follow.TakeAsync(cancellationToken).ConfigureAwait(false);
-            foreach (var change in reported.ReadKeyChanges(events, read, rows.Client)) yield return convert(change);
+            foreach (var change in reported.ReadKeyChanges(events, read, rows.Client))
+                yield return convert(change);
         }
     }
 
     private List<SetChange<T>> ReadKeyChanges<T>(ByteWriter events, RowReader<Decoded<T>> read, PartitionClient client)
     {
         var changes = new List<SetChange<T>>();
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
             bool exists = one.Kind == RowEventKind.Present;
-            if (one.Kind == RowEventKind.Complete || Exchange(one).HasValue == exists) continue;
+            if (one.Kind == RowEventKind.Complete || Exchange(one).HasValue == exists)
+                continue;
             var item = read(one.Key, one.Version, one.Value);
-            if (item.Error is { } unreadable) client.LogSkipped(unreadable);
-            else changes.Add(new(item.Value, exists, one.IsExisting));
+            if (item.Error is { } unreadable)
+                client.LogSkipped(unreadable);
+            else
+                changes.Add(new(item.Value, exists, one.IsExisting));
         }
         return changes;
     }

@@ -9,7 +9,8 @@ internal static class RowRemoval
     public static async Task<long> RunAsync(DataRows rows, byte[] first, byte[] last, string verb, CancellationToken cancellationToken)
     {
         var parts = await rows.SplitAsync(cancellationToken).ConfigureAwait(false);
-        if (parts is [var only]) return await RemoveAsync(only, first, last, verb, cancellationToken).ConfigureAwait(false);
+        if (parts is [var only])
+            return await RemoveAsync(only, first, last, verb, cancellationToken).ConfigureAwait(false);
         await Task.WhenAll(parts.Select(part => CheckAvailableAsync(part, cancellationToken))).ConfigureAwait(false);
         try
         {
@@ -19,7 +20,9 @@ internal static class RowRemoval
         catch (QuorateUnavailableException failure)
         {
             throw new QuorateOutcomeUnknownException(
-                $"The deletion from {rows} may be incomplete, because a partition failed. Repeat the call. {failure.Message}", failure);
+                $"The deletion from {rows} may be incomplete, because a partition failed. Repeat the call. {failure.Message}",
+                failure
+            );
         }
         catch (QuorateLostException failure)
         {
@@ -30,13 +33,14 @@ internal static class RowRemoval
     /// <summary>Repeats a command until it removes nothing, and returns the total that it has removed.</summary>
     public static async Task<long> RepeatAsync(DataRows rows, byte operation, byte[] arguments, CancellationToken cancellationToken)
     {
-        for (long total = 0; ;)
+        for (long total = 0; ; )
         {
             var call = rows.Begin();
             call.Arguments.Bytes(arguments);
             await rows.RunAsync(call, (DataOperation)operation, "delete", cancellationToken).ConfigureAwait(false);
             long removed = call.EndWithNumber();
-            if (removed == 0) return total;
+            if (removed == 0)
+                return total;
             total += removed;
         }
     }
@@ -55,14 +59,22 @@ internal static class RowRemoval
 
     private static async Task<long> RemoveAsync(DataRows part, byte[] first, byte[] last, string verb, CancellationToken cancellationToken)
     {
-        for (long all = 0; ;)
+        for (long all = 0; ; )
         {
             var call = part.Begin();
-            call.Change(new DataChange { Action = DataAction.RemoveRange, Key = first, Value = last });
+            call.Change(
+                new DataChange
+                {
+                    Action = DataAction.RemoveRange,
+                    Key = first,
+                    Value = last,
+                }
+            );
             await part.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
             long removed = call.EndWithNumber();
             all += removed;
-            if (removed == 0) return all;
+            if (removed == 0)
+                return all;
         }
     }
 }

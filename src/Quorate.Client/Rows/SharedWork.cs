@@ -13,8 +13,13 @@ internal sealed class SharedWork(Func<Task> work)
     private Task _running = Task.CompletedTask;
 
     /// <summary>Waits for the work, as long as the view's timeout allows.</summary>
-    public Task RunAsync(DataRows view, CancellationToken cancellationToken) => Deadline.RunAsync(
-        view.Timeout, RunAsync, () => throw view.Client.TimedOut(view.ToString(), view.Timeout!.Value), cancellationToken);
+    public Task RunAsync(DataRows view, CancellationToken cancellationToken) =>
+        Deadline.RunAsync(
+            view.Timeout,
+            RunAsync,
+            () => throw view.Client.TimedOut(view.ToString(), view.Timeout!.Value),
+            cancellationToken
+        );
 
     private async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
@@ -38,6 +43,7 @@ internal sealed class SharedWork(Func<Task> work)
 
     private Task Join()
     {
-        lock (_gate) return _running.IsCompleted ? _running = work() : _running;
+        lock (_gate)
+            return _running.IsCompleted ? _running = work() : _running;
     }
 }

@@ -19,8 +19,10 @@ internal static class SingleRow
             bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
             var (version, stored) = exists ? Decode(call.Bytes, rows) : default;
             call.Recycle();
-            if (!matches(stored)) return false;
-            if (await TrySetAsync(rows, version, value, "compare_and_set", cancellationToken).ConfigureAwait(false)) return true;
+            if (!matches(stored))
+                return false;
+            if (await TrySetAsync(rows, version, value, "compare_and_set", cancellationToken).ConfigureAwait(false))
+                return true;
         }
     }
 
@@ -29,7 +31,15 @@ internal static class SingleRow
     {
         var call = rows.Begin();
         var condition = version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion;
-        call.Change(new DataChange { Action = DataAction.Set, Condition = condition, Version = version, Value = value });
+        call.Change(
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Condition = condition,
+                Version = version,
+                Value = value,
+            }
+        );
         bool isSet = await rows.ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return isSet;

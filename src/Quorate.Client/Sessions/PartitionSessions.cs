@@ -32,39 +32,68 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
     public string IdOf(long session) => new SessionId(session, number).ToString();
 
     public static QuorateSessionResource View(ResourceRecord resource) =>
-        new(resource.Kind == default ? "znode" : KindNames.Of((QuoratePrimitiveKind)resource.Kind),
-            resource.Name, resource.Key, resource.IsWaiting, resource.Token);
+        new(
+            resource.Kind == default ? "znode" : KindNames.Of((QuoratePrimitiveKind)resource.Kind),
+            resource.Name,
+            resource.Key,
+            resource.IsWaiting,
+            resource.Token
+        );
 
     public Task<(List<SessionRecord> Records, bool HasMore)> ListAsync(long from, int max, CancellationToken cancellationToken) =>
-        CallAsync(SessionOperation.List, IdOf(from), w => w.Int32(max), static (ref ByteReader r) =>
-        {
-            var records = new List<SessionRecord>();
-            while (r.Bool()) records.Add(SessionRecord.Read(ref r));
-            return (records, r.Bool());
-        }, (new List<SessionRecord>(), false), cancellationToken);
+        CallAsync(
+            SessionOperation.List,
+            IdOf(from),
+            w => w.Int32(max),
+            static (ref ByteReader r) =>
+            {
+                var records = new List<SessionRecord>();
+                while (r.Bool())
+                    records.Add(SessionRecord.Read(ref r));
+                return (records, r.Bool());
+            },
+            (new List<SessionRecord>(), false),
+            cancellationToken
+        );
 
     public async Task<SessionRecord?> FindAsync(long session, CancellationToken cancellationToken) =>
         (await ListAsync(session, 1, cancellationToken).ConfigureAwait(false)).Records.Find(record => record.Id == session);
 
-    public Task<ResourcePage> ListResourcesAsync(long session, byte[] cursor, CancellationToken cancellationToken) => CallAsync(
-        SessionOperation.Resources, IdOf(session), w => w.Sized(cursor), ResourcePage.Read, new ResourcePage([], []), cancellationToken);
+    public Task<ResourcePage> ListResourcesAsync(long session, byte[] cursor, CancellationToken cancellationToken) =>
+        CallAsync(
+            SessionOperation.Resources,
+            IdOf(session),
+            w => w.Sized(cursor),
+            ResourcePage.Read,
+            new ResourcePage([], []),
+            cancellationToken
+        );
 
     /// <summary>Adds what the members know about the clients of some sessions.</summary>
     public async Task<QuorateSessionInfo[]> DescribeAsync(IReadOnlyList<SessionRecord> records, CancellationToken cancellationToken)
     {
-        var byMember = records.GroupBy(static record => record.Member)
+        var byMember = records
+            .GroupBy(static record => record.Member)
             .ToDictionary(static at => at.Key, at => ListClientsAsync(at.Key, [.. at], cancellationToken));
         await Task.WhenAll(byMember.Values).ConfigureAwait(false);
         return [.. records.Select(record => View(record, byMember[record.Member].Result.GetValueOrDefault(record.Id)))];
     }
 
     public Task<List<SessionHolder>> ListHoldersAsync(HolderFilter filter, CancellationToken cancellationToken) =>
-        CallAsync(SessionOperation.Holders, filter.Name, filter.Write, (ref ByteReader r) =>
-        {
-            var holders = new List<SessionHolder>();
-            while (r.Ok && !r.AtEnd) holders.Add(new(r.Int64(), r.Int64() is not 0 and var session ? IdOf(session) : null, r.Text()));
-            return holders;
-        }, [], cancellationToken);
+        CallAsync(
+            SessionOperation.Holders,
+            filter.Name,
+            filter.Write,
+            (ref ByteReader r) =>
+            {
+                var holders = new List<SessionHolder>();
+                while (r.Ok && !r.AtEnd)
+                    holders.Add(new(r.Int64(), r.Int64() is not 0 and var session ? IdOf(session) : null, r.Text()));
+                return holders;
+            },
+            [],
+            cancellationToken
+        );
 
     public Task<QuorateRevocation?> EndAsync(long session, CancellationToken cancellationToken) =>
         RevokeAsync(SessionOperation.End, IdOf(session), null, cancellationToken);
@@ -73,33 +102,66 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
         RevokeAsync(SessionOperation.Break, holder.Name, holder, cancellationToken);
 
     private Task<QuorateRevocation?> RevokeAsync(
-        SessionOperation operation, string name, HolderFilter? holder, CancellationToken cancellationToken) =>
-        CallAsync<QuorateRevocation?>(operation, name, w => holder?.Write(w),
-            (ref ByteReader r) => new Revocation(this, r.Int64(), r.Int32(), holder), null, cancellationToken);
+        SessionOperation operation,
+        string name,
+        HolderFilter? holder,
+        CancellationToken cancellationToken
+    ) =>
+        CallAsync<QuorateRevocation?>(
+            operation,
+            name,
+            w => holder?.Write(w),
+            (ref ByteReader r) => new Revocation(this, r.Int64(), r.Int32(), holder),
+            null,
+            cancellationToken
+        );
 
     private Task<Dictionary<long, ClientDescription>> ListClientsAsync(
-        byte member, SessionRecord[] records, CancellationToken cancellationToken) => CallAsync(SessionOperation.Clients, IdOf(0), w =>
-        {
-            w.Byte(member);
-            w.Int32(records.Length);
-            foreach (var record in records) w.Int64(record.Id);
-        }, static (ref ByteReader r) =>
-        {
-            var clients = new Dictionary<long, ClientDescription>();
-            while (r.Ok && !r.AtEnd) clients[r.Int64()] = ClientDescription.Read(ref r);
-            return clients;
-        }, [], cancellationToken);
+        byte member,
+        SessionRecord[] records,
+        CancellationToken cancellationToken
+    ) =>
+        CallAsync(
+            SessionOperation.Clients,
+            IdOf(0),
+            w =>
+            {
+                w.Byte(member);
+                w.Int32(records.Length);
+                foreach (var record in records)
+                    w.Int64(record.Id);
+            },
+            static (ref ByteReader r) =>
+            {
+                var clients = new Dictionary<long, ClientDescription>();
+                while (r.Ok && !r.AtEnd)
+                    clients[r.Int64()] = ClientDescription.Read(ref r);
+                return clients;
+            },
+            [],
+            cancellationToken
+        );
 
     private QuorateSessionInfo View(SessionRecord record, ClientDescription? known) =>
         new(IdOf(record.Id), group, number, record.Member, TimeSpan.FromMilliseconds(record.TimeoutMillis), record.IsRevoked)
         {
-            Protocol = known?.Protocol ?? "", ClientName = known?.Name ?? "", User = known?.User ?? "", Address = known?.Address ?? "",
-            IsOwn = record.IsRequester, Resources = [.. record.Resources.Items.Select(View)],
+            Protocol = known?.Protocol ?? "",
+            ClientName = known?.Name ?? "",
+            User = known?.User ?? "",
+            Address = known?.Address ?? "",
+            IsOwn = record.IsRequester,
+            Resources = [.. record.Resources.Items.Select(View)],
             HasMoreResources = record.Resources.Next.Length > 0,
         };
 
-    private async Task<T> CallAsync<T>(SessionOperation operation, string name, Action<ByteWriter> arguments, Decoder<T> decode, T missing,
-        CancellationToken cancellationToken)
+    private async Task<T> CallAsync<T>(
+        SessionOperation operation,
+        string name,
+        Action<ByteWriter> arguments,
+        Decoder<T> decode,
+        T missing,
+        CancellationToken cancellationToken
+    )
     {
         var rows = new DataRows(client, PrimitiveKind.Sessions, name).WithReads(Reads);
         var call = client.Calls.Begin(rows);
@@ -123,8 +185,11 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
 
         public override async Task WaitAsync(CancellationToken cancellationToken = default)
         {
-            while (session == 0 ? (await partition.ListHoldersAsync(holder!, cancellationToken).ConfigureAwait(false)).Count > 0
-                : await partition.FindAsync(session, cancellationToken).ConfigureAwait(false) is not null)
+            while (
+                session == 0
+                    ? (await partition.ListHoldersAsync(holder!, cancellationToken).ConfigureAwait(false)).Count > 0
+                    : await partition.FindAsync(session, cancellationToken).ConfigureAwait(false) is not null
+            )
                 await Task.Delay(PollMillis, cancellationToken).ConfigureAwait(false);
         }
     }

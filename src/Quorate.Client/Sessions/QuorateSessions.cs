@@ -42,8 +42,14 @@ public abstract class QuorateSessions
     /// <param name="sessionId">The holder's session. It is required if several holders were granted together and share the token.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The committed revocation, or <see langword="null"/> if no holder matches.</returns>
-    public virtual Task<QuorateRevocation?> BreakAsync(QuoratePrimitiveKind kind, string name, long token, string? group = null,
-        string? sessionId = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+    public virtual Task<QuorateRevocation?> BreakAsync(
+        QuoratePrimitiveKind kind,
+        string name,
+        long token,
+        string? group = null,
+        string? sessionId = null,
+        CancellationToken cancellationToken = default
+    ) => throw new NotSupportedException();
 }
 
 /// <summary>Represents the committed revocation of a session or of an HTTP lease.</summary>

@@ -3,7 +3,9 @@ namespace Quorate.Client;
 internal sealed partial class ConnectedGroup
 {
     public override async Task<T> TransactAsync<T>(
-        Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
+        Func<QuorateTransaction, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(work);
         var contention = new Contention(_client.Reservations);
@@ -21,10 +23,12 @@ internal sealed partial class ConnectedGroup
                 catch (Exception) when (transaction.HasReadSeveral && !cancellationToken.IsCancellationRequested)
                 {
                     // The reads may be inconsistent with each other, which alone could have caused the exception.
-                    if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false)) throw;
+                    if (await transaction.EndAsync(writes: false, cancellationToken).ConfigureAwait(false))
+                        throw;
                     continue;
                 }
-                if (await transaction.EndAsync(writes: true, cancellationToken).ConfigureAwait(false)) return result;
+                if (await transaction.EndAsync(writes: true, cancellationToken).ConfigureAwait(false))
+                    return result;
             }
         }
         finally

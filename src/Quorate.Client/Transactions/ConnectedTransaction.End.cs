@@ -12,7 +12,8 @@ internal sealed partial class ConnectedTransaction
     {
         get
         {
-            lock (_gate) return _rows.Count(static r => r.ReadBy is not null) > 1;
+            lock (_gate)
+                return _rows.Count(static r => r.ReadBy is not null) > 1;
         }
     }
 
@@ -23,18 +24,23 @@ internal sealed partial class ConnectedTransaction
     public async Task<bool> EndAsync(bool writes, CancellationToken cancellationToken)
     {
         KeyValuePair<RowName, TransactedRow>[]? used = null;
-        lock (_gate) _hasEnded = true;
-        if (writes && _refused is { } view) throw view.FenceLost();
+        lock (_gate)
+            _hasEnded = true;
+        if (writes && _refused is { } view)
+            throw view.FenceLost();
         if (writes)
-            foreach (var removal in _itemRemovals) await removal(cancellationToken).ConfigureAwait(false);
+            foreach (var removal in _itemRemovals)
+                await removal(cancellationToken).ConfigureAwait(false);
         await PlaceAsync(cancellationToken).ConfigureAwait(false);
         while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
         {
-            lock (_gate) used ??= [.. _byName];
+            lock (_gate)
+                used ??= [.. _byName];
             await contention.WaitAsync(used, code == AnswerCode.Busy, cancellationToken).ConfigureAwait(false);
 
             // Work that has read nothing and has no id would only produce the same writes again.
-            if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null)) return false;
+            if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null))
+                return false;
         }
         return true;
     }
@@ -42,7 +48,8 @@ internal sealed partial class ConnectedTransaction
     /// <summary>Finds the partition of each row. One partition is enough for a fence, because a later holder marks all of them.</summary>
     private async Task PlaceAsync(CancellationToken cancellationToken)
     {
-        foreach (var row in _rows) await row.PlaceAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var row in _rows)
+            await row.PlaceAsync(cancellationToken).ConfigureAwait(false);
         for (int i = 0; i < _fences.Count; i++)
         {
             var (view, row) = _fences[i];
@@ -55,7 +62,8 @@ internal sealed partial class ConnectedTransaction
     {
         _shares.Clear();
         foreach (var row in _rows)
-            if (row.ReadBy is { } reader) ShareOf(reader).Add(reader, DataOperation.Change, row.WriteCheck);
+            if (row.ReadBy is { } reader)
+                ShareOf(reader).Add(reader, DataOperation.Change, row.WriteCheck);
         int reads = _shares.Sum(static s => s.Parts.Count);
         if (writes)
         {
@@ -66,24 +74,30 @@ internal sealed partial class ConnectedTransaction
         if (name is null && reads < 2 && _shares.Sum(static s => s.Parts.Count) == reads)
             return AnswerCode.Done; // a single read needs no validation
         foreach (var share in _shares)
-            foreach (var rows in share.Parts) await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-        IReadOnlyList<TransactionShare> shares = name is null && _shares.Count == 1 ? _shares
-            : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
-        return name is null && shares.Count == 1 ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)
+        foreach (var rows in share.Parts)
+            await rows.RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<TransactionShare> shares =
+            name is null && _shares.Count == 1
+                ? _shares
+                : await TransactionShare.JoinAsync(_shares, cancellationToken).ConfigureAwait(false);
+        return name is null && shares.Count == 1
+            ? await SendAsync(shares[0], cancellationToken).ConfigureAwait(false)
             : await client.Transactions.RunAsync(shares, name, _generation, contention, cancellationToken).ConfigureAwait(false);
     }
 
     private void AddWrites()
     {
         foreach (var row in _rows)
-            if (row.WrittenBy is { } writer) ShareOf(writer).Add(writer, DataOperation.Change, row.WriteChange);
+            if (row.WrittenBy is { } writer)
+                ShareOf(writer).Add(writer, DataOperation.Change, row.WriteChange);
         foreach (var (queue, item) in _items)
-            ShareOf(queue).Add(queue, (DataOperation)QueueOperation.Add, w =>
-            {
-                w.Byte((byte)QueuePart.Items);
-                w.Int64(0);
-                w.Sized(item);
-            });
+            ShareOf(queue)
+                .Add(queue, (DataOperation)QueueOperation.Add, w =>
+                {
+                    w.Byte((byte)QueuePart.Items);
+                    w.Int64(0);
+                    w.Sized(item);
+                });
     }
 
     /// <summary>
@@ -95,7 +109,8 @@ internal sealed partial class ConnectedTransaction
         foreach (var (view, row) in _fences)
         {
             var share = ShareOf(view);
-            if (!share.Parts.Exists(view.HasFenceOf)) share.Add(view, DataOperation.Change, row.WriteKey);
+            if (!share.Parts.Exists(view.HasFenceOf))
+                share.Add(view, DataOperation.Change, row.WriteKey);
         }
     }
 

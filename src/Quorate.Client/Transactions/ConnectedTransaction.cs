@@ -15,6 +15,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
     private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
+
     /// <summary>For each removed item of a set or multimap, the search for its older encodings, which runs before the commit.</summary>
     private readonly List<Func<CancellationToken, Task>> _itemRemovals = [];
 
@@ -39,10 +40,14 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     }
 
     public override async Task<Entry<TKey, TValue>?> GetAsync<TKey, TValue>(
-        QuorateMap<TKey, TValue> map, TKey key, CancellationToken cancellationToken = default)
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
     {
         var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
-        if (mine.FindKey(key) is not { } bytes) return null; // outside the view's range
+        if (mine.FindKey(key) is not { } bytes)
+            return null; // outside the view's range
         var (version, value) = await ReadAsync(mine.Rows, bytes, cancellationToken).ConfigureAwait(false);
         return value is null ? null : new(key, client.Values.Read<TValue, TKey>(value, mine.Rows, "key", key).Value, version);
     }
@@ -54,14 +59,21 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         await SumAsync(RowsOf(counter), [], cancellationToken).ConfigureAwait(false);
 
     public override async Task<long> GetAsync<TKey>(
-        QuorateCounterMap<TKey> counters, TKey key, CancellationToken cancellationToken = default)
+        QuorateCounterMap<TKey> counters,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
     {
         var mine = Unwrap<ConnectedCounterMap<TKey>>(counters, c => c.Rows);
         return await SumAsync(mine.Rows, mine.Keys.BytesOf(key), cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task<bool> ContainsAsync<TKey, TValue>(
-        QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value, CancellationToken cancellationToken = default)
+        QuorateMultimap<TKey, TValue> multimap,
+        TKey key,
+        TValue value,
+        CancellationToken cancellationToken = default
+    )
     {
         var (ofKey, _, pair) = Unwrap<ConnectedMultimap<TKey, TValue>>(multimap, m => m.Rows).Locate(key, value);
         return (await ReadAsync(ofKey, pair, cancellationToken).ConfigureAwait(false)).Value is not null;
@@ -90,7 +102,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     public override void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key)
     {
         var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
-        if (mine.FindKey(key) is { } bytes) Change(mine.Rows, bytes, row => row.Remove(mine.Rows));
+        if (mine.FindKey(key) is { } bytes)
+            Change(mine.Rows, bytes, row => row.Remove(mine.Rows));
     }
 
     public override void Remove<TKey>(QuorateCounterMap<TKey> counters, TKey key)
@@ -147,7 +160,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         }
     }
 
-    private void SetEntry<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, long ttlMillis) where TKey : notnull
+    private void SetEntry<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, long ttlMillis)
+        where TKey : notnull
     {
         var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
         byte[] bytes = mine.FindKey(key)
@@ -159,22 +173,32 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     private async Task<long> SumAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
     {
         await ReadAsync(rows, key, cancellationToken).ConfigureAwait(false);
-        lock (_gate) return RowOf(rows, key).Sum();
+        lock (_gate)
+            return RowOf(rows, key).Sum();
     }
 
     private void RemoveItem<T>(ItemFormat<T> items, DataRows rows, KeyRange range, byte[] key) => Change(rows, key, row =>
-    {
-        row.Remove(rows);
-        if (items.HasOlderEncodings) _itemRemovals.Add(token => RemoveOlderAsync(items, rows, range, key, row, token));
-    });
+        {
+            row.Remove(rows);
+            if (items.HasOlderEncodings)
+                _itemRemovals.Add(token => RemoveOlderAsync(items, rows, range, key, row, token));
+        });
 
     /// <summary>Also removes the older encodings of an item that the transaction removes, if today's encoding is not stored.</summary>
     private async Task RemoveOlderAsync<T>(
-        ItemFormat<T> items, DataRows rows, KeyRange range, byte[] key, TransactedRow row, CancellationToken cancellationToken)
+        ItemFormat<T> items,
+        DataRows rows,
+        KeyRange range,
+        byte[] key,
+        TransactedRow row,
+        CancellationToken cancellationToken
+    )
     {
-        if (row.Value is not null || row.ReadVersion != 0) return; // it was added again, or is known to be stored
+        if (row.Value is not null || row.ReadVersion != 0)
+            return; // it was added again, or is known to be stored
         foreach (byte[] older in await items.FindOlderIfMissingAsync(rows, range, key, cancellationToken).ConfigureAwait(false))
-            lock (_gate) RowOf(rows, older).Remove(rows);
+            lock (_gate)
+                RowOf(rows, older).Remove(rows);
     }
 
     private DataRows RowsOf(QuorateCounter counter) => Unwrap<ConnectedCounter>(counter, c => c.Rows).Rows;
@@ -186,7 +210,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     }
 
     /// <summary>Casts a primitive to its implementation, and checks that it belongs to this client.</summary>
-    private TMine Unwrap<TMine>(object primitive, Func<TMine, DataRows> rowsOf) where TMine : class
+    private TMine Unwrap<TMine>(object primitive, Func<TMine, DataRows> rowsOf)
+        where TMine : class
     {
         ArgumentNullException.ThrowIfNull(primitive);
         return primitive is TMine mine && rowsOf(mine).Client.IsOf(client) ? mine : throw ForeignPrimitive(primitive);
@@ -197,7 +222,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     private async ValueTask<(long Version, byte[]? Value)> ReadAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
     {
-        if (TryRead(rows, key, out var known)) return known;
+        if (TryRead(rows, key, out var known))
+            return known;
         var call = rows.Begin();
         call.Generation = _generation;
         call.Get(key);
@@ -214,7 +240,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         var r = new ByteReader(call.Bytes.Written);
         long version = exists ? r.Int64() : 0;
         byte[]? value = exists ? r.Sized().ToArray() : null;
-        if (r.Failed) throw rows.Unreadable();
+        if (r.Failed)
+            throw rows.Unreadable();
         call.Recycle();
         lock (_gate)
         {
@@ -232,7 +259,8 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
             ThrowIfEnded();
             var row = RowOf(rows, key);
             known = (row.Version, row.Value);
-            if (row.IsKnown) KeepFence(rows, row);
+            if (row.IsKnown)
+                KeepFence(rows, row);
             return row.IsKnown;
         }
     }
@@ -251,13 +279,15 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     /// <summary>Records a view's fence for the commit. The row itself remembers only its first reader and its last writer.</summary>
     private void KeepFence(DataRows view, TransactedRow row)
     {
-        if (view.IsFenced && !_fences.Exists(f => f.View.SharesMarksWith(view) && f.View.HasFenceOf(view))) _fences.Add((view, row));
+        if (view.IsFenced && !_fences.Exists(f => f.View.SharesMarksWith(view) && f.View.HasFenceOf(view)))
+            _fences.Add((view, row));
     }
 
     private TransactedRow RowOf(DataRows rows, byte[] key)
     {
         var name = new RowName(rows.Client, rows.Kind, rows.Name, Convert.ToHexString(key));
-        if (_byName.TryGetValue(name, out var row)) return row;
+        if (_byName.TryGetValue(name, out var row))
+            return row;
         _byName.Add(name, row = new TransactedRow(key));
         _rows.Add(row);
         return row;
@@ -265,6 +295,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     private void ThrowIfEnded()
     {
-        if (_hasEnded) throw new InvalidOperationException("The transaction has ended. Do not use it after its callback returns.");
+        if (_hasEnded)
+            throw new InvalidOperationException("The transaction has ended. Do not use it after its callback returns.");
     }
 }

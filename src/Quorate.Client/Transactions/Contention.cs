@@ -41,12 +41,15 @@ internal sealed class Contention(ReservationGate gate)
         Conflicts++;
         if (isBusy && (Ticket != 0 || _cannotReserve))
             await Task.Delay(Random.Shared.Next(PauseLimit(Conflicts)) + 1, cancellationToken).ConfigureAwait(false);
-        if (_cannotReserve || (Conflicts == 1 && !isBusy)) return;
-        if (_ticketAttempts == AttemptsPerTicket) Release();
+        if (_cannotReserve || (Conflicts == 1 && !isBusy))
+            return;
+        if (_ticketAttempts == AttemptsPerTicket)
+            Release();
         _ticketAttempts++;
         _rows ??= [];
         foreach (var (name, row) in rows)
-            if (row.UsedBy is not null && _rows.Count < TransactionLog.MaxReservedRows) _rows.TryAdd(name, row);
+            if (row.UsedBy is not null && _rows.Count < TransactionLog.MaxReservedRows)
+                _rows.TryAdd(name, row);
         try
         {
             // A transaction that has a ticket must not wait at the gate for a younger one, which waits for its reservations.
@@ -75,7 +78,8 @@ internal sealed class Contention(ReservationGate gate)
     private async Task ReserveAsync(IEnumerable<TransactedRow> rows, CancellationToken cancellationToken)
     {
         var shares = new List<TransactionShare>();
-        foreach (var row in rows) TransactionShare.Of(row.UsedBy!, shares).Add(row.UsedBy!, DataOperation.Change, row.WriteKey);
+        foreach (var row in rows)
+            TransactionShare.Of(row.UsedBy!, shares).Add(row.UsedBy!, DataOperation.Change, row.WriteKey);
         _reserved = shares.Count < 2 ? shares : await TransactionShare.JoinAsync(shares, cancellationToken).ConfigureAwait(false);
         bool isFirst = false;
         if (Ticket == 0 && _reserved.Count > 0)
@@ -87,12 +91,16 @@ internal sealed class Contention(ReservationGate gate)
     /// <summary>The first command queues the transaction, and the second one waits at the member.</summary>
     private static async Task WaitForTurnAsync(TransactionShare share, long ticket, CancellationToken cancellationToken)
     {
-        for (bool isFirst = false; !isFirst;)
+        for (bool isFirst = false; !isFirst; )
             (isFirst, _) = await SendAsync(share, TransactionOperation.Reserve, ticket, cancellationToken).ConfigureAwait(false);
     }
 
     private static async Task<(bool IsDone, long Ticket)> SendAsync(
-        TransactionShare share, TransactionOperation operation, long ticket, CancellationToken cancellationToken)
+        TransactionShare share,
+        TransactionOperation operation,
+        long ticket,
+        CancellationToken cancellationToken
+    )
     {
         var call = share.Begin();
         share.WriteParts(call.Arguments);

@@ -21,7 +21,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     private readonly Lock _gate = new();
     private readonly List<TransactionId> _finished = [];
     private Task<long>? _session;
-    private long _number, _newest;
+    private long _number,
+        _newest;
     private bool _isSettling;
 
     /// <summary>
@@ -29,8 +30,12 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     /// generation in which the callback ran may decide. Returns Done, No if a row that was read has changed, or Busy for other conflicts.
     /// </summary>
     public async Task<AnswerCode> RunAsync(
-        IReadOnlyList<TransactionShare> shares, TransactionName? name, int generation, Contention contention,
-        CancellationToken cancellationToken)
+        IReadOnlyList<TransactionShare> shares,
+        TransactionName? name,
+        int generation,
+        Contention contention,
+        CancellationToken cancellationToken
+    )
     {
         var known = name ?? Next(await BeginAsync(cancellationToken).ConfigureAwait(false));
         var (id, ticket) = (known.Id, contention.Ticket);
@@ -39,8 +44,11 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         AnswerCode code;
         try
         {
-            code = await contention.Order.PrepareAsync(Array.ConvertAll(others, static s => s.Partition), contention.Conflicts,
-                (index, waits) => PrepareAsync(others[index], id, ticket, waits, cancellationToken)).ConfigureAwait(false);
+            code = await contention
+                .Order.PrepareAsync(Array.ConvertAll(others, static s => s.Partition), contention.Conflicts, (index, waits) =>
+                    PrepareAsync(others[index], id, ticket, waits, cancellationToken)
+                )
+                .ConfigureAwait(false);
         }
         catch
         {
@@ -54,7 +62,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
         var end = DecideAsync(inRoot, others, known, ticket, generation, isAsked: name is not null);
         Observe(end);
-        return await Deadline.RunAsync(client.OperationTimeout, end.WaitAsync, () => throw Unknown(known), cancellationToken)
+        return await Deadline
+            .RunAsync(client.OperationTimeout, end.WaitAsync, () => throw Unknown(known), cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -62,19 +71,20 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     public async Task<TransactionName> NameAsync()
     {
         Task<long> session;
-        lock (_gate) session = _session = SendBeginAsync();
+        lock (_gate)
+            session = _session = SendBeginAsync();
         return Next(await session.ConfigureAwait(false));
     }
 
-    private TransactionName Next(long session) =>
-        new(new(session, Interlocked.Increment(ref _number)), Interlocked.Read(ref _newest));
+    private TransactionName Next(long session) => new(new(session, Interlocked.Increment(ref _number)), Interlocked.Read(ref _newest));
 
     /// <summary>Gets the root session that decides. The members must know it before anything is prepared.</summary>
     private Task<long> BeginAsync(CancellationToken cancellationToken)
     {
         lock (_gate)
         {
-            if (_session is null or { IsFaulted: true } or { IsCanceled: true }) _session = SendBeginAsync();
+            if (_session is null or { IsFaulted: true } or { IsCanceled: true })
+                _session = SendBeginAsync();
             return _session.WaitAsync(cancellationToken);
         }
     }
@@ -90,7 +100,11 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
 
     /// <summary>Sends a command that precedes the decision. If its answer is lost, the transaction has certainly not happened.</summary>
     private static async Task<bool> StartUndecidedAsync(
-        DataCall call, TransactionOperation operation, string verb, CancellationToken cancellationToken)
+        DataCall call,
+        TransactionOperation operation,
+        string verb,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -100,14 +114,16 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         {
             throw new QuorateUnavailableException(
                 $"The transaction was not committed: the members did not answer its {verb} request. Nothing was written; run it again.",
-                lost);
+                lost
+            );
         }
     }
 
     /// <summary>Records the root's version, which every later decision exceeds, and recycles the call.</summary>
     private void RecordVersion(DataCall call)
     {
-        lock (_gate) _newest = Math.Max(_newest, call.Version);
+        lock (_gate)
+            _newest = Math.Max(_newest, call.Version);
         call.Recycle();
     }
 
@@ -118,7 +134,12 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     }
 
     private static async Task<AnswerCode> PrepareAsync(
-        TransactionShare share, TransactionId id, long ticket, bool waits, CancellationToken cancellationToken)
+        TransactionShare share,
+        TransactionId id,
+        long ticket,
+        bool waits,
+        CancellationToken cancellationToken
+    )
     {
         var call = share.Begin();
         id.Write(call.Arguments);
@@ -132,7 +153,13 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
 
     /// <summary>Requests the decision, which cannot be withdrawn. A caller that cancels does not learn the outcome.</summary>
     private async Task<AnswerCode> DecideAsync(
-        TransactionShare? inRoot, TransactionShare[] others, TransactionName name, long ticket, int generation, bool isAsked)
+        TransactionShare? inRoot,
+        TransactionShare[] others,
+        TransactionName name,
+        long ticket,
+        int generation,
+        bool isAsked
+    )
     {
         var id = name.Id;
         AnswerCode code;
@@ -154,7 +181,13 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     }
 
     private async Task<AnswerCode> SendDecideAsync(
-        TransactionShare? inRoot, TransactionShare[] others, TransactionId id, long ticket, int generation, bool isAsked)
+        TransactionShare? inRoot,
+        TransactionShare[] others,
+        TransactionId id,
+        long ticket,
+        int generation,
+        bool isAsked
+    )
     {
         var call = BeginRootCall();
         (call.Generation, call.Timeout) = (generation, null);
@@ -162,27 +195,38 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         id.Write(call.Arguments);
         call.Arguments.Bool(isAsked);
         call.Arguments.Int32(others.Length);
-        foreach (var share in others) call.Arguments.Int32(share.Partition);
-        if (inRoot is null) call.Arguments.Int32(0);
-        else inRoot.Write(call.Arguments, ticket);
+        foreach (var share in others)
+            call.Arguments.Int32(share.Partition);
+        if (inRoot is null)
+            call.Arguments.Int32(0);
+        else
+            inRoot.Write(call.Arguments, ticket);
         bool isDone = await call.Start((DataOperation)TransactionOperation.Decide, "decide", default).ConfigureAwait(false);
         bool isOver = !isDone && new ByteReader(call.Bytes.Written).Int32() < 0;
-        var code = isOver || inRoot is null ? isDone ? AnswerCode.Done : AnswerCode.Busy : inRoot.ReadResult(isDone, call.Bytes.Written);
+        var code =
+            isOver || inRoot is null
+                ? isDone
+                    ? AnswerCode.Done
+                    : AnswerCode.Busy
+                : inRoot.ReadResult(isDone, call.Bytes.Written);
         RecordVersion(call);
         if (isOver)
-            lock (_gate) _session = null; // the client may have a new session by now
+            lock (_gate)
+                _session = null; // the client may have a new session by now
         return code;
     }
 
     /// <summary>Queries the outcome after the deciding session was lost. No other session can decide, so the answer is final.</summary>
     private async Task<AnswerCode> QueryLostOutcomeAsync(TransactionName name, int generation)
     {
-        lock (_gate) _session = null;
+        lock (_gate)
+            _session = null;
         using var known = new CancellationTokenSource(s_outcomeTimeout);
         try
         {
             return await QueryOutcomeAsync(name, generation, known.Token).ConfigureAwait(false) is not { } commits ? throw Unknown(name)
-                : commits ? AnswerCode.Done : AnswerCode.Busy;
+                : commits ? AnswerCode.Done
+                : AnswerCode.Busy;
         }
         catch (Exception silent)
             when (silent is OperationCanceledException or QuorateClusterReplacedException or QuorateNotAllowedException)
@@ -191,12 +235,15 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         }
     }
 
-    private static QuorateOutcomeUnknownException Unknown(TransactionName name, Exception? cause = null) => new(
-        $"The outcome of the transaction {name} is unknown: it took effect completely or not at all. "
-        + "Call GetOutcomeAsync before you retry.", cause)
-    {
-        TransactionId = name.ToString(),
-    };
+    private static QuorateOutcomeUnknownException Unknown(TransactionName name, Exception? cause = null) =>
+        new(
+            $"The outcome of the transaction {name} is unknown: it took effect completely or not at all. "
+                + "Call GetOutcomeAsync before you retry.",
+            cause
+        )
+        {
+            TransactionId = name.ToString(),
+        };
 
     /// <summary>Returns whether the transaction committed, or null if that is no longer recorded. It aborts an undecided one.</summary>
     public async Task<bool?> QueryOutcomeAsync(TransactionName name, int generation, CancellationToken cancellationToken)
@@ -226,19 +273,22 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     {
         var finishing = Task.WhenAll(shares.Select(s => FinishAsync(s, id, commits)).ToArray());
         Observe(TrackAsync(finishing));
-        if (commits) Observe(SettleAsync(finishing, id));
+        if (commits)
+            Observe(SettleAsync(finishing, id));
     }
 
     private async Task TrackAsync(Task finishing)
     {
-        lock (_gate) _finishing.Add(finishing);
+        lock (_gate)
+            _finishing.Add(finishing);
         try
         {
             await finishing.ConfigureAwait(false);
         }
         finally
         {
-            lock (_gate) _finishing.Remove(finishing);
+            lock (_gate)
+                _finishing.Remove(finishing);
         }
     }
 
@@ -249,7 +299,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     public async Task DrainAsync()
     {
         Task all;
-        lock (_gate) all = Task.WhenAll(_finishing);
+        lock (_gate)
+            all = Task.WhenAll(_finishing);
         Observe(all);
         await all.WaitAsync(s_drain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -268,11 +319,13 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     /// <summary>Lets the root forget a transaction that all partitions finished. Ids are batched while a request is in flight.</summary>
     private async Task SettleAsync(Task<bool[]> finishing, TransactionId id)
     {
-        if ((await finishing.ConfigureAwait(false)).Contains(false)) return; // the members finish and settle this one
+        if ((await finishing.ConfigureAwait(false)).Contains(false))
+            return; // the members finish and settle this one
         lock (_gate)
         {
             _finished.Add(id);
-            if (_isSettling) return;
+            if (_isSettling)
+                return;
             _isSettling = true;
         }
         try
@@ -281,14 +334,16 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
             {
                 var call = BeginRootCall();
                 call.Arguments.Int32(over.Length);
-                foreach (var one in over) one.Write(call.Arguments);
+                foreach (var one in over)
+                    one.Write(call.Arguments);
                 await call.Start((DataOperation)TransactionOperation.Settle, "settle", default).ConfigureAwait(false);
                 call.Recycle();
             }
         }
         catch
         {
-            lock (_gate) _isSettling = false;
+            lock (_gate)
+                _isSettling = false;
             throw;
         }
     }
@@ -305,6 +360,11 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     }
 
     /// <summary>Observes the exception of a background task. The members complete whatever fails here (transactions.md §4).</summary>
-    internal static void Observe(Task task) => task.ContinueWith(
-        static failed => _ = failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+    internal static void Observe(Task task) =>
+        task.ContinueWith(
+            static failed => _ = failed.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted,
+            TaskScheduler.Default
+        );
 }

@@ -25,20 +25,31 @@ internal sealed class PrepareOrder(Func<long> clock)
     public async Task<AnswerCode> PrepareAsync(int[] partitions, int conflicts, Func<int, bool, Task<AnswerCode>> prepare)
     {
         List<int> left = [.. Enumerable.Range(0, partitions.Length)];
-        int[] inTurn = conflicts < ConflictsBeforeWaiting ? []
-            : [.. left.Where(i => partitions.Length <= FewPartitions || _contended.Contains(partitions[i])).OrderBy(i => partitions[i])];
+        int[] inTurn =
+            conflicts < ConflictsBeforeWaiting
+                ? []
+                :
+                [
+                    .. left.Where(i => partitions.Length <= FewPartitions || _contended.Contains(partitions[i]))
+                        .OrderBy(i => partitions[i]),
+                ];
         long? lockedAt = null;
         foreach (int index in inTurn)
         {
             var code = await prepare(index, true).ConfigureAwait(false);
-            if (code != AnswerCode.Done) return code;
+            if (code != AnswerCode.Done)
+                return code;
             left.Remove(index);
             lockedAt ??= clock();
-            if (clock() - lockedAt >= InTurnMicros) break;
+            if (clock() - lockedAt >= InTurnMicros)
+                break;
         }
         var codes = await Task.WhenAll(left.ConvertAll(index => prepare(index, false))).ConfigureAwait(false);
         for (int i = 0; i < codes.Length; i++)
-            if (codes[i] == AnswerCode.Busy) _contended.Add(partitions[left[i]]);
-        return codes.Contains(AnswerCode.No) ? AnswerCode.No : codes.Contains(AnswerCode.Busy) ? AnswerCode.Busy : AnswerCode.Done;
+            if (codes[i] == AnswerCode.Busy)
+                _contended.Add(partitions[left[i]]);
+        return codes.Contains(AnswerCode.No) ? AnswerCode.No
+            : codes.Contains(AnswerCode.Busy) ? AnswerCode.Busy
+            : AnswerCode.Done;
     }
 }

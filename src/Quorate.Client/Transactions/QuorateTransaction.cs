@@ -22,8 +22,11 @@ public abstract class QuorateTransaction
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The entry, or <see langword="null"/> if the key does not exist.</returns>
     public virtual Task<Entry<TKey, TValue>?> GetAsync<TKey, TValue>(
-        QuorateMap<TKey, TValue> map, TKey key, CancellationToken cancellationToken = default) where TKey : notnull =>
-        throw new NotSupportedException();
+        QuorateMap<TKey, TValue> map,
+        TKey key,
+        CancellationToken cancellationToken = default
+    )
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Reads a variable.</summary>
     /// <param name="variable">The variable.</param>
@@ -54,7 +57,11 @@ public abstract class QuorateTransaction
     /// <param name="value">The value.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<bool> ContainsAsync<TKey, TValue>(
-        QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value, CancellationToken cancellationToken = default)
+        QuorateMultimap<TKey, TValue> multimap,
+        TKey key,
+        TValue value,
+        CancellationToken cancellationToken = default
+    )
         where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Determines whether a set contains an item.</summary>
@@ -68,23 +75,23 @@ public abstract class QuorateTransaction
     /// <param name="map">The map.</param>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
-    public virtual void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Adds or replaces an entry of a map when the transaction commits, and sets its time to live.</summary>
     /// <param name="map">The map.</param>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
     /// <param name="timeToLive">The time after the commit at which the entry is removed. It must be positive.</param>
-    public virtual void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, TimeSpan timeToLive) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, TimeSpan timeToLive)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Sets a counter of a counter map when the transaction commits.</summary>
     /// <param name="counters">The counter map.</param>
     /// <param name="key">The key of the counter.</param>
     /// <param name="value">The new value.</param>
-    public virtual void Set<TKey>(QuorateCounterMap<TKey> counters, TKey key, long value) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Set<TKey>(QuorateCounterMap<TKey> counters, TKey key, long value)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Sets a variable when the transaction commits.</summary>
     /// <param name="variable">The variable.</param>
@@ -94,37 +101,40 @@ public abstract class QuorateTransaction
     /// <summary>Removes an entry of a map when the transaction commits. A missing entry is ignored.</summary>
     /// <param name="map">The map.</param>
     /// <param name="key">The key of the entry.</param>
-    public virtual void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Remove<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Removes a counter of a counter map when the transaction commits. A missing key is ignored.</summary>
     /// <param name="counters">The counter map.</param>
     /// <param name="key">The key of the counter.</param>
-    public virtual void Remove<TKey>(QuorateCounterMap<TKey> counters, TKey key) where TKey : notnull => throw new NotSupportedException();
+    public virtual void Remove<TKey>(QuorateCounterMap<TKey> counters, TKey key)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Removes a value from a key of a multimap when the transaction commits. A missing value is ignored.</summary>
     /// <param name="multimap">The multimap.</param>
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>
-    public virtual void Remove<TKey, TValue>(QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Remove<TKey, TValue>(QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>Removes an item from a set when the transaction commits.</summary>
     /// <param name="set">The set.</param>
     /// <param name="item">The item.</param>
-    public virtual void Remove<T>(QuorateSet<T> set, T item) where T : notnull => throw new NotSupportedException();
+    public virtual void Remove<T>(QuorateSet<T> set, T item)
+        where T : notnull => throw new NotSupportedException();
 
     /// <summary>Adds an item to a set when the transaction commits.</summary>
     /// <param name="set">The set.</param>
     /// <param name="item">The item.</param>
-    public virtual void Add<T>(QuorateSet<T> set, T item) where T : notnull => throw new NotSupportedException();
+    public virtual void Add<T>(QuorateSet<T> set, T item)
+        where T : notnull => throw new NotSupportedException();
 
     /// <summary>Adds a value under a key of a multimap when the transaction commits.</summary>
     /// <param name="multimap">The multimap.</param>
     /// <param name="key">The key.</param>
     /// <param name="value">The value.</param>
-    public virtual void Add<TKey, TValue>(QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Add<TKey, TValue>(QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>
     /// Adds to a counter of a counter map when the transaction commits. Concurrent additions cause a conflict only if this transaction has
@@ -134,8 +144,8 @@ public abstract class QuorateTransaction
     /// <param name="key">The key of the counter.</param>
     /// <param name="amount">The amount to add, which may be negative.</param>
     /// <exception cref="OverflowException">The sum of what this transaction has set and added does not fit in 64 bits.</exception>
-    public virtual void Add<TKey>(QuorateCounterMap<TKey> counters, TKey key, long amount) where TKey : notnull =>
-        throw new NotSupportedException();
+    public virtual void Add<TKey>(QuorateCounterMap<TKey> counters, TKey key, long amount)
+        where TKey : notnull => throw new NotSupportedException();
 
     /// <summary>
     /// Adds to a counter when the transaction commits. Concurrent additions cause a conflict only if this transaction has read the counter.

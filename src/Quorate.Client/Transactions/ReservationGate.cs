@@ -48,7 +48,8 @@ internal sealed class ReservationGate
         }
         finally
         {
-            foreach (var gate in held) gate.Release();
+            foreach (var gate in held)
+                gate.Release();
         }
     }
 

@@ -42,8 +42,10 @@ internal sealed class TransactedRow(byte[] key)
     /// <summary>Replaces the row's views by views of its partition (keys.md §7).</summary>
     public async ValueTask PlaceAsync(CancellationToken cancellationToken)
     {
-        if (ReadBy is { } reader) ReadBy = await PlaceAsync(reader, cancellationToken).ConfigureAwait(false);
-        if (WrittenBy is { } writer) WrittenBy = await PlaceAsync(writer, cancellationToken).ConfigureAwait(false);
+        if (ReadBy is { } reader)
+            ReadBy = await PlaceAsync(reader, cancellationToken).ConfigureAwait(false);
+        if (WrittenBy is { } writer)
+            WrittenBy = await PlaceAsync(writer, cancellationToken).ConfigureAwait(false);
     }
 
     public ValueTask<DataRows> PlaceAsync(DataRows view, CancellationToken cancellationToken) => view.PlaceAsync(key, cancellationToken);
@@ -51,13 +53,15 @@ internal sealed class TransactedRow(byte[] key)
     /// <summary>Records a read. Of two concurrent reads, the first one counts.</summary>
     public void Read(DataRows by, long version, byte[]? value)
     {
-        if (!IsKnown) (ReadBy, ReadVersion, Value) = (by, version, value);
+        if (!IsKnown)
+            (ReadBy, ReadVersion, Value) = (by, version, value);
     }
 
     public void Set(DataRows by, byte[] value, KeyFamily family = default, long ttlMillis = DataChange.KeepTtl)
     {
         (WrittenBy, Action, Value, Family, Added) = (by, DataAction.Set, value, family, 0);
-        if (ttlMillis != DataChange.KeepTtl) TtlMillis = ttlMillis;
+        if (ttlMillis != DataChange.KeepTtl)
+            TtlMillis = ttlMillis;
     }
 
     public void SetNumber(DataRows by, long number, KeyFamily family) => Set(by, BytesOf(number), family);
@@ -71,8 +75,10 @@ internal sealed class TransactedRow(byte[] key)
         long before = isReplaced ? Sum() : Added;
         if (Overflows(before, amount))
             throw new OverflowException($"Cannot add {amount} to {by}: the sum of this transaction's additions does not fit in 64 bits.");
-        if (isReplaced) SetNumber(by, before + amount, family);
-        else (WrittenBy, Action, Added, Family) = (by, DataAction.Add, before + amount, family);
+        if (isReplaced)
+            SetNumber(by, before + amount, family);
+        else
+            (WrittenBy, Action, Added, Family) = (by, DataAction.Add, before + amount, family);
     }
 
     /// <summary>Gets the value of a counter that was read, including this transaction's additions.</summary>
@@ -95,18 +101,31 @@ internal sealed class TransactedRow(byte[] key)
     }
 
     /// <summary>Writes the arguments of a part that checks that the row is unchanged since it was read.</summary>
-    public void WriteCheck(ByteWriter into) => ReadBy!.WriteChange(new DataChange
-    {
-        Action = DataAction.Check, Condition = ReadVersion == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion, Version = ReadVersion,
-        Key = key,
-    }, into);
+    public void WriteCheck(ByteWriter into) =>
+        ReadBy!.WriteChange(
+            new DataChange
+            {
+                Action = DataAction.Check,
+                Condition = ReadVersion == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion,
+                Version = ReadVersion,
+                Key = key,
+            },
+            into
+        );
 
     /// <summary>Writes the arguments of a part that only names the row.</summary>
     public void WriteKey(ByteWriter into) => UsedBy!.WriteChange(new DataChange { Action = DataAction.Check, Key = key }, into);
 
-    public void WriteChange(ByteWriter into) => WrittenBy!.WriteChange(new DataChange
-    {
-        Action = Action, Version = Family.Code, Key = key, Value = Action == DataAction.Add ? BytesOf(Added) : Value,
-        TtlMillis = Action == DataAction.Set ? TtlMillis : 0,
-    }, into);
+    public void WriteChange(ByteWriter into) =>
+        WrittenBy!.WriteChange(
+            new DataChange
+            {
+                Action = Action,
+                Version = Family.Code,
+                Key = key,
+                Value = Action == DataAction.Add ? BytesOf(Added) : Value,
+                TtlMillis = Action == DataAction.Set ? TtlMillis : 0,
+            },
+            into
+        );
 }

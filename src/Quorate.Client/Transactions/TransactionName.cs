@@ -11,8 +11,12 @@ internal readonly record struct TransactionName(TransactionId Id, long Since)
     public static TransactionName Parse(string text)
     {
         string[] parts = text.Split('-');
-        return parts.Length == 3 && TryRead(parts[0], out long session) && TryRead(parts[1], out long number)
-            && TryRead(parts[2], out long since) ? new(new(session, number), since)
+        return
+            parts.Length == 3
+            && TryRead(parts[0], out long session)
+            && TryRead(parts[1], out long number)
+            && TryRead(parts[2], out long since)
+            ? new(new(session, number), since)
             : throw new ArgumentException($"\"{text}\" is not an id from QuorateTransaction.GetIdAsync.", nameof(text));
     }
 

@@ -17,15 +17,19 @@ internal sealed class TransactionShare(PartitionClient client)
 
     /// <summary>Merges the shares of slots that are in the same partition. It may first have to ask the root for their routes.</summary>
     public static async Task<IReadOnlyList<TransactionShare>> JoinAsync(
-        IReadOnlyList<TransactionShare> shares, CancellationToken cancellationToken)
+        IReadOnlyList<TransactionShare> shares,
+        CancellationToken cancellationToken
+    )
     {
         var joined = new List<TransactionShare>();
         foreach (var share in shares)
         {
             if (share.Client.Session is not { HasEnded: false })
                 await ConnectWait.WaitAsync(share.Client, cancellationToken).ConfigureAwait(false);
-            if (joined.Find(j => j.Client.Session == share.Client.Session) is { } same) same.Add(share);
-            else joined.Add(share);
+            if (joined.Find(j => j.Client.Session == share.Client.Session) is { } same)
+                same.Add(share);
+            else
+                joined.Add(share);
         }
         return joined;
     }
@@ -34,7 +38,8 @@ internal sealed class TransactionShare(PartitionClient client)
     public static TransactionShare Of(DataRows rows, List<TransactionShare> shares)
     {
         var share = shares.Find(s => s.Client == rows.Client);
-        if (share is null) shares.Add(share = new TransactionShare(rows.Client));
+        if (share is null)
+            shares.Add(share = new TransactionShare(rows.Client));
         return share;
     }
 
@@ -49,8 +54,13 @@ internal sealed class TransactionShare(PartitionClient client)
         var own = new ByteWriter();
         rows.WriteFence(own);
         arguments(own);
-        new TransactionPart { Kind = rows.Kind, Name = rows.NameBytes, Operation = (byte)operation,
-            Arguments = own.Written }.Write(Arguments);
+        new TransactionPart
+        {
+            Kind = rows.Kind,
+            Name = rows.NameBytes,
+            Operation = (byte)operation,
+            Arguments = own.Written,
+        }.Write(Arguments);
         Parts.Add(rows);
     }
 
@@ -58,7 +68,8 @@ internal sealed class TransactionShare(PartitionClient client)
     public void Write(ByteWriter into, long ticket)
     {
         WriteParts(into);
-        if (ticket != 0) into.Int64(ticket);
+        if (ticket != 0)
+            into.Int64(ticket);
     }
 
     public void WriteParts(ByteWriter into)
@@ -78,11 +89,13 @@ internal sealed class TransactionShare(PartitionClient client)
     /// <summary>Returns Done, No if a row that was read has changed, or Busy if another transaction locked it. Otherwise throws.</summary>
     public AnswerCode ReadResult(bool isDone, ReadOnlySpan<byte> answer)
     {
-        if (isDone) return AnswerCode.Done;
+        if (isDone)
+            return AnswerCode.Done;
         var r = new ByteReader(answer);
         int part = r.Int32();
         var code = (AnswerCode)r.Byte();
-        if (code is AnswerCode.No or AnswerCode.Busy) return code;
+        if (code is AnswerCode.No or AnswerCode.Busy)
+            return code;
         throw (uint)part < (uint)Parts.Count ? Parts[part].Refusal(code, "") : Parts[0].Unreadable();
     }
 }

@@ -15,8 +15,10 @@ internal sealed class CollectionOwnership
     /// <returns>The collection, or <see langword="null"/> if it may be shared.</returns>
     public object? IfUnshared(object? collection)
     {
-        if (collection is null) return null;
-        if (Interlocked.CompareExchange(ref _first, collection, null) is { } first) return first == collection ? null : collection;
+        if (collection is null)
+            return null;
+        if (Interlocked.CompareExchange(ref _first, collection, null) is { } first)
+            return first == collection ? null : collection;
         Interlocked.Increment(ref s_firstUses);
         return null;
     }

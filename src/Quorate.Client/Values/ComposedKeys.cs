@@ -43,7 +43,11 @@ internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily famil
 
     private static readonly Type[] s_tuples =
     [
-        typeof(ValueTuple<,>), typeof(ValueTuple<,,>), typeof(ValueTuple<,,,>), typeof(ValueTuple<,,,,>), typeof(ValueTuple<,,,,,>),
+        typeof(ValueTuple<,>),
+        typeof(ValueTuple<,,>),
+        typeof(ValueTuple<,,,>),
+        typeof(ValueTuple<,,,,>),
+        typeof(ValueTuple<,,,,,>),
         typeof(ValueTuple<,,,,,,>),
     ];
 
@@ -52,16 +56,19 @@ internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily famil
     /// <returns>The format, or <see langword="null"/> if the type is not a tuple of key types.</returns>
     public static TupleKeys? TryCreate(Type type, Func<Type, KeyFormat?> find)
     {
-        if (!type.IsGenericType || !s_tuples.Contains(type.GetGenericTypeDefinition())) return null;
+        if (!type.IsGenericType || !s_tuples.Contains(type.GetGenericTypeDefinition()))
+            return null;
         KeyFormat[] elements = [.. type.GenericTypeArguments.Select(find).OfType<KeyFormat>()];
         KeyPart[] parts = [.. elements.SelectMany(static element => element.Family.Parts)];
         return elements.Length == type.GenericTypeArguments.Length && parts.Length <= KeyFamily.MaxParts
-            ? new(type, elements, KeyFamily.Of(parts)) : null;
+            ? new(type, elements, KeyFamily.Of(parts))
+            : null;
     }
 
     public override void WriteBoxed(object key, ByteWriter into, bool isLast)
     {
-        for (int i = 0; i < elements.Length; i++) elements[i].WriteBoxed(((ITuple)key)[i]!, into, isLast && i == elements.Length - 1);
+        for (int i = 0; i < elements.Length; i++)
+            elements[i].WriteBoxed(((ITuple)key)[i]!, into, isLast && i == elements.Length - 1);
     }
 
     [DynamicDependency(Constructors, typeof(ValueTuple<,>))]
@@ -74,7 +81,8 @@ internal sealed class TupleKeys(Type type, KeyFormat[] elements, KeyFamily famil
     public override object ReadBoxed(ref ReadOnlySpan<byte> keys, bool isLast)
     {
         object[] values = new object[elements.Length];
-        for (int i = 0; i < values.Length; i++) values[i] = elements[i].ReadBoxed(ref keys, isLast && i == values.Length - 1);
+        for (int i = 0; i < values.Length; i++)
+            values[i] = elements[i].ReadBoxed(ref keys, isLast && i == values.Length - 1);
         return Activator.CreateInstance(type, values)!;
     }
 }

@@ -20,7 +20,8 @@ internal readonly record struct Decoded<T>
     {
         get
         {
-            if (Error is not null) ExceptionDispatchInfo.Throw(Error);
+            if (Error is not null)
+                ExceptionDispatchInfo.Throw(Error);
             return _value;
         }
     }
@@ -60,12 +61,17 @@ internal static class DecodedStreams
     public static IAsyncEnumerable<T> ReadableFirst<T>(this IAsyncEnumerable<Decoded<T>> items) => ReadAsync(items);
 
     private static async IAsyncEnumerable<T> ReadAsync<T>(
-        IAsyncEnumerable<Decoded<T>> items, [EnumeratorCancellation] CancellationToken token = default)
+        IAsyncEnumerable<Decoded<T>> items,
+        [EnumeratorCancellation] CancellationToken token = default
+    )
     {
         Exception? first = null;
         await foreach (var item in items.WithCancellation(token).ConfigureAwait(false))
-            if (item.TryGet(out var value)) yield return value;
-            else first ??= item.Error;
-        if (first is not null) ExceptionDispatchInfo.Throw(first);
+            if (item.TryGet(out var value))
+                yield return value;
+            else
+                first ??= item.Error;
+        if (first is not null)
+            ExceptionDispatchInfo.Throw(first);
     }
 }

@@ -10,8 +10,10 @@ internal sealed class ItemFormat<T>(DataRows rows)
 
     public void Write(T item, ByteWriter into)
     {
-        if (_keys is not null) _keys.Write(item, into);
-        else rows.Values.Write(item, into, isItem: true);
+        if (_keys is not null)
+            _keys.Write(item, into);
+        else
+            rows.Values.Write(item, into, isItem: true);
     }
 
     public byte[] BytesOf(T item)
@@ -26,7 +28,8 @@ internal sealed class ItemFormat<T>(DataRows rows)
     /// <summary>Determines whether stored bytes are read as the item that is encoded as <paramref name="wanted"/> today.</summary>
     public bool IsOlderEncoding(ReadOnlySpan<byte> stored, byte[] wanted)
     {
-        if (Reencode(stored) is not { } present || stored.SequenceEqual(present)) return false;
+        if (Reencode(stored) is not { } present || stored.SequenceEqual(present))
+            return false;
         return present.AsSpan().SequenceEqual(wanted)
             || (rows.Values.IsJson && Reencode(stored) is { } again && JsonValues.AreSameItem(present, again, wanted));
     }
@@ -38,7 +41,8 @@ internal sealed class ItemFormat<T>(DataRows rows)
     /// <summary>Removes an item's row or, if it is missing, its older encodings. The key is the range's prefix and the item.</summary>
     public async Task<bool> RemoveAsync(DataRows view, KeyRange range, byte[] key, CancellationToken cancellationToken)
     {
-        if (await view.RemoveRowAsync(key, cancellationToken).ConfigureAwait(false)) return true;
+        if (await view.RemoveRowAsync(key, cancellationToken).ConfigureAwait(false))
+            return true;
         bool isRemoved = false;
         foreach (byte[] older in await FindOlderAsync(view, range, key, mayBeStored: false, cancellationToken).ConfigureAwait(false))
             isRemoved |= await view.RemoveRowAsync(older, cancellationToken).ConfigureAwait(false);
@@ -47,10 +51,16 @@ internal sealed class ItemFormat<T>(DataRows rows)
 
     /// <summary>Scans a range for the keys that hold an older encoding of an item after the range's prefix.</summary>
     private async Task<List<byte[]>> FindOlderAsync(
-        DataRows view, KeyRange range, byte[] key, bool mayBeStored, CancellationToken cancellationToken)
+        DataRows view,
+        KeyRange range,
+        byte[] key,
+        bool mayBeStored,
+        CancellationToken cancellationToken
+    )
     {
         var found = new List<byte[]>();
-        if (!HasOlderEncodings) return found;
+        if (!HasOlderEncodings)
+            return found;
         int prefix = range.First.Length;
         byte[] wanted = key[prefix..];
         try
@@ -58,10 +68,17 @@ internal sealed class ItemFormat<T>(DataRows rows)
             var only = new KeyRange(key, [.. key, 0], IsBackwards: false);
             if (mayBeStored && await RowPages.CountAsync(view.ForKey(key), only, "contains", cancellationToken).ConfigureAwait(false) > 0)
                 return found;
-            var older = RowPages.ReadAsync(view, range, withValues: false, "scan",
-                (stored, _, _) => IsOlderEncoding(stored[prefix..], wanted) ? stored.ToArray() : null, cancellationToken);
+            var older = RowPages.ReadAsync(
+                view,
+                range,
+                withValues: false,
+                "scan",
+                (stored, _, _) => IsOlderEncoding(stored[prefix..], wanted) ? stored.ToArray() : null,
+                cancellationToken
+            );
             await foreach (byte[]? match in older.ConfigureAwait(false))
-                if (match is not null) found.Add(match);
+                if (match is not null)
+                    found.Add(match);
             return found;
         }
         catch (QuorateNotAllowedException)

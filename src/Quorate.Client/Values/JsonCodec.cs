@@ -8,13 +8,21 @@ namespace Quorate.Client;
 internal sealed class JsonCodec(JsonSerializerOptions options)
 {
     /// <summary>One writer per thread. It is null while in use, because a converter may serialize values itself.</summary>
-    [ThreadStatic] private static Writer? t_writer;
+    [ThreadStatic]
+    private static Writer? t_writer;
 
-    private readonly JsonWriterOptions _writing = new() { Encoder = options.Encoder, MaxDepth = options.MaxDepth, SkipValidation = true };
+    private readonly JsonWriterOptions _writing = new()
+    {
+        Encoder = options.Encoder,
+        MaxDepth = options.MaxDepth,
+        SkipValidation = true,
+    };
 
     private readonly JsonReaderOptions _reading = new()
     {
-        AllowTrailingCommas = options.AllowTrailingCommas, CommentHandling = options.ReadCommentHandling, MaxDepth = options.MaxDepth,
+        AllowTrailingCommas = options.AllowTrailingCommas,
+        CommentHandling = options.ReadCommentHandling,
+        MaxDepth = options.MaxDepth,
     };
 
     public void Write<T>(T value, JsonTypeInfo<T> type, ByteWriter into)

@@ -10,13 +10,16 @@ namespace Quorate.Client;
 internal sealed class JsonContracts
 {
     private const string OnlyWithReflection = "Only called where IsReflectionEnabledByDefault, which trimming turns off.";
-    private readonly Lazy<JsonSerializerOptions> _withoutFields, _strict;
+    private readonly Lazy<JsonSerializerOptions> _withoutFields,
+        _strict;
 
     public JsonContracts(JsonSerializerOptions given)
     {
         Plain = new JsonSerializerOptions(given);
-        if (JsonSerializer.IsReflectionEnabledByDefault) AddReflection(Plain);
-        else Plain.TypeInfoResolver = JsonTypeInfoResolver.Combine(Plain.TypeInfoResolver, PlainTypes.Default);
+        if (JsonSerializer.IsReflectionEnabledByDefault)
+            AddReflection(Plain);
+        else
+            Plain.TypeInfoResolver = JsonTypeInfoResolver.Combine(Plain.TypeInfoResolver, PlainTypes.Default);
         Plain.MakeReadOnly();
         Complete = Derive(includesFields: true);
         _withoutFields = new(() => Derive(includesFields: false));
@@ -44,14 +47,16 @@ internal sealed class JsonContracts
         var options = new JsonSerializerOptions(Plain) { TypeInfoResolver = Plain.TypeInfoResolver!.WithAddedModifier(Extend) };
         options.IncludeFields |= includesFields;
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
-        foreach (var converter in converters) options.Converters.Add(converter);
+        foreach (var converter in converters)
+            options.Converters.Add(converter);
         options.MakeReadOnly();
         return options;
     }
 
     private static void Extend(JsonTypeInfo type)
     {
-        if (type.Kind != JsonTypeInfoKind.Object) return;
+        if (type.Kind != JsonTypeInfoKind.Object)
+            return;
         bool isSettable = type.Properties.All(static property => property.Get is null || property.Set is not null);
         HiddenMembers.Restore(type);
         var shadowed = ShadowedMembers.Find(type);
@@ -92,7 +97,8 @@ internal sealed class JsonContracts
             catch (EncoderFallbackException half)
             {
                 throw new NotSupportedException(
-                    $"A string has half of a surrogate pair at index {half.Index}, which JSON cannot store. Do not split surrogate pairs.");
+                    $"A string has half of a surrogate pair at index {half.Index}, which JSON cannot store. Do not split surrogate pairs."
+                );
             }
         }
     }

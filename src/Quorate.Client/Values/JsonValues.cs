@@ -10,7 +10,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss = false)
 {
-    private static readonly JsonDifference s_unordered = new(isOrdered: false), s_ordered = new(isOrdered: true);
+    private static readonly JsonDifference s_unordered = new(isOrdered: false),
+        s_ordered = new(isOrdered: true);
     private readonly JsonContracts _contracts = new(options);
     private readonly JsonCodec _codec = new(options);
     private readonly ConcurrentDictionary<Type, object> _types = new();
@@ -22,9 +23,12 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         int start = into.Length;
         try
         {
-            if (allowsLoss || type.IsScalar) _codec.Write(value, type.Complete, into);
-            else WriteInspected(value, type, into);
-            if (allowsLoss || into.Written[start..].IndexOf(@"\uFFFD"u8) < 0 || !type.Complete.Options.IncludeFields) return;
+            if (allowsLoss || type.IsScalar)
+                _codec.Write(value, type.Complete, into);
+            else
+                WriteInspected(value, type, into);
+            if (allowsLoss || into.Written[start..].IndexOf(@"\uFFFD"u8) < 0 || !type.Complete.Options.IncludeFields)
+                return;
             _codec.BytesOf(value, (JsonTypeInfo<T>)_contracts.Strict.GetTypeInfo(typeof(T)));
         }
         catch (NotSupportedException) when (allowsLoss)
@@ -34,9 +38,12 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         }
         catch (NotSupportedException refusal)
         {
-            throw new NotSupportedException($"Cannot store this {typeof(T)}, because it would lose data. {refusal.Message} "
-                + "To skip a property or field, mark it with [JsonIgnore]. "
-                + "To accept the loss, set QuorateClientOptions.AllowLossyValues.", refusal);
+            throw new NotSupportedException(
+                $"Cannot store this {typeof(T)}, because it would lose data. {refusal.Message} "
+                    + "To skip a property or field, mark it with [JsonIgnore]. "
+                    + "To accept the loss, set QuorateClientOptions.AllowLossyValues.",
+                refusal
+            );
         }
     }
 
@@ -46,12 +53,14 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         int start = into.Length;
         Write(item, into);
         var type = TypeOf<T>();
-        if (type.IsScalar) return;
+        if (type.IsScalar)
+            return;
         try
         {
             byte[] plain = _codec.BytesOf(item, type.Plain);
             var complete = into.Written[start..];
-            if (complete.SequenceEqual(plain) || !complete.SequenceEqual(_codec.BytesOf(Read<T>(plain), type.Complete))) return;
+            if (complete.SequenceEqual(plain) || !complete.SequenceEqual(_codec.BytesOf(Read<T>(plain), type.Complete)))
+                return;
             into.Length = start;
             into.Bytes(plain);
         }
@@ -76,7 +85,8 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
             {
                 int firstUses = CollectionOwnership.FirstUses;
                 var value = _codec.Read(json, type.Complete);
-                if (firstUses == CollectionOwnership.FirstUses) return value;
+                if (firstUses == CollectionOwnership.FirstUses)
+                    return value;
             }
         }
         catch (Exception failure) when (failure is not JsonException)
@@ -88,23 +98,30 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
 
     private void WriteInspected<T>(T value, StoredType<T> type, ByteWriter into)
     {
-        if (type.Loss is { } loss) throw new NotSupportedException("It " + loss);
+        if (type.Loss is { } loss)
+            throw new NotSupportedException("It " + loss);
         int start = into.Length;
         using var inspection = ValueInspection.Begin(type.Tried);
         _codec.Write(value, type.Complete, into);
-        if (!inspection.NeedsTrial && type.IsPlain) return;
+        if (!inspection.NeedsTrial && type.IsPlain)
+            return;
         var written = into.Written[start..];
         inspection.BeginTrial();
         byte[] readBack = ReadBack(written, type, inspection, out bool isComplete);
         inspection.ThrowIfDerivedTypeIsLost();
         inspection.ThrowIfShadowedMemberIsLost();
-        if (!written.SequenceEqual(readBack)
-            && s_unordered.Find(written.ToArray(), _codec.BytesOf(value, type.Complete), readBack) is { } path)
+        if (
+            !written.SequenceEqual(readBack)
+            && s_unordered.Find(written.ToArray(), _codec.BytesOf(value, type.Complete), readBack) is { } path
+        )
         {
-            throw new NotSupportedException($"The property or field {path} would be read back differently. Give it a public setter "
-                + "or a constructor parameter. If it holds a derived type, specify a discriminator in [JsonDerivedType].");
+            throw new NotSupportedException(
+                $"The property or field {path} would be read back differently. Give it a public setter "
+                    + "or a constructor parameter. If it holds a derived type, specify a discriminator in [JsonDerivedType]."
+            );
         }
-        if (isComplete) inspection.Succeed();
+        if (isComplete)
+            inspection.Succeed();
     }
 
     /// <summary>Returns the encoding of what a reader would get.</summary>
@@ -117,8 +134,11 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             inspection.ThrowIfDerivedTypeIsLost();
-            throw new NotSupportedException($"The value could not be read back: {failure.Message} Give the type a parameterless "
-                + "constructor or a [JsonConstructor]. Declare a collection as an array, a list, a set or a dictionary.", failure);
+            throw new NotSupportedException(
+                $"The value could not be read back: {failure.Message} Give the type a parameterless "
+                    + "constructor or a [JsonConstructor]. Declare a collection as an array, a list, a set or a dictionary.",
+                failure
+            );
         }
     }
 
@@ -128,9 +148,11 @@ internal sealed class JsonValues(JsonSerializerOptions options, bool allowsLoss 
     {
         if (!_contracts.Plain.TryGetTypeInfo(typeof(T), out var plain))
         {
-            throw new NotSupportedException($"System.Text.Json has no metadata for {typeof(T)}, because this application is trimmed or "
-                + "compiled ahead of time. Add the type to a JsonSerializerContext, and assign that context to "
-                + "QuorateClientOptions.Json.TypeInfoResolver.");
+            throw new NotSupportedException(
+                $"System.Text.Json has no metadata for {typeof(T)}, because this application is trimmed or "
+                    + "compiled ahead of time. Add the type to a JsonSerializerContext, and assign that context to "
+                    + "QuorateClientOptions.Json.TypeInfoResolver."
+            );
         }
         JsonTypeInfo complete;
         try

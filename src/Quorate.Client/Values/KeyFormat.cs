@@ -33,9 +33,7 @@ internal abstract class KeyFormat
 internal abstract class KeyFormat<T>(KeyFamily family) : KeyFormat
 {
     protected KeyFormat(KeyPart part)
-        : this(KeyFamily.Of([part]))
-    {
-    }
+        : this(KeyFamily.Of([part])) { }
 
     public override KeyFamily Family => family;
 
@@ -44,8 +42,10 @@ internal abstract class KeyFormat<T>(KeyFamily family) : KeyFormat
 
     public override void WriteBoxed(object key, ByteWriter into, bool isLast)
     {
-        if (isLast) Write((T)key, into);
-        else WriteFirst((T)key, into);
+        if (isLast)
+            Write((T)key, into);
+        else
+            WriteFirst((T)key, into);
     }
 
     public override object ReadBoxed(ref ReadOnlySpan<byte> keys, bool isLast)
@@ -81,11 +81,17 @@ internal static class KeyFormats
     private static readonly Dictionary<Type, KeyFormat> s_all = new()
     {
         [typeof(string)] = new StringKeys(),
-        [typeof(byte)] = new IntegerKeys<byte>(), [typeof(sbyte)] = new IntegerKeys<sbyte>(),
-        [typeof(short)] = new IntegerKeys<short>(), [typeof(ushort)] = new IntegerKeys<ushort>(),
-        [typeof(int)] = new IntegerKeys<int>(), [typeof(uint)] = new IntegerKeys<uint>(),
-        [typeof(long)] = new IntegerKeys<long>(), [typeof(ulong)] = new IntegerKeys<ulong>(),
-        [typeof(Guid)] = new GuidKeys(), [typeof(DateOnly)] = new DateKeys(), [typeof(DateTimeOffset)] = new TimeKeys(),
+        [typeof(byte)] = new IntegerKeys<byte>(),
+        [typeof(sbyte)] = new IntegerKeys<sbyte>(),
+        [typeof(short)] = new IntegerKeys<short>(),
+        [typeof(ushort)] = new IntegerKeys<ushort>(),
+        [typeof(int)] = new IntegerKeys<int>(),
+        [typeof(uint)] = new IntegerKeys<uint>(),
+        [typeof(long)] = new IntegerKeys<long>(),
+        [typeof(ulong)] = new IntegerKeys<ulong>(),
+        [typeof(Guid)] = new GuidKeys(),
+        [typeof(DateOnly)] = new DateKeys(),
+        [typeof(DateTimeOffset)] = new TimeKeys(),
     };
 
     /// <summary>
@@ -94,25 +100,34 @@ internal static class KeyFormats
     /// </summary>
     public static KeyFormat<T>? FindForItems<T>() => (KeyFormat<T>?)s_all.GetValueOrDefault(typeof(T));
 
-    public static KeyFormat<T> Of<T>() => Cached<T>.Format ?? throw new NotSupportedException(
-        $"{typeof(T)} cannot be a key, because the members could not sort it. Keys are strings, integers of up to 64 bits, enums, Guid, " +
-        "DateOnly, DateTime, DateTimeOffset, and tuples of up to seven of these.");
+    public static KeyFormat<T> Of<T>() =>
+        Cached<T>.Format
+        ?? throw new NotSupportedException(
+            $"{typeof(T)} cannot be a key, because the members could not sort it. Keys are strings, integers of up to 64 bits, enums, Guid, "
+                + "DateOnly, DateTime, DateTimeOffset, and tuples of up to seven of these."
+        );
 
     /// <summary>Gets the format that reads every key with such a part.</summary>
-    public static KeyFormat Of(KeyPart part) => part switch
-    {
-        KeyPart.String => Of<string>(),
-        KeyPart.Integer => new IntegerKeys<Int128>(),
-        KeyPart.Guid => Of<Guid>(),
-        KeyPart.Date => Of<DateOnly>(),
-        KeyPart.Time => Of<DateTimeOffset>(),
-        _ => throw new FormatException("The map's keys have a type that requires a newer release."),
-    };
+    public static KeyFormat Of(KeyPart part) =>
+        part switch
+        {
+            KeyPart.String => Of<string>(),
+            KeyPart.Integer => new IntegerKeys<Int128>(),
+            KeyPart.Guid => Of<Guid>(),
+            KeyPart.Date => Of<DateOnly>(),
+            KeyPart.Time => Of<DateTimeOffset>(),
+            _ => throw new FormatException("The map's keys have a type that requires a newer release."),
+        };
 
-    private static KeyFormat? Find(Type type) => s_all.GetValueOrDefault(type)
-        ?? (type == typeof(DateTime) ? new DateTimeKeys()
-            : type.IsEnum ? Find(Enum.GetUnderlyingType(type)) is { } numbers ? new EnumKeys(type, numbers) : null
-            : TupleKeys.TryCreate(type, Find));
+    private static KeyFormat? Find(Type type) =>
+        s_all.GetValueOrDefault(type)
+        ?? (
+            type == typeof(DateTime) ? new DateTimeKeys()
+            : type.IsEnum
+                ? Find(Enum.GetUnderlyingType(type)) is { } numbers ? new EnumKeys(type, numbers)
+                    : null
+            : TupleKeys.TryCreate(type, Find)
+        );
 
     private static FormatException Unreadable(string what) => new($"it is not a valid {what}");
 
@@ -123,7 +138,8 @@ internal static class KeyFormats
 
     private sealed class StringKeys() : KeyFormat<string>(KeyPart.String)
     {
-        private const byte End = 1, Escape = 255;
+        private const byte End = 1,
+            Escape = 255;
         private static readonly UTF8Encoding s_strict = new(false, throwOnInvalidBytes: true);
 
         public override IComparer<string> Order => StringComparer.Ordinal;
@@ -141,7 +157,8 @@ internal static class KeyFormats
             Write(key, into);
             for (int i = into.Length - 1; i >= start; i--)
             {
-                if (into.Array[i] != 0) continue;
+                if (into.Array[i] != 0)
+                    continue;
                 into.Byte(0);
                 var behind = into.WrittenMutable[(i + 1)..];
                 behind[..^1].CopyTo(behind[1..]);
@@ -156,7 +173,8 @@ internal static class KeyFormats
             for (length = 0; length + 1 < keys.Length; length++)
             {
                 bytes.Byte(keys[length]);
-                if (keys[length] != 0 || keys[++length] == Escape) continue;
+                if (keys[length] != 0 || keys[++length] == Escape)
+                    continue;
                 length++;
                 return Read(bytes.Written[..^1]);
             }
@@ -176,7 +194,8 @@ internal static class KeyFormats
         }
     }
 
-    private sealed class IntegerKeys<T>() : KeyFormat<T>(KeyPart.Integer) where T : IBinaryInteger<T>
+    private sealed class IntegerKeys<T>() : KeyFormat<T>(KeyPart.Integer)
+        where T : IBinaryInteger<T>
     {
         public override void Write(T key, ByteWriter into) => WriteInteger(Int128.CreateChecked(key), into);
 
@@ -219,7 +238,8 @@ internal static class KeyFormats
         public override DateTimeOffset Read(ReadOnlySpan<byte> key)
         {
             var ticks = ReadInteger(key);
-            return ticks >= 0 && ticks <= DateTimeOffset.MaxValue.Ticks ? new DateTimeOffset((long)ticks, TimeSpan.Zero)
+            return ticks >= 0 && ticks <= DateTimeOffset.MaxValue.Ticks
+                ? new DateTimeOffset((long)ticks, TimeSpan.Zero)
                 : throw Unreadable("point in time");
         }
 
@@ -257,10 +277,12 @@ internal static class KeyFormats
     private static Int128 ReadInteger(ReadOnlySpan<byte> key)
     {
         int count = key.Length - 1;
-        if (count is < 0 or > 8 || Math.Abs(key[0] - 128) != count) throw Unreadable("integer");
+        if (count is < 0 or > 8 || Math.Abs(key[0] - 128) != count)
+            throw Unreadable("integer");
         bool isNegative = key[0] < 128;
         ulong magnitude = 0;
-        foreach (byte part in key[1..]) magnitude = (magnitude << 8) | (isNegative ? (byte)~part : part);
+        foreach (byte part in key[1..])
+            magnitude = (magnitude << 8) | (isNegative ? (byte)~part : part);
         return isNegative ? -(Int128)magnitude : magnitude;
     }
 }

@@ -20,8 +20,7 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
     public KeyRange Until(byte[] last) => Last is null || last.AsSpan().SequenceCompareTo(Last) < 0 ? this with { Last = last } : this;
 
     /// <summary>Gets the range that remains to be read after this key.</summary>
-    public KeyRange After(ReadOnlySpan<byte> key) =>
-        IsBackwards ? this with { Last = key.ToArray() } : this with { First = [.. key, 0] }; // no key lies between the two
+    public KeyRange After(ReadOnlySpan<byte> key) => IsBackwards ? this with { Last = key.ToArray() } : this with { First = [.. key, 0] }; // no key lies between the two
 
     /// <summary>Gets the range that remains to be read if this key is the next one.</summary>
     public KeyRange StartingAt(ReadOnlySpan<byte> key) =>
@@ -31,8 +30,10 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
     public static KeyRange WithPrefix(ReadOnlySpan<byte> prefix)
     {
         int length = prefix.Length;
-        while (length > 0 && prefix[length - 1] == byte.MaxValue) length--;
-        if (length == 0) return All with { First = prefix.ToArray() };
+        while (length > 0 && prefix[length - 1] == byte.MaxValue)
+            length--;
+        if (length == 0)
+            return All with { First = prefix.ToArray() };
         byte[] last = prefix[..length].ToArray();
         last[^1]++;
         return All with { First = prefix.ToArray(), Last = last };

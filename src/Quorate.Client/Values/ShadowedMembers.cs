@@ -18,8 +18,11 @@ internal static class ShadowedMembers
         var shadowed = new List<MemberInfo>();
         foreach (var member in stored)
             for (var parent = member.DeclaringType!.BaseType; parent is not null; parent = parent.BaseType)
-                shadowed.AddRange(parent.GetMember(member.Name, MemberTypes.Field | MemberTypes.Property, Declared)
-                    .Where(other => IsStored(other) && HasOwnState(other, member)));
+                shadowed.AddRange(
+                    parent
+                        .GetMember(member.Name, MemberTypes.Field | MemberTypes.Property, Declared)
+                        .Where(other => IsStored(other) && HasOwnState(other, member))
+                );
         return [.. shadowed];
     }
 
@@ -32,11 +35,18 @@ internal static class ShadowedMembers
         return options.TryGetTypeInfo(type, out var info) ? JsonSerializer.Serialize(value, info) : "";
     }
 
-    private static bool IsStored(MemberInfo member) => !member.IsDefined(typeof(JsonIgnoreAttribute))
-        && (member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true }
-            || member.IsDefined(typeof(JsonIncludeAttribute)));
+    private static bool IsStored(MemberInfo member) =>
+        !member.IsDefined(typeof(JsonIgnoreAttribute))
+        && (
+            member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true }
+            || member.IsDefined(typeof(JsonIncludeAttribute))
+        );
 
-    private static bool HasOwnState(MemberInfo member, MemberInfo hiding) => member is not PropertyInfo property
-        || (property.GetMethod is { } getter && (property.SetMethod is not null || HiddenMembers.FindField(property) is not null)
-            && getter.GetBaseDefinition().MethodHandle != (hiding as PropertyInfo)?.GetMethod?.GetBaseDefinition().MethodHandle);
+    private static bool HasOwnState(MemberInfo member, MemberInfo hiding) =>
+        member is not PropertyInfo property
+        || (
+            property.GetMethod is { } getter
+            && (property.SetMethod is not null || HiddenMembers.FindField(property) is not null)
+            && getter.GetBaseDefinition().MethodHandle != (hiding as PropertyInfo)?.GetMethod?.GetBaseDefinition().MethodHandle
+        );
 }

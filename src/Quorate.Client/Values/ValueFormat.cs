@@ -13,10 +13,14 @@ internal sealed class ValueFormat(QuorateClientOptions options)
     /// <summary>Serializes a value. <paramref name="isItem"/> means that the bytes are its identity, as in a set.</summary>
     public void Write<T>(T value, ByteWriter into, bool isItem = false)
     {
-        if (typeof(T) == typeof(byte[])) into.Bytes((byte[]?)(object?)value ?? throw new ArgumentNullException(nameof(value)));
-        else if (_json is null) _custom!.Serialize(value, new ByteBuffer { Target = into });
-        else if (isItem) _json.WriteItem(value, into);
-        else _json.Write(value, into);
+        if (typeof(T) == typeof(byte[]))
+            into.Bytes((byte[]?)(object?)value ?? throw new ArgumentNullException(nameof(value)));
+        else if (_json is null)
+            _custom!.Serialize(value, new ByteBuffer { Target = into });
+        else if (isItem)
+            _json.WriteItem(value, into);
+        else
+            _json.Write(value, into);
     }
 
     public byte[] BytesOf<T>(T value)
@@ -32,7 +36,8 @@ internal sealed class ValueFormat(QuorateClientOptions options)
     /// </summary>
     public Decoded<T> Read<T, TKey>(ReadOnlySpan<byte> bytes, DataRows source, string what, TKey key)
     {
-        if (typeof(T) == typeof(byte[])) return new((T)(object)bytes.ToArray());
+        if (typeof(T) == typeof(byte[]))
+            return new((T)(object)bytes.ToArray());
         try
         {
             return new(_json is not null ? _json.Read<T>(bytes) : Deserialize<T>(bytes));
@@ -40,13 +45,18 @@ internal sealed class ValueFormat(QuorateClientOptions options)
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             bool hasKey = key is not null && source.Kind != Wire.PrimitiveKind.Variable;
-            string place = !hasKey ? "a value of"
+            string place = !hasKey
+                ? "a value of"
                 : FormattableString.Invariant($"the value at {what} {(key is string ? $"\"{key}\"" : (object?)key)} of");
             string message = $"Cannot read {place} {source} as {typeof(T)}: {failure.Message}";
-            return Decoded<T>.Failed(new QuorateUnreadableException(message, failure)
-            {
-                Primitive = source.Name, Key = hasKey ? key : null, Bytes = bytes.ToArray(),
-            });
+            return Decoded<T>.Failed(
+                new QuorateUnreadableException(message, failure)
+                {
+                    Primitive = source.Name,
+                    Key = hasKey ? key : null,
+                    Bytes = bytes.ToArray(),
+                }
+            );
         }
     }
 

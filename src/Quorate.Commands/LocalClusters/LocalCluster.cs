@@ -9,7 +9,18 @@ namespace Quorate.Commands;
 internal sealed class LocalCluster(int count, string directory, int zookeeperPort, int peerPort, int httpPort, IReadOnlyList<string> sets)
 {
     private static readonly string?[] s_perMemberSettings =
-        ["id", "members", "keys", "peer", "data", "zookeeper", "http", "pidFile", "record", "recordKey"];
+    [
+        "id",
+        "members",
+        "keys",
+        "peer",
+        "data",
+        "zookeeper",
+        "http",
+        "pidFile",
+        "record",
+        "recordKey",
+    ];
 
     public int Count => count;
     public string Directory => directory;
@@ -23,8 +34,10 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     public string DataOf(int index) => Path.Combine(directory, (index + 1).ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Reserves three ranges of <paramref name="count"/> consecutive ports, and returns the first port of each.</summary>
-    public static (int ZooKeeper, int Peer, int Http) FreePorts(int count) => PortClaims.Claim(3 * count) is { } at
-        ? (at, at + count, at + (2 * count)) : throw new CommandException("no free ports were found on 127.0.0.1", 1);
+    public static (int ZooKeeper, int Peer, int Http) FreePorts(int count) =>
+        PortClaims.Claim(3 * count) is { } at
+            ? (at, at + count, at + (2 * count))
+            : throw new CommandException("no free ports were found on 127.0.0.1", 1);
 
     /// <summary>The common keys file of a pbft cluster.</summary>
     public string KeysFile => Path.Combine(directory, "group.keys");
@@ -32,10 +45,18 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     /// <summary>Creates the members' keys if the protocol needs them and they do not exist. Call it before the first start.</summary>
     public void CreateKeys()
     {
-        if (!IsKeyed) return;
+        if (!IsKeyed)
+            return;
         try
         {
-            LocalKeys.Create(KeysFile, count, Of("storage") ?? "disk", DataOf, i => new Address("127.0.0.1", peerPort + i), [.. sets.Where(IsRule)]);
+            LocalKeys.Create(
+                KeysFile,
+                count,
+                Of("storage") ?? "disk",
+                DataOf,
+                i => new Address("127.0.0.1", peerPort + i),
+                [.. sets.Where(IsRule)]
+            );
         }
         catch (CommandException error)
         {
@@ -49,13 +70,16 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     private bool IsKeyed => LocalKeys.AreNeededBy(Of("protocol") ?? "raft");
 
     /// <summary>Returns the value of a setting that is passed to the members, or null if it is not set.</summary>
-    private string? Of(string setting) => sets.LastOrDefault(s => s.StartsWith(setting + "=", StringComparison.Ordinal))?[(setting.Length + 1)..];
+    private string? Of(string setting) =>
+        sets.LastOrDefault(s => s.StartsWith(setting + "=", StringComparison.Ordinal))?[(setting.Length + 1)..];
 
     public void DeleteData()
     {
-        if (File.Exists(KeysFile)) File.Delete(KeysFile);
+        if (File.Exists(KeysFile))
+            File.Delete(KeysFile);
         for (int i = 0; i < count; i++)
-            if (System.IO.Directory.Exists(DataOf(i))) System.IO.Directory.Delete(DataOf(i), recursive: true);
+            if (System.IO.Directory.Exists(DataOf(i)))
+                System.IO.Directory.Delete(DataOf(i), recursive: true);
     }
 
     /// <summary>Starts a member that stops when this process exits. <paramref name="under"/> is an optional wrapper command.</summary>
@@ -66,7 +90,8 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         var start = new ProcessStartInfo(command[0], command[1..]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         // Per-member settings must not be inherited from the environment.
-        foreach (string key in start.Environment.Keys.Where(IsPerMemberSetting).ToArray()) start.Environment.Remove(key);
+        foreach (string key in start.Environment.Keys.Where(IsPerMemberSetting).ToArray())
+            start.Environment.Remove(key);
         return Process.Start(start)!;
     }
 
@@ -74,16 +99,30 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
     {
         List<string> arguments =
         [
-            "serve", "--id", $"{index + 1}", "--data", DataOf(index), "--zookeeper", ZooKeeper(index).ToString(),
-            "--http", Http(index).ToString(), "--until-input-ends", "--zoo-cfg", "none",
+            "serve",
+            "--id",
+            $"{index + 1}",
+            "--data",
+            DataOf(index),
+            "--zookeeper",
+            ZooKeeper(index).ToString(),
+            "--http",
+            Http(index).ToString(),
+            "--until-input-ends",
+            "--zoo-cfg",
+            "none",
         ];
         string members = string.Join(',', Enumerable.Range(0, count).Select(i => $"{i + 1}={Loopback(peerPort + i)}"));
-        if (IsKeyed) arguments.AddRange("--keys", KeysFile);
-        else if (count > 1) arguments.AddRange("--members", members);
+        if (IsKeyed)
+            arguments.AddRange("--keys", KeysFile);
+        else if (count > 1)
+            arguments.AddRange("--members", members);
         // Totem and PBFT need larger segments for nine members. The user's own --set comes later, so it takes precedence.
         long min = new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(count);
-        if (min > Limits.SegmentBytes) arguments.AddRange("--set", $"segmentBytes={min}");
-        foreach (string set in sets.Where(s => !IsRule(s))) arguments.AddRange("--set", set);
+        if (min > Limits.SegmentBytes)
+            arguments.AddRange("--set", $"segmentBytes={min}");
+        foreach (string set in sets.Where(s => !IsRule(s)))
+            arguments.AddRange("--set", set);
         return arguments;
     }
 

@@ -11,10 +11,17 @@ internal static class LocalKeys
 
     /// <summary>Creates each member's key and directory and the keys file, unless it exists. The rules are fixed at bootstrap.</summary>
     public static void Create(
-        string file, int count, string storage, Func<int, string> dataOf, Func<int, Address> addressOf, params IReadOnlyList<string> rules)
+        string file,
+        int count,
+        string storage,
+        Func<int, string> dataOf,
+        Func<int, Address> addressOf,
+        params IReadOnlyList<string> rules
+    )
     {
         foreach (string rule in rules)
-            if (new GroupRules().With(rule, out string reason) is null) throw new CommandException(reason);
+            if (new GroupRules().With(rule, out string reason) is null)
+                throw new CommandException(reason);
         if (File.Exists(file))
         {
             string[] lines = File.ReadAllLines(file);

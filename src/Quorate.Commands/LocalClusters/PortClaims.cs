@@ -10,7 +10,8 @@ namespace Quorate.Commands;
 internal static class PortClaims
 {
     /// <summary>The range lies below the ephemeral ports, so an outgoing connection cannot take a killed member's port.</summary>
-    private const int First = 10_000, End = 32_000;
+    private const int First = 10_000,
+        End = 32_000;
 
     private static readonly List<Socket> s_held = [];
 
@@ -18,7 +19,8 @@ internal static class PortClaims
     public static int? Claim(int count)
     {
         for (int tries = 0; tries < 1000; tries++)
-            if (Random.Shared.Next(First, End - count) is var at && TryClaim(at, count)) return at;
+            if (Random.Shared.Next(First, End - count) is var at && TryClaim(at, count))
+                return at;
         return null;
     }
 
@@ -28,15 +30,18 @@ internal static class PortClaims
         for (int port = at; port < at + count && Bound(SocketType.Dgram, port) is { } claim; port++)
         {
             using var free = Bound(SocketType.Stream, port);
-            if (free is not null) claims.Add(claim);
-            else claim.Dispose();
+            if (free is not null)
+                claims.Add(claim);
+            else
+                claim.Dispose();
         }
         if (claims.Count < count)
         {
             claims.ForEach(static claim => claim.Dispose());
             return false;
         }
-        lock (s_held) s_held.AddRange(claims);
+        lock (s_held)
+            s_held.AddRange(claims);
         return true;
     }
 

@@ -24,10 +24,13 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         w.Int32((int)(last - first + 1));
         for (long i = first; i <= last; i++)
         {
-            if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > max || e.Term < term) return EntryRead.Gone; // another leader has overwritten the range
+            if (entries.Read(i, out var e) is var read and not EntryRead.Here)
+                return read;
+            if (e.Term > max || e.Term < term)
+                return EntryRead.Gone; // another leader has overwritten the range
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
-            if (e.Term != term) w.UInt64(term = e.Term);
+            if (e.Term != term)
+                w.UInt64(term = e.Term);
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }
@@ -39,10 +42,12 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     {
         run = default;
         int count = r.Count(MinEntryBytes);
-        if (r.Failed || term > max) return false;
+        if (r.Failed || term > max)
+            return false;
         var entries = EnsureCapacity(count);
         for (int i = 0; i < count; i++)
-            if (!TryRead(ref r, ref term, max, chunks, out entries[i])) return false;
+            if (!TryRead(ref r, ref term, max, chunks, out entries[i]))
+                return false;
         run = entries.AsMemory(0, count);
         return true;
     }
@@ -54,15 +59,19 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
         if ((kind & NewTerm) != 0)
         {
             ulong next = r.UInt64();
-            if (next <= term || next > max) return false;
+            if (next <= term || next > max)
+                return false;
             term = next;
         }
         uint checksum = r.UInt32();
         var payload = r.Sized();
         var entryKind = (EntryKind)(kind & ~NewTerm);
-        bool isKnown = entryKind is EntryKind.Command or EntryKind.TermOpened || (hasConfigurations && entryKind == EntryKind.Configuration);
-        if (r.Failed || payload.Length > maxEntryBytes || term == 0 || !isKnown) return false;
-        if (Crc32C.Of(payload) != checksum) return false; // computed at the origin, so corruption never spreads
+        bool isKnown =
+            entryKind is EntryKind.Command or EntryKind.TermOpened || (hasConfigurations && entryKind == EntryKind.Configuration);
+        if (r.Failed || payload.Length > maxEntryBytes || term == 0 || !isKnown)
+            return false;
+        if (Crc32C.Of(payload) != checksum)
+            return false; // computed at the origin, so corruption never spreads
         entry = new TermedEntry(term, new Entry(entryKind, chunks.Copy(payload, checksum)));
         return true;
     }
@@ -70,8 +79,10 @@ internal sealed class EntryRun(int maxEntryBytes, bool hasConfigurations)
     /// <summary>Sizes the buffer, and clears leftovers of the previous run so that their chunks can be collected.</summary>
     private TermedEntry[] EnsureCapacity(int count)
     {
-        if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count) Array.Clear(_entries, count, _used - count);
+        if (_entries.Length < count)
+            _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
+        else if (_used > count)
+            Array.Clear(_entries, count, _used - count);
         _used = count;
         return _entries;
     }

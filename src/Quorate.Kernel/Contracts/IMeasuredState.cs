@@ -26,7 +26,5 @@ internal interface IMeasuredState
     bool Compact();
 
     /// <summary>Releases the scratch buffers that have grown beyond the specified size. Call it only between two requests.</summary>
-    void TrimBuffers(int max)
-    {
-    }
+    void TrimBuffers(int max) { }
 }

@@ -15,8 +15,16 @@ namespace Quorate.Kernel;
 /// The number of matching reports that include at least one correct member. It is 1 without Byzantine faults.
 /// </param>
 internal readonly record struct PrepareContext(
-    long Sequence, long Session, long TimeMillis, int MaxBytes, PublicKey Key = default, long Zxid = 0, long ClockMillis = 0,
-    byte Member = 0, int Witnesses = 1)
+    long Sequence,
+    long Session,
+    long TimeMillis,
+    int MaxBytes,
+    PublicKey Key = default,
+    long Zxid = 0,
+    long ClockMillis = 0,
+    byte Member = 0,
+    int Witnesses = 1
+)
 {
     /// <summary>Gets the sessions, to revoke one or to check for a revocation. It is null for direct clients of PBFT.</summary>
     public IRevocableSessions? Sessions { get; init; }
@@ -163,7 +171,5 @@ internal interface ISweepingMachine
     /// Adds at most <paramref name="max"/> requests for that work, and one that reports the elapsed time. Call it right after
     /// <see cref="HasDue"/> returned true.
     /// </summary>
-    void CollectDue(int max, List<byte[]> requests)
-    {
-    }
+    void CollectDue(int max, List<byte[]> requests) { }
 }

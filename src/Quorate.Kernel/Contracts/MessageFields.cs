@@ -18,7 +18,14 @@ internal static class MessageFields
         var snapshot = new SnapshotIdentity(from.Int64(), from.UInt64(), from.UInt64());
         long index = from.Int64();
         var bytes = from.Sized();
-        if (from.Failed || snapshot.Index <= 0 || index < 0 || index > snapshot.Index || ClusterConfiguration.Decode(bytes) is not { } configuration) return null;
+        if (
+            from.Failed
+            || snapshot.Index <= 0
+            || index < 0
+            || index > snapshot.Index
+            || ClusterConfiguration.Decode(bytes) is not { } configuration
+        )
+            return null;
         return (snapshot, new ConfigurationAt(index, configuration));
     }
 
@@ -39,7 +46,8 @@ internal static class MessageFields
         for (int i = 0; i < entries.Length; i++)
         {
             entries[i] = new DamagedEntry(from.UInt64(), from.Int64());
-            if (from.Failed || entries[i].Index <= 0 || (i > 0 && entries[i].Index <= entries[i - 1].Index)) return null;
+            if (from.Failed || entries[i].Index <= 0 || (i > 0 && entries[i].Index <= entries[i - 1].Index))
+                return null;
         }
         return from.Failed || entries.Length is 0 or > Limits.MaxLossEntries ? null : entries;
     }

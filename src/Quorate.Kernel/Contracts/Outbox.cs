@@ -1,7 +1,16 @@
 namespace Quorate.Kernel;
 
 /// <summary>The kinds of action that a protocol core can request.</summary>
-internal enum OutboxActionKind : byte { Persist, Send, Deliver, Install, Answer, Note, Ask }
+internal enum OutboxActionKind : byte
+{
+    Persist,
+    Send,
+    Deliver,
+    Install,
+    Answer,
+    Note,
+    Ask,
+}
 
 /// <summary>The kinds of durable record (storage.md §1.4). Each protocol uses a subset.</summary>
 internal enum PersistKind : byte
@@ -49,23 +58,25 @@ internal struct OutboxAction
     public OutboxActionKind Kind;
     public PersistKind Persist;
     public bool KeepTail;
-    public Ticket Ticket;        // Persist: its own. Send: held until this one is durable
+    public Ticket Ticket; // Persist: its own. Send: held until this one is durable
     public Promise Promise;
     public ulong Term;
-    public long First;           // Persist: first index. Deliver: first index
-    public long Last;            // Deliver: last index
-    public int EntryOffset;      // Persist: the offset of its entries, for Outbox.EntriesOf
+    public long First; // Persist: first index. Deliver: first index
+    public long Last; // Deliver: last index
+    public int EntryOffset; // Persist: the offset of its entries, for Outbox.EntriesOf
     public int EntryCount;
     public SnapshotIdentity Snapshot;
-    public BodyHandle Body;      // Install
+    public BodyHandle Body; // Install
     public ReplicaId To;
     public ProtocolMessage? Message;
-    public long Proposal;        // Answer
+    public long Proposal; // Answer
     public AnswerKind Answer;
-    public Payload Result;       // Answer: Value's bytes. Ask: the request
-    public string? Text;         // Answer: reason. Note: the fact
-    public long A, B, C;         // Note; Answer: A is the read position
-    public int Level;            // Note: as defined by IEventLog
+    public Payload Result; // Answer: Value's bytes. Ask: the request
+    public string? Text; // Answer: reason. Note: the fact
+    public long A,
+        B,
+        C; // Note; Answer: A is the read position
+    public int Level; // Note: as defined by IEventLog
 }
 
 /// <summary>
@@ -76,7 +87,8 @@ internal sealed class Outbox
 {
     private OutboxAction[] _actions = new OutboxAction[32];
     private Entry[] _entries = new Entry[64];
-    private int _count, _entryCount;
+    private int _count,
+        _entryCount;
 
     /// <summary>Gets or sets the last ticket issued. It is part of the replica's state, so a fork continues its own sequence.</summary>
     public Ticket LastTicket { get; set; }
@@ -89,8 +101,10 @@ internal sealed class Outbox
 
     public void Clear()
     {
-        foreach (ref var action in _actions.AsSpan(0, _count)) action = default; // a few at a time
-        if (_entryCount > 0) Array.Clear(_entries, 0, _entryCount);
+        foreach (ref var action in _actions.AsSpan(0, _count))
+            action = default; // a few at a time
+        if (_entryCount > 0)
+            Array.Clear(_entries, 0, _entryCount);
         _count = _entryCount = 0;
     }
 
@@ -103,7 +117,8 @@ internal sealed class Outbox
     }
 
     /// <summary>Appends entries of one term at <paramref name="first"/>, and discards the existing entries from there on.</summary>
-    public Ticket PersistAppend(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Append, first, term, entries);
+    public Ticket PersistAppend(long first, ulong term, ReadOnlySpan<Entry> entries) =>
+        PersistRun(PersistKind.Append, first, term, entries);
 
     /// <summary>Overwrites entries of one term, and keeps later ones. This repairs damaged entries (storage.md §2.1).</summary>
     public Ticket PersistPut(long first, ulong term, ReadOnlySpan<Entry> entries) => PersistRun(PersistKind.Put, first, term, entries);
@@ -116,7 +131,8 @@ internal sealed class Outbox
         v.Term = term;
         v.EntryOffset = _entryCount;
         v.EntryCount = entries.Length;
-        while (_entries.Length - _entryCount < entries.Length) Array.Resize(ref _entries, _entries.Length * 2);
+        while (_entries.Length - _entryCount < entries.Length)
+            Array.Resize(ref _entries, _entries.Length * 2);
         entries.CopyTo(_entries.AsSpan(_entryCount));
         _entryCount += entries.Length;
         return v.Ticket = NextTicket();
@@ -270,7 +286,8 @@ internal sealed class Outbox
 
     private ref OutboxAction Add(OutboxActionKind kind)
     {
-        if (_count == _actions.Length) Array.Resize(ref _actions, _count * 2);
+        if (_count == _actions.Length)
+            Array.Resize(ref _actions, _count * 2);
         ref var v = ref _actions[_count++];
         v.Kind = kind;
         return ref v;

@@ -23,7 +23,14 @@ internal enum ProposalKind : byte
 /// A request from the host to a core. Answers refer to <see cref="Id"/>, which is unique within a run. <see cref="Counts"/> means that the
 /// command takes a zxid at apply (sessions.md §3.3), which matters to a core that numbers entries by zxid (zab.md §9 H1).
 /// </summary>
-internal readonly record struct Proposal(long Id, ProposalKind Kind, Payload Payload = default, ClusterConfiguration? Configuration = null, ReplicaId Target = default, bool Counts = false);
+internal readonly record struct Proposal(
+    long Id,
+    ProposalKind Kind,
+    Payload Payload = default,
+    ClusterConfiguration? Configuration = null,
+    ReplicaId Target = default,
+    bool Counts = false
+);
 
 /// <summary>Specifies the outcome of a request to a replica.</summary>
 public enum AnswerKind : byte

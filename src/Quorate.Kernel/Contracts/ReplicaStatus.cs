@@ -1,7 +1,15 @@
 namespace Quorate.Kernel;
 
 /// <summary>The role of a replica. In a leaderless protocol every replica is a Peer and may propose.</summary>
-internal enum Role : byte { Follower, PreCandidate, Candidate, Leader, Learner, Peer }
+internal enum Role : byte
+{
+    Follower,
+    PreCandidate,
+    Candidate,
+    Leader,
+    Learner,
+    Peer,
+}
 
 /// <summary>The current status of a protocol core (DESIGN §3). The host acts on this, never on log events.</summary>
 /// <param name="Role">The replica's role.</param>
@@ -27,4 +35,18 @@ internal enum Role : byte { Follower, PreCandidate, Candidate, Leader, Learner, 
 /// <param name="MayBeHeldBack">
 /// The microseconds for which a Byzantine leader can withhold one request before it is replaced, or 0 in other protocols.
 /// </param>
-internal readonly record struct ReplicaStatus(Role Role, ulong Term, ReplicaId Leader, int MayPropose, long MayServeUntilMicros, long Commit, long ProvenCommit, long ConfigurationIndex, int Marked = 0, long MarkedHighest = 0, bool WantsSnapshot = false, bool OrdersRequests = false, long MayBeHeldBack = 0);
+internal readonly record struct ReplicaStatus(
+    Role Role,
+    ulong Term,
+    ReplicaId Leader,
+    int MayPropose,
+    long MayServeUntilMicros,
+    long Commit,
+    long ProvenCommit,
+    long ConfigurationIndex,
+    int Marked = 0,
+    long MarkedHighest = 0,
+    bool WantsSnapshot = false,
+    bool OrdersRequests = false,
+    long MayBeHeldBack = 0
+);

@@ -9,7 +9,9 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench backup</c>, which runs the real commands against a local cluster under write load.</summary>
 internal sealed class BackupBench(LocalBenchCluster members, int entries, int partitions, int transactions)
 {
-    private const int ValueBytes = 100, Writers = 64, BatchEntries = 5_000;
+    private const int ValueBytes = 100,
+        Writers = 64,
+        BatchEntries = 5_000;
     private const double Mebibyte = 1024 * 1024;
 
     private volatile WriteTimeline _timeline = new();
@@ -23,16 +25,21 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         var seconds = Flag.Seconds("--seconds", 10, "Duration of the warm-up, and of the measurement before the backup");
         var command = new Command("backup", "Benchmark a backup under write load, and its restore. Uses a temporary cluster.")
         {
-            entries, partitions, transactions, seconds,
+            entries,
+            partitions,
+            transactions,
+            seconds,
         };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
-        {
-            (int count, int spread) = (parsed.GetPositive(entries), parsed.GetInRange(partitions, 1, GroupRow.MaxPartitions));
-            (int transacting, double duration) = (parsed.GetInRange(transactions, 0, Writers), parsed.GetInRange(seconds, 2, 3_600));
-            await using var members = new LocalBenchCluster("raft");
-            await new BackupBench(members, count, spread, transacting).RunAsync(TimeSpan.FromSeconds(duration), cancelled);
-            return 0;
-        }));
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
+            {
+                (int count, int spread) = (parsed.GetPositive(entries), parsed.GetInRange(partitions, 1, GroupRow.MaxPartitions));
+                (int transacting, double duration) = (parsed.GetInRange(transactions, 0, Writers), parsed.GetInRange(seconds, 2, 3_600));
+                await using var members = new LocalBenchCluster("raft");
+                await new BackupBench(members, count, spread, transacting).RunAsync(TimeSpan.FromSeconds(duration), cancelled);
+                return 0;
+            })
+        );
         return command;
     }
 
@@ -82,11 +89,19 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         while (!_isStopped)
         {
             long started = Stopwatch.GetTimestamp();
-            await (!transacts ? map.SetAsync(Random.Shared.Next(entries), NewValue(), cancelled) : group.TransactAsync((transaction, _) =>
-            {
-                for (int i = 0; i < 2; i++) transaction.Set(map, Random.Shared.Next(entries), NewValue());
-                return Task.CompletedTask;
-            }, cancelled));
+            await (
+                !transacts
+                    ? map.SetAsync(Random.Shared.Next(entries), NewValue(), cancelled)
+                    : group.TransactAsync(
+                        (transaction, _) =>
+                        {
+                            for (int i = 0; i < 2; i++)
+                                transaction.Set(map, Random.Shared.Next(entries), NewValue());
+                            return Task.CompletedTask;
+                        },
+                        cancelled
+                    )
+            );
             _timeline.Add(Stopwatch.GetElapsedTime(started));
         }
     }
@@ -103,7 +118,8 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         long own = await SamplePeakAsync(process.WaitForExitAsync(CancellationToken.None), () => MemoryOf(process));
         string errors = (await output)[0];
         cancelled.ThrowIfCancellationRequested();
-        if (process.ExitCode != 0) throw new CommandException($"`quorate {arguments[0]}` failed: {errors.ReplaceLineEndings(" ")}", 1);
+        if (process.ExitCode != 0)
+            throw new CommandException($"`quorate {arguments[0]}` failed: {errors.ReplaceLineEndings(" ")}", 1);
         Show(arguments[0], clock.Elapsed.TotalSeconds, "s");
         Show("    peak memory of the command", own / Mebibyte, "MiB");
     }
@@ -115,7 +131,8 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
     private static async Task<long> SamplePeakAsync(Task phase, Func<long> sample)
     {
         long peak = 0;
-        for (; !phase.IsCompleted; await Task.Delay(100)) peak = Math.Max(peak, sample());
+        for (; !phase.IsCompleted; await Task.Delay(100))
+            peak = Math.Max(peak, sample());
         await phase;
         return peak;
     }
@@ -148,5 +165,5 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
     }
 
     private static void Show(string what, double value, string unit) =>
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what,-48} {value,12:#,0.#} {unit}"));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what, -48} {value, 12:#,0.#} {unit}"));
 }

@@ -29,7 +29,8 @@ internal sealed class ExternalBenchCluster : IBenchCluster
         Servers = servers;
         _pids = pids;
         _restart = restart;
-        for (int i = 0; i < pids.Length; i++) PidOf(i);
+        for (int i = 0; i < pids.Length; i++)
+            PidOf(i);
     }
 
     public IReadOnlyList<Address> Servers { get; }
@@ -37,10 +38,15 @@ internal sealed class ExternalBenchCluster : IBenchCluster
     public int PidOf(int index)
     {
         string text = _pids[index].Trim();
-        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int pid)) return pid;
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int pid))
+            return pid;
         try
         {
-            return int.Parse(File.ReadAllText(text), NumberStyles.AllowLeadingWhite | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture);
+            return int.Parse(
+                File.ReadAllText(text),
+                NumberStyles.AllowLeadingWhite | NumberStyles.AllowTrailingWhite,
+                CultureInfo.InvariantCulture
+            );
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException or OverflowException)
         {
@@ -57,7 +63,8 @@ internal sealed class ExternalBenchCluster : IBenchCluster
 
     public ValueTask DisposeAsync()
     {
-        foreach (var shell in _shells) shell.Dispose();
+        foreach (var shell in _shells)
+            shell.Dispose();
         return ValueTask.CompletedTask;
     }
 }
@@ -73,16 +80,20 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     /// <summary>Starts the smallest cluster that tolerates one fault. Each setting is NAME=VALUE.</summary>
     public LocalBenchCluster(string protocol, params string[] settings)
-        : this(GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault, null, protocol, settings)
-    {
-    }
+        : this(GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault, null, protocol, settings) { }
 
     /// <summary>Starts a number of members. They use three ports each, from <paramref name="firstPort"/> on or else free ones.</summary>
     public LocalBenchCluster(int count, int? firstPort, string protocol, params string[] settings)
     {
         var (zookeeper, peer, http) = firstPort is { } at ? (at, at + count, at + (2 * count)) : LocalCluster.FreePorts(count);
-        _cluster = new LocalCluster(count, Directory.CreateTempSubdirectory("quorate-failover-").FullName, zookeeper, peer, http,
-            ["protocol=" + protocol, .. settings]);
+        _cluster = new LocalCluster(
+            count,
+            Directory.CreateTempSubdirectory("quorate-failover-").FullName,
+            zookeeper,
+            peer,
+            http,
+            ["protocol=" + protocol, .. settings]
+        );
         _cluster.CreateKeys();
         Servers = [.. Enumerable.Range(0, count).Select(_cluster.ZooKeeper)];
         _members = [.. Enumerable.Range(0, count).Select(i => Start(i))];
@@ -109,19 +120,29 @@ internal sealed class LocalBenchCluster : IBenchCluster
         foreach (var place in Enumerable.Range(0, _cluster.Count).Select(_cluster.Http))
         {
             string text = await client.GetStringAsync(new Uri($"http://{place}/metrics"), cancelled);
-            members.Add([.. text.Split('\n').Where(line => line.StartsWith(name + "{", StringComparison.Ordinal)).Select(line =>
-                (line[name.Length..line.LastIndexOf(' ')],
-                    double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture)))]);
+            members.Add([
+                .. text.Split('\n')
+                    .Where(line => line.StartsWith(name + "{", StringComparison.Ordinal))
+                    .Select(line =>
+                        (
+                            line[name.Length..line.LastIndexOf(' ')],
+                            double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture)
+                        )
+                    ),
+            ]);
         }
         return members;
     }
 
     /// <summary>Returns the CPU seconds that each member has used.</summary>
-    public double[] ProcessorSeconds() => [.. _members.Select(static process =>
-    {
-        process.Refresh();
-        return process.TotalProcessorTime.TotalSeconds;
-    })];
+    public double[] ProcessorSeconds() =>
+        [
+            .. _members.Select(static process =>
+            {
+                process.Refresh();
+                return process.TotalProcessorTime.TotalSeconds;
+            }),
+        ];
 
     /// <summary>Returns the most CPU seconds that a member has used since a call of <see cref="ProcessorSeconds"/>.</summary>
     public double BusiestSince(double[] before) => ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
@@ -144,11 +165,13 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var member in _members) Signals.Send(member.Id, Signals.Term);
+        foreach (var member in _members)
+            Signals.Send(member.Id, Signals.Term);
         foreach (var member in _members)
         {
             await Task.WhenAny(member.WaitForExitAsync(), Task.Delay(6000));
-            if (!member.HasExited) Signals.Send(member.Id, Signals.Kill);
+            if (!member.HasExited)
+                Signals.Send(member.Id, Signals.Kill);
             await member.WaitForExitAsync();
             member.Dispose();
         }
@@ -161,7 +184,8 @@ internal sealed class LocalBenchCluster : IBenchCluster
         process.OutputDataReceived += static (_, _) => { };
         process.ErrorDataReceived += (_, line) =>
         {
-            if (line.Data is { Length: > 0 } text && text.StartsWith("quorate:", StringComparison.Ordinal)) Console.Error.WriteLine(text);
+            if (line.Data is { Length: > 0 } text && text.StartsWith("quorate:", StringComparison.Ordinal))
+                Console.Error.WriteLine(text);
         };
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();

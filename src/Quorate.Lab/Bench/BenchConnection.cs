@@ -29,10 +29,12 @@ internal sealed class BenchConnection : IDisposable
         {
             socket.Connect(server.Host, server.Port);
             socket.ReceiveTimeout = socket.SendTimeout = 60_000;
-            if (tls is not null) connection.Secure = Handshake(socket, server, tls);
+            if (tls is not null)
+                connection.Secure = Handshake(socket, server, tls);
             RawRequests.Connect(connection._out, timeoutMillis);
             var frame = connection.Exchange();
-            if (frame.Length < 12 || BinaryPrimitives.ReadInt32BigEndian(frame[8..]) <= 0) throw new IOException($"{server} refused the session");
+            if (frame.Length < 12 || BinaryPrimitives.ReadInt32BigEndian(frame[8..]) <= 0)
+                throw new IOException($"{server} refused the session");
             return connection;
         }
         catch
@@ -70,9 +72,11 @@ internal sealed class BenchConnection : IDisposable
 
     public async ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
     {
-        if (Secure is not null) await Secure.WriteAsync(bytes);
+        if (Secure is not null)
+            await Secure.WriteAsync(bytes);
         else
-            for (int sent = 0; sent < bytes.Length;) sent += await Socket.SendAsync(bytes[sent..]);
+            for (int sent = 0; sent < bytes.Length; )
+                sent += await Socket.SendAsync(bytes[sent..]);
     }
 
     private static SslStream Handshake(Socket socket, Address server, SslClientAuthenticationOptions tls)
@@ -91,18 +95,23 @@ internal sealed class BenchConnection : IDisposable
     /// <summary>Sends the buffered request and returns the next frame, which is valid until the next call.</summary>
     private ReadOnlySpan<byte> Exchange()
     {
-        if (Secure is not null) Secure.Write(_out.Written);
+        if (Secure is not null)
+            Secure.Write(_out.Written);
         else
-            for (int sent = 0; sent < _out.Length;) sent += Socket.Send(_out.Written[sent..]);
+            for (int sent = 0; sent < _out.Length; )
+                sent += Socket.Send(_out.Written[sent..]);
         _out.Clear();
         _buffered = 0;
         while (true)
         {
             int length = RawRequests.FrameLength(_in.AsSpan(0, _buffered));
-            if (length > 0) return _in.AsSpan(0, length);
-            if (_buffered == _in.Length) Array.Resize(ref _in, _in.Length * 2);
+            if (length > 0)
+                return _in.AsSpan(0, length);
+            if (_buffered == _in.Length)
+                Array.Resize(ref _in, _in.Length * 2);
             int n = Secure?.Read(_in.AsSpan(_buffered)) ?? Socket.Receive(_in.AsSpan(_buffered));
-            if (n == 0) throw new IOException("the server closed the connection");
+            if (n == 0)
+                throw new IOException("the server closed the connection");
             _buffered += n;
         }
     }

@@ -8,10 +8,18 @@ internal sealed record BenchMeasurement(string What, double Value, string Unit);
 
 /// <summary>Benchmarks Quorate.Client, and the ZooKeeper protocol in the same run for comparison.</summary>
 internal sealed class ClientBench(
-    IReadOnlyList<Address> servers, string group, int clients, int callers, double seconds, Action<string> report)
+    IReadOnlyList<Address> servers,
+    string group,
+    int clients,
+    int callers,
+    double seconds,
+    Action<string> report
+)
 {
     public const int WarmSeconds = 1;
-    private const int Bytes = 100, Keys = 1000, Followers = 10_000;
+    private const int Bytes = 100,
+        Keys = 1000,
+        Followers = 10_000;
     private readonly string _connection = string.Join(',', servers);
     private readonly byte[] _value = new byte[Bytes];
 
@@ -28,17 +36,25 @@ internal sealed class ClientBench(
         await using var all = new BenchClients(clients, _ => _connection);
         var maps = all.Select((client, i) => MapOf(client, i)).ToList();
         Add("map set, 100 bytes", await ManyAsync(maps, (map, key) => map.SetAsync(key, _value, cancelled), cancelled), "/s");
-        if (writesOnly) return metrics;
+        if (writesOnly)
+            return metrics;
         Add("map get, linearizable", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled), "/s");
         maps = [.. maps.Select(map => map.WithReads(ReadConsistency.Session))];
         Add("map get, session", await ManyAsync(maps, (map, key) => map.GetAsync(key, cancelled), cancelled), "/s");
 
         var alone = MapOf(all[0], 0);
         Add("one set at a time, median", await OneAsync(() => alone.SetAsync(1, _value, cancelled), cancelled), "us");
-        Add("lock acquire and release, median", await OneAsync(async () =>
-        {
-            await using var grant = await In(all[0]).GetLock("bench").AcquireAsync(cancelled);
-        }, cancelled), "us");
+        Add(
+            "lock acquire and release, median",
+            await OneAsync(
+                async () =>
+                {
+                    await using var grant = await In(all[0]).GetLock("bench").AcquireAsync(cancelled);
+                },
+                cancelled
+            ),
+            "us"
+        );
         Add("lock handoff to the next waiter, median", await HandOverAsync(all, cancelled), "us");
         Add("10,000 followers notified of a change, median", await FollowersAsync(all, cancelled), "ms");
         return metrics;
@@ -54,14 +70,20 @@ internal sealed class ClientBench(
 
     private async Task<double> ZooKeeperAsync(CancellationToken cancelled)
     {
-        var load = Load.Start(new LoadOptions
-        {
-            Servers = servers, Connections = clients, Pipeline = callers, Size = Bytes, Keys = Keys, Seconds = seconds,
-            WarmSeconds = WarmSeconds,
-        });
+        var load = Load.Start(
+            new LoadOptions
+            {
+                Servers = servers,
+                Connections = clients,
+                Pipeline = callers,
+                Size = Bytes,
+                Keys = Keys,
+                Seconds = seconds,
+                WarmSeconds = WarmSeconds,
+            }
+        );
         var result = await load.MeasureAsync(null, cancelled);
-        return result.Clean ? result.OpsPerS
-            : throw new CommandException($"the load through the ZooKeeper protocol failed: {result}", 1);
+        return result.Clean ? result.OpsPerS : throw new CommandException($"the load through the ZooKeeper protocol failed: {result}", 1);
     }
 
     private QuorateGroup In(QuorateClient client) => client.GetGroup(group);
@@ -72,22 +94,37 @@ internal sealed class ClientBench(
 
     /// <summary>Measures calls per second, with the same concurrency and warm-up as the ZooKeeper load.</summary>
     private async Task<double> ManyAsync(
-        List<QuorateMap<int, byte[]>> maps, Func<QuorateMap<int, byte[]>, int, Task> act, CancellationToken cancelled)
+        List<QuorateMap<int, byte[]>> maps,
+        Func<QuorateMap<int, byte[]>, int, Task> act,
+        CancellationToken cancelled
+    )
     {
-        long done = 0, began = Stopwatch.GetTimestamp() + WarmSeconds * Stopwatch.Frequency;
-        await Task.WhenAll(Enumerable.Range(0, maps.Count * callers).Select(caller => Task.Run(async () =>
-        {
-            var map = maps[caller % maps.Count];
-            long mine = 0;
-            for (int key = caller * 7; ; key++)
-            {
-                await act(map, key % Keys);
-                double elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
-                if (elapsed >= seconds) break;
-                if (elapsed >= 0) mine++;
-            }
-            Interlocked.Add(ref done, mine);
-        }, cancelled)));
+        long done = 0,
+            began = Stopwatch.GetTimestamp() + WarmSeconds * Stopwatch.Frequency;
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, maps.Count * callers)
+                .Select(caller =>
+                    Task.Run(
+                        async () =>
+                        {
+                            var map = maps[caller % maps.Count];
+                            long mine = 0;
+                            for (int key = caller * 7; ; key++)
+                            {
+                                await act(map, key % Keys);
+                                double elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
+                                if (elapsed >= seconds)
+                                    break;
+                                if (elapsed >= 0)
+                                    mine++;
+                            }
+                            Interlocked.Add(ref done, mine);
+                        },
+                        cancelled
+                    )
+                )
+        );
         return done / seconds;
     }
 
@@ -132,12 +169,21 @@ internal sealed class ClientBench(
         long latest = 0;
         int left = Followers;
         var notified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var following = Enumerable.Range(0, Followers).Select(i => Task.Run(async () =>
-        {
-            var followed = In(all[i % all.Count]).GetMap<string, long>("bench-followed");
-            await foreach (var entry in followed.FollowAsync("a", end.Token))
-                if (entry?.Value == Volatile.Read(ref latest) && Interlocked.Decrement(ref left) == 0) notified.TrySetResult();
-        }, end.Token)).ToList();
+        var following = Enumerable
+            .Range(0, Followers)
+            .Select(i =>
+                Task.Run(
+                    async () =>
+                    {
+                        var followed = In(all[i % all.Count]).GetMap<string, long>("bench-followed");
+                        await foreach (var entry in followed.FollowAsync("a", end.Token))
+                            if (entry?.Value == Volatile.Read(ref latest) && Interlocked.Decrement(ref left) == 0)
+                                notified.TrySetResult();
+                    },
+                    end.Token
+                )
+            )
+            .ToList();
         await notified.Task.WaitAsync(cancelled);
         var took = new List<double>();
         for (int round = 1; round <= 15; round++)

@@ -20,38 +20,52 @@ internal static class ClientCommand
         var writesOnly = Flag.Switch("--writes-only", "Measure only the two write rates");
         var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command(
-            "client", "Benchmark maps, locks and follows through Quorate.Client. Also measures the ZooKeeper protocol for comparison.")
+            "client",
+            "Benchmark maps, locks and follows through Quorate.Client. Also measures the ZooKeeper protocol for comparison."
+        )
         {
-            dev, servers, group, clients, callers, seconds, writesOnly, json,
+            dev,
+            servers,
+            group,
+            clients,
+            callers,
+            seconds,
+            writesOnly,
+            json,
         };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
-        {
-            int count = parsed.GetValue(clients), each = parsed.GetValue(callers);
-            double length = parsed.GetPositive(seconds);
-            if (count < 2 || each < 1)
-                throw new CommandException("--clients and --callers: at least 2 clients with 1 caller each are needed");
-            await using var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
-            try
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
             {
-                var at = members?.Servers ?? servers.Parse(parsed).Servers;
-                if (members is not null) await Failover.WaitUntilAllServeAsync(at, 0, cancelled);
-                bool asJson = parsed.GetValue(json);
-                Action<string> report = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
-                var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, report);
-                var metrics = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled);
-                if (asJson) Console.WriteLine(JsonSerializer.Serialize(metrics.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));
-                else
+                int count = parsed.GetValue(clients),
+                    each = parsed.GetValue(callers);
+                double length = parsed.GetPositive(seconds);
+                if (count < 2 || each < 1)
+                    throw new CommandException("--clients and --callers: at least 2 clients with 1 caller each are needed");
+                await using var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
+                try
                 {
-                    foreach (var f in metrics)
-                        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.What,-50} {f.Value,12:#,0.#} {f.Unit}"));
+                    var at = members?.Servers ?? servers.Parse(parsed).Servers;
+                    if (members is not null)
+                        await Failover.WaitUntilAllServeAsync(at, 0, cancelled);
+                    bool asJson = parsed.GetValue(json);
+                    Action<string> report = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);
+                    var bench = new ClientBench(at, parsed.GetValue(group)!, count, each, length, report);
+                    var metrics = await bench.RunAsync(parsed.GetValue(writesOnly), cancelled);
+                    if (asJson)
+                        Console.WriteLine(JsonSerializer.Serialize(metrics.ToDictionary(f => f.What, f => Math.Round(f.Value, 1))));
+                    else
+                    {
+                        foreach (var f in metrics)
+                            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.What, -50} {f.Value, 12:#,0.#} {f.Unit}"));
+                    }
+                    return 0;
                 }
-                return 0;
-            }
-            catch (Exception error) when (error is SocketException or IOException or QuorateException)
-            {
-                throw new CommandException($"the load failed: {error.Message}", 1);
-            }
-        }));
+                catch (Exception error) when (error is SocketException or IOException or QuorateException)
+                {
+                    throw new CommandException($"the load failed: {error.Message}", 1);
+                }
+            })
+        );
         return command;
     }
 }

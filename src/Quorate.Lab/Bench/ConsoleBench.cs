@@ -6,15 +6,26 @@ namespace Quorate.Lab.Bench;
 
 /// <summary>Measures the requests of the web console at the leader: their duration, their effect on writes, and their CPU time.</summary>
 internal sealed class ConsoleBench(
-    LocalBenchCluster members, ConsoleData data, TimeSpan turn, Action<string, BenchMeasurement> report, CancellationToken cancelled)
-    : IDisposable
+    LocalBenchCluster members,
+    ConsoleData data,
+    TimeSpan turn,
+    Action<string, BenchMeasurement> report,
+    CancellationToken cancelled
+) : IDisposable
 {
-    private const int Clients = 30, Callers = 16, LaterPage = 4, WarmUpTurns = 25, WriteTurnsPerTurn = 5, IdleTurns = 3, PauseMillis = 5;
+    private const int Clients = 30,
+        Callers = 16,
+        LaterPage = 4,
+        WarmUpTurns = 25,
+        WriteTurnsPerTurn = 5,
+        IdleTurns = 3,
+        PauseMillis = 5;
 
     private readonly HttpClient _http = new();
     private readonly IReadOnlyList<ConsoleView> _views = ConsoleViews.For(data.Partitions);
     private int _leader;
-    private long _requests, _writes;
+    private long _requests,
+        _writes;
 
     private IEnumerable<ConsolePoll> Polls => ConsoleViews.Shell.Concat(_views.SelectMany(static view => view.Polls)).Distinct();
 
@@ -26,8 +37,10 @@ internal sealed class ConsoleBench(
         await data.FillAsync(clients, members.Servers[_leader], cancelled);
         report("fill_s", new("filling the cluster", clock.Elapsed.TotalSeconds, "s"));
         await FindLeaderAsync();
-        foreach (var view in _views.Prepend(new("shell", "", [.. ConsoleViews.Shell]))) await TimePagesAsync(view);
-        foreach (var poll in Polls) await RepeatAsync(poll, await poll.RefreshAsync(GetAsync), turn / 2, 0); // warms up the routes
+        foreach (var view in _views.Prepend(new("shell", "", [.. ConsoleViews.Shell])))
+            await TimePagesAsync(view);
+        foreach (var poll in Polls)
+            await RepeatAsync(poll, await poll.RefreshAsync(GetAsync), turn / 2, 0); // warms up the routes
         await CompareWritesAsync(clients, rounds);
         await MeasureProcessorAsync();
     }
@@ -47,7 +60,8 @@ internal sealed class ConsoleBench(
             clock.Restart();
             result = await list.RefreshAsync(GetAsync, from: next);
         }
-        if (page > 1) report($"{view.Name}_later_ms", new($"    page {page}", clock.Elapsed.TotalMilliseconds, "ms"));
+        if (page > 1)
+            report($"{view.Name}_later_ms", new($"    page {page}", clock.Elapsed.TotalMilliseconds, "ms"));
     }
 
     private async Task CompareWritesAsync(BenchClients clients, int rounds)
@@ -57,20 +71,25 @@ internal sealed class ConsoleBench(
             foreach (var poll in ConsoleViews.Shell.Concat(_views[i].Polls))
                 open.Add(new OpenPoll(poll, await poll.RefreshAsync(GetAsync), (double)i / ConsoleViews.Consoles));
         var maps = clients.ConvertAll(static client => client.GetMap<string, byte[]>(ConsoleData.Map));
-        for (int i = 0; i < WarmUpTurns; i++) await WriteAsync(maps, open);
-        List<(long Writes, double Seconds)> without = [], with = [];
+        for (int i = 0; i < WarmUpTurns; i++)
+            await WriteAsync(maps, open);
+        List<(long Writes, double Seconds)> without = [],
+            with = [];
         long requests = _requests;
         for (int round = 0; round < rounds; round++)
         {
             await FindLeaderAsync();
             // The order alternates, so that a steady drift affects both sides equally.
-            if (round % 2 == 0) without.Add(await WriteAsync(maps, []));
+            if (round % 2 == 0)
+                without.Add(await WriteAsync(maps, []));
             with.Add(await WriteAsync(maps, open));
-            if (round % 2 == 1) without.Add(await WriteAsync(maps, []));
+            if (round % 2 == 1)
+                without.Add(await WriteAsync(maps, []));
         }
         double baseline = RatesOf(without).Average();
         double[] losses = [.. RatesOf(without).Zip(RatesOf(with), (alone, watched) => 100 * (alone - watched) / baseline)];
-        double mean = losses.Average(), variance = losses.Sum(loss => Math.Pow(loss - mean, 2)) / (rounds - 1);
+        double mean = losses.Average(),
+            variance = losses.Sum(loss => Math.Pow(loss - mean, 2)) / (rounds - 1);
         report("writes_per_s", new("writes without consoles", baseline, "/s"));
         report("writes_with_consoles_per_s", new("writes with ten consoles", RatesOf(with).Average(), "/s"));
         report("console_requests", new("    the consoles sent", _requests - requests, "requests"));
@@ -82,7 +101,8 @@ internal sealed class ConsoleBench(
     /// <summary>Gets the rate of each turn, with its deviation weighted by its duration, so that their mean is the overall rate.</summary>
     private static IEnumerable<double> RatesOf(List<(long Writes, double Seconds)> turns)
     {
-        double seconds = turns.Average(static one => one.Seconds), rate = turns.Average(static one => one.Writes) / seconds;
+        double seconds = turns.Average(static one => one.Seconds),
+            rate = turns.Average(static one => one.Writes) / seconds;
         return turns.Select(one => rate + ((one.Writes - (rate * one.Seconds)) / seconds));
     }
 
@@ -92,16 +112,21 @@ internal sealed class ConsoleBench(
         long before = _writes;
         var (clock, length) = (Stopwatch.StartNew(), turn / WriteTurnsPerTurn);
         var polling = Task.WhenAll([Task.Delay(length, cancelled), .. polls.Select(poll => poll.RunAsync(GetAsync, length, cancelled))]);
-        await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(async caller =>
-        {
-            do
-            {
-                string key = ScaleMap.KeyOf((int)(Interlocked.Increment(ref _writes) % data.Entries));
-                await maps[caller % Clients].SetAsync(key, ConsoleData.Value, cancelled);
-            }
-            while (!polling.IsCompleted);
-        }).Append(polling));
-        foreach (var poll in polls) poll.EndTurn(clock.Elapsed);
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, Clients * Callers)
+                .Select(async caller =>
+                {
+                    do
+                    {
+                        string key = ScaleMap.KeyOf((int)(Interlocked.Increment(ref _writes) % data.Entries));
+                        await maps[caller % Clients].SetAsync(key, ConsoleData.Value, cancelled);
+                    } while (!polling.IsCompleted);
+                })
+                .Append(polling)
+        );
+        foreach (var poll in polls)
+            poll.EndTurn(clock.Elapsed);
         return (_writes - before, clock.Elapsed.TotalSeconds);
     }
 
@@ -127,8 +152,14 @@ internal sealed class ConsoleBench(
             costs[poll] = (ProcessorMillis() - before - (idle * clock.Elapsed.TotalSeconds)) / simulatedSeconds;
         }
         foreach (var view in _views)
-            report($"{view.Name}_cpu_ms_per_s", new($"    added by ten consoles on {view.Name}",
-                ConsoleViews.Consoles * ConsoleViews.Shell.Concat(view.Polls).Sum(poll => costs[poll]), "ms/s"));
+            report(
+                $"{view.Name}_cpu_ms_per_s",
+                new(
+                    $"    added by ten consoles on {view.Name}",
+                    ConsoleViews.Consoles * ConsoleViews.Shell.Concat(view.Polls).Sum(poll => costs[poll]),
+                    "ms/s"
+                )
+            );
     }
 
     /// <summary>Refreshes a poll repeatedly. Returns the seconds in which one console sends as many refreshes.</summary>
@@ -149,8 +180,11 @@ internal sealed class ConsoleBench(
     {
         Interlocked.Increment(ref _requests);
         using var response = await _http.GetAsync(new Uri($"http://{members.Http(_leader)}/{url}"), cancelled);
-        return response.IsSuccessStatusCode ? JsonNode.Parse(await response.Content.ReadAsByteArrayAsync(cancelled))!
+        return response.IsSuccessStatusCode
+            ? JsonNode.Parse(await response.Content.ReadAsByteArrayAsync(cancelled))!
             : throw new CommandException(
-                $"GET /{url} returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync(cancelled)}", 1);
+                $"GET /{url} returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync(cancelled)}",
+                1
+            );
     }
 }

@@ -22,35 +22,57 @@ internal static class ConsoleCommand
         var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command("console", "Measure the web console's load times, and its cost to the members. Uses a temporary cluster.")
         {
-            entries, partitions, children, locks, items, rounds, seconds, json,
+            entries,
+            partitions,
+            children,
+            locks,
+            items,
+            rounds,
+            seconds,
+            json,
         };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
-        {
-            var data = new ConsoleData(parsed.GetPositive(entries), parsed.GetInRange(partitions, 1, GroupRow.MaxPartitions),
-                parsed.GetPositive(children), parsed.GetPositive(locks), parsed.GetPositive(items));
-            var (count, turn) = (parsed.GetInRange(rounds, 2, 10_000), TimeSpan.FromSeconds(parsed.GetInRange(seconds, 0.01, 3_600)));
-            Dictionary<string, double> figures = [];
-            await using var members = new LocalBenchCluster("raft");
-            using var bench = new ConsoleBench(members, data, turn, (key, figure) =>
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
             {
-                figures.Add(key, Math.Round(figure.Value, 3));
-                if (!parsed.GetValue(json)) Show(figure);
-            }, cancelled);
-            try
-            {
-                await bench.RunAsync(count);
-            }
-            catch (Exception error) when (error is SocketException or IOException or HttpRequestException or QuorateException)
-            {
-                cancelled.ThrowIfCancellationRequested(); // Ctrl-C also stops the members
-                throw new CommandException($"the load failed: {error.Message}", 1);
-            }
-            if (parsed.GetValue(json)) Console.WriteLine(JsonSerializer.Serialize(figures));
-            return 0;
-        }));
+                var data = new ConsoleData(
+                    parsed.GetPositive(entries),
+                    parsed.GetInRange(partitions, 1, GroupRow.MaxPartitions),
+                    parsed.GetPositive(children),
+                    parsed.GetPositive(locks),
+                    parsed.GetPositive(items)
+                );
+                var (count, turn) = (parsed.GetInRange(rounds, 2, 10_000), TimeSpan.FromSeconds(parsed.GetInRange(seconds, 0.01, 3_600)));
+                Dictionary<string, double> figures = [];
+                await using var members = new LocalBenchCluster("raft");
+                using var bench = new ConsoleBench(
+                    members,
+                    data,
+                    turn,
+                    (key, figure) =>
+                    {
+                        figures.Add(key, Math.Round(figure.Value, 3));
+                        if (!parsed.GetValue(json))
+                            Show(figure);
+                    },
+                    cancelled
+                );
+                try
+                {
+                    await bench.RunAsync(count);
+                }
+                catch (Exception error) when (error is SocketException or IOException or HttpRequestException or QuorateException)
+                {
+                    cancelled.ThrowIfCancellationRequested(); // Ctrl-C also stops the members
+                    throw new CommandException($"the load failed: {error.Message}", 1);
+                }
+                if (parsed.GetValue(json))
+                    Console.WriteLine(JsonSerializer.Serialize(figures));
+                return 0;
+            })
+        );
         return command;
     }
 
     private static void Show(BenchMeasurement figure) =>
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{figure.What,-64} {figure.Value,12:#,0.0} {figure.Unit}"));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{figure.What, -64} {figure.Value, 12:#,0.0} {figure.Unit}"));
 }

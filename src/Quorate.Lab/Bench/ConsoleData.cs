@@ -8,7 +8,8 @@ namespace Quorate.Lab.Bench;
 internal sealed record ConsoleData(int Entries, int Partitions, int Children, int Locks, int Items)
 {
     public const string Map = "entries";
-    private const int BatchEntries = 5_000, InFlight = 500;
+    private const int BatchEntries = 5_000,
+        InFlight = 500;
 
     public static byte[] Value { get; } = new byte[100];
 
@@ -19,9 +20,10 @@ internal sealed record ConsoleData(int Entries, int Partitions, int Children, in
         var client = clients[0];
         await client.Groups.CreateAsync("wide", new() { Partitions = Partitions, PartitionBy = QuoratePartitionBy.Key }, cancelled);
         foreach (var group in new[] { client, client.GetGroup("wide") })
-            foreach (string[] keys in Keys(Entries).Chunk(BatchEntries))
-                await group.GetMap<string, byte[]>(Map).SetManyAsync(keys.Select(static key => KeyValuePair.Create(key, Value)), cancelled);
-        foreach (string[] items in Keys(Items).Chunk(InFlight)) await client.GetWorkQueue<string>("jobs").AddRangeAsync(items, cancelled);
+        foreach (string[] keys in Keys(Entries).Chunk(BatchEntries))
+            await group.GetMap<string, byte[]>(Map).SetManyAsync(keys.Select(static key => KeyValuePair.Create(key, Value)), cancelled);
+        foreach (string[] items in Keys(Items).Chunk(InFlight))
+            await client.GetWorkQueue<string>("jobs").AddRangeAsync(items, cancelled);
         foreach (string[] names in Keys(Locks).Chunk(InFlight))
             await Task.WhenAll(names.Select((name, i) => clients[i % clients.Count].GetLock(name).AcquireAsync(cancelled)));
     }
@@ -37,7 +39,8 @@ internal sealed record ConsoleData(int Entries, int Partitions, int Children, in
         foreach (string[] paths in Keys(Children).Select(static key => "/parent/" + key).Prepend("/parent").Chunk(InFlight))
         {
             var requests = new ByteWriter();
-            foreach (string path in paths) RawRequests.CreateNode(requests, ++xid, Encoding.UTF8.GetBytes(path), Value);
+            foreach (string path in paths)
+                RawRequests.CreateNode(requests, ++xid, Encoding.UTF8.GetBytes(path), Value);
             await connection.SendAsync(requests.Array.AsMemory(0, requests.Length));
             foreach (string path in paths)
             {

@@ -11,7 +11,10 @@ internal sealed record PollResult(JsonNode Body, double RefreshSeconds)
 /// <summary>Sends the requests of one <c>usePoll</c> call of the web console.</summary>
 internal sealed record ConsolePoll(string Url)
 {
-    private const int DefaultSeconds = 2, PageSize = 50, MaxCost = 30, PartitionsPerCost = 16;
+    private const int DefaultSeconds = 2,
+        PageSize = 50,
+        MaxCost = 30,
+        PartitionsPerCost = 16;
 
     /// <summary>Gets the parameter in which a refresh repeats a value of the previous response.</summary>
     public (string Parameter, Func<JsonNode, JsonNode?> Value)? Echo { get; init; }
@@ -24,7 +27,8 @@ internal sealed record ConsolePoll(string Url)
 
     public async Task<PollResult> RefreshAsync(Func<string, Task<JsonNode>> get, PollResult? previous = null, string? from = null)
     {
-        if (Rows is not null) return await FillPageAsync(get, Rows, from);
+        if (Rows is not null)
+            return await FillPageAsync(get, Rows, from);
         string url = previous is not null && Echo is { } echo ? With(Url, echo.Parameter, echo.Value(previous.Body)?.ToString()) : Url;
         var body = await get(With(url, "from", from));
         return new PollResult(body, (double?)body["refreshSeconds"] ?? DefaultSeconds);
@@ -32,13 +36,14 @@ internal sealed record ConsolePoll(string Url)
 
     private async Task<PollResult> FillPageAsync(Func<string, Task<JsonNode>> get, string rowsField, string? from)
     {
-        for (int rows = 0, cost = 0; ;)
+        for (int rows = 0, cost = 0; ; )
         {
             var body = await get(With(With(Url, "from", from), "limit", $"{PageSize - rows}"));
             rows += body[rowsField]!.AsArray().Count;
             cost += 1 + (((int?)body["partitions"] ?? Partitions) / PartitionsPerCost);
             from = (string?)body["next"];
-            if (from is null || rows == PageSize || cost >= MaxCost) return new PollResult(body, DefaultSeconds * cost);
+            if (from is null || rows == PageSize || cost >= MaxCost)
+                return new PollResult(body, DefaultSeconds * cost);
         }
     }
 

@@ -13,27 +13,38 @@ internal static class ConsoleViews
     public static IReadOnlyList<ConsolePoll> Shell { get; } = [new("api/status?cached=true"), new("api/login")];
 
     public static IReadOnlyList<ConsoleView> For(int partitions) =>
-    [
-        new("overview", "overview", new ConsolePoll("api/overview") { Echo = ("after", static report => report["next"]) }),
-        new("partitions", "groups?group=wide", new ConsolePoll("api/topology/partitions?group=wide&limit=64")),
-        new("entries", "maps?name=entries", Entries("")),
-        new("entries_partitioned", "maps?name=entries&group=wide", Entries("&group=wide")),
-        new("entry", "maps?name=entries&key=00000000",
-            new ConsolePoll("api/entries/?name=entries&key=00000000") { Echo = ("known", static entry => entry["version"]) }),
-        new("znodes", "znodes?path=/parent", Znode, new("api/znodes/children?path=/parent&limit=50")),
-        new("locks", "locks", Coordination("locks?show=all")),
-        new("queue", "queues?name=jobs", Coordination("queue?group=default&kind=work-queue&name=jobs&show=items")),
-        new("clients", "clients", Coordination("clients")),
-        new("groups", "groups", new ConsolePoll("api/topology?limit=50")),
-        new("maps", "maps", new ConsolePoll("api/primitives?kind=map") { Rows = "primitives" }),
-        new("maps_partitioned", "maps?group=wide",
-            new ConsolePoll("api/primitives?kind=map&group=wide") { Rows = "primitives", Partitions = partitions }),
-        new("entries_search", "maps?name=entries&match=contains&q=absent", Entries("&contains=absent")),
-        new("znodes_search", "znodes?path=/parent&search=absent", Znode, new("api/znodes/children?path=/parent&limit=50&contains=absent")),
-        new("locks_waiting", "locks?show=waiting", Coordination("locks?show=waiting")),
-        new("lock", "locks?name=00000000", Coordination("lock?group=default&kind=lock&name=00000000")),
-        new("queues", "queues", Coordination("queues")),
-    ];
+        [
+            new("overview", "overview", new ConsolePoll("api/overview") { Echo = ("after", static report => report["next"]) }),
+            new("partitions", "groups?group=wide", new ConsolePoll("api/topology/partitions?group=wide&limit=64")),
+            new("entries", "maps?name=entries", Entries("")),
+            new("entries_partitioned", "maps?name=entries&group=wide", Entries("&group=wide")),
+            new(
+                "entry",
+                "maps?name=entries&key=00000000",
+                new ConsolePoll("api/entries/?name=entries&key=00000000") { Echo = ("known", static entry => entry["version"]) }
+            ),
+            new("znodes", "znodes?path=/parent", Znode, new("api/znodes/children?path=/parent&limit=50")),
+            new("locks", "locks", Coordination("locks?show=all")),
+            new("queue", "queues?name=jobs", Coordination("queue?group=default&kind=work-queue&name=jobs&show=items")),
+            new("clients", "clients", Coordination("clients")),
+            new("groups", "groups", new ConsolePoll("api/topology?limit=50")),
+            new("maps", "maps", new ConsolePoll("api/primitives?kind=map") { Rows = "primitives" }),
+            new(
+                "maps_partitioned",
+                "maps?group=wide",
+                new ConsolePoll("api/primitives?kind=map&group=wide") { Rows = "primitives", Partitions = partitions }
+            ),
+            new("entries_search", "maps?name=entries&match=contains&q=absent", Entries("&contains=absent")),
+            new(
+                "znodes_search",
+                "znodes?path=/parent&search=absent",
+                Znode,
+                new("api/znodes/children?path=/parent&limit=50&contains=absent")
+            ),
+            new("locks_waiting", "locks?show=waiting", Coordination("locks?show=waiting")),
+            new("lock", "locks?name=00000000", Coordination("lock?group=default&kind=lock&name=00000000")),
+            new("queues", "queues", Coordination("queues")),
+        ];
 
     private static ConsolePoll Znode { get; } = new("api/znodes?path=/parent") { Echo = ("known", static node => node["stat"]?["mzxid"]) };
 

@@ -40,9 +40,18 @@ internal sealed class DirectLoad : IDisposable
     private readonly byte[] _payload;
     private readonly LatencyTable _latencies = new();
     private Prng _prng = new(1);
-    private readonly int _size, _needed;
-    private long _done, _errors, _otherData, _lastDone, _longestGap, _from;
-    private int _firstError, _prepared, _creating, _lost;
+    private readonly int _size,
+        _needed;
+    private long _done,
+        _errors,
+        _otherData,
+        _lastDone,
+        _longestGap,
+        _from;
+    private int _firstError,
+        _prepared,
+        _creating,
+        _lost;
     private bool _measuring;
 
     public DirectLoad(LoadOptions options, KeyedGroup group)
@@ -54,8 +63,10 @@ internal sealed class DirectLoad : IDisposable
         _needed = _size - ((_size - 1) / 3);
         try
         {
-            foreach (var server in options.Servers) Try(() => _members.Add(new DirectMember(server, _keys, group, _members.Count + 1)));
-            if (_members.Count < _needed) throw TooFew(null);
+            foreach (var server in options.Servers)
+                Try(() => _members.Add(new DirectMember(server, _keys, group, _members.Count + 1)));
+            if (_members.Count < _needed)
+                throw TooFew(null);
         }
         catch
         {
@@ -66,7 +77,10 @@ internal sealed class DirectLoad : IDisposable
         for (int i = 0; i < options.Connections * options.Pipeline; i++)
         {
             var keys = new ClientKeys(group);
-            _clients.Add(keys.Public.Number, new LoadClient(keys, new PbftClient(keys.Public, latest, 1, new PbftClientOptions { FastReads = group.Rules.FastReads })));
+            _clients.Add(
+                keys.Public.Number,
+                new LoadClient(keys, new PbftClient(keys.Public, latest, 1, new PbftClientOptions { FastReads = group.Rules.FastReads }))
+            );
         }
     }
 
@@ -81,21 +95,29 @@ internal sealed class DirectLoad : IDisposable
         catch (Exception gone) when (gone is SocketException or IOException)
         {
             _lost++;
-            if (of is not null) _members.Remove(of);
+            if (of is not null)
+                _members.Remove(of);
             of?.Dispose();
-            if (_options.Servers.Count - _lost < _needed) throw TooFew(gone);
+            if (_options.Servers.Count - _lost < _needed)
+                throw TooFew(gone);
             return false;
         }
     }
 
     private IOException TooFew(Exception? reason) =>
-        new(string.Create(CultureInfo.InvariantCulture, $"{_options.Servers.Count - _lost} of the group's {_size} members responded, but "
-            + $"{_needed} are required: list all of them in --servers{(reason is null ? "" : $" ({reason.Message})")}"));
+        new(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{_options.Servers.Count - _lost} of the group's {_size} members responded, but "
+                    + $"{_needed} are required: list all of them in --servers{(reason is null ? "" : $" ({reason.Message})")}"
+            )
+        );
 
     /// <summary>Opens the sessions, creates the nodes, warms up and measures.</summary>
     public LoadResult Measure(CancellationToken cancelled)
     {
-        foreach (var loadClient in _clients.Values) Send(loadClient, DirectOperation.Open(SessionMillis, 0));
+        foreach (var loadClient in _clients.Values)
+            Send(loadClient, DirectOperation.Open(SessionMillis, 0));
         long begin = Stopwatch.GetTimestamp();
         while (!cancelled.IsCancellationRequested)
         {
@@ -105,13 +127,29 @@ internal sealed class DirectLoad : IDisposable
                 (_measuring, _done, _from) = (true, 0, Stopwatch.GetTimestamp());
                 _lastDone = _from;
             }
-            if (_measuring && Stopwatch.GetElapsedTime(_from).TotalSeconds > _options.Seconds) break;
+            if (_measuring && Stopwatch.GetElapsedTime(_from).TotalSeconds > _options.Seconds)
+                break;
             Turn();
         }
         return new LoadResult
         {
-            Mode = "direct " + _options.Mode.ToString().ToLowerInvariant(), Conns = _clients.Count, Pipeline = 1, Size = _options.Size, Ops = _done, Errors = _errors, FirstError = _firstError, OrderBreaches = 0, ZxidBreaches = 0, SizeBreaches = _otherData, LostConns = _lost,
-            OpsPerS = _measuring ? _done / Stopwatch.GetElapsedTime(_from).TotalSeconds : 0, P50Us = _latencies.Quantile(0.5) / 1e3, P99Us = _latencies.Quantile(0.99) / 1e3, P999Us = _latencies.Quantile(0.999) / 1e3, MaxUs = _latencies.Max / 1e3, LongestGapMs = _longestGap / 1e6,
+            Mode = "direct " + _options.Mode.ToString().ToLowerInvariant(),
+            Conns = _clients.Count,
+            Pipeline = 1,
+            Size = _options.Size,
+            Ops = _done,
+            Errors = _errors,
+            FirstError = _firstError,
+            OrderBreaches = 0,
+            ZxidBreaches = 0,
+            SizeBreaches = _otherData,
+            LostConns = _lost,
+            OpsPerS = _measuring ? _done / Stopwatch.GetElapsedTime(_from).TotalSeconds : 0,
+            P50Us = _latencies.Quantile(0.5) / 1e3,
+            P99Us = _latencies.Quantile(0.99) / 1e3,
+            P999Us = _latencies.Quantile(0.999) / 1e3,
+            MaxUs = _latencies.Max / 1e3,
+            LongestGapMs = _longestGap / 1e6,
         };
     }
 
@@ -123,25 +161,31 @@ internal sealed class DirectLoad : IDisposable
         foreach (var member in _members.FindAll(m => ready.Contains(m.Socket)))
         {
             List<Reply> replies = [];
-            Try(() =>
-            {
-                member.Receive();
-                replies = member.Replies();
-            }, member);
+            Try(
+                () =>
+                {
+                    member.Receive();
+                    replies = member.Replies();
+                },
+                member
+            );
             foreach (var reply in replies)
             {
-                if (!_clients.TryGetValue(reply.Client, out var loadClient)) continue;
+                if (!_clients.TryGetValue(reply.Client, out var loadClient))
+                    continue;
                 loadClient.Core.Receive(now, member.Identity, reply, loadClient.Outbox);
                 Process(loadClient);
             }
         }
         foreach (var loadClient in _clients.Values)
         {
-            if (loadClient.Core.NextWake > now.Micros) continue;
+            if (loadClient.Core.NextWake > now.Micros)
+                continue;
             loadClient.Core.Wake(now, loadClient.Outbox);
             Process(loadClient);
         }
-        foreach (var member in _members.ToArray()) Try(member.Flush, member);
+        foreach (var member in _members.ToArray())
+            Try(member.Flush, member);
     }
 
     private void Process(LoadClient loadClient)
@@ -149,36 +193,44 @@ internal sealed class DirectLoad : IDisposable
         ReadOnlyMemory<byte>? answer = null;
         foreach (ref readonly var v in loadClient.Outbox.Actions)
         {
-            if (v.Kind == OutboxActionKind.Answer) answer = v.Result.Span.ToArray();
-            if (v.Kind != OutboxActionKind.Send) continue;
+            if (v.Kind == OutboxActionKind.Answer)
+                answer = v.Result.Span.ToArray();
+            if (v.Kind != OutboxActionKind.Send)
+                continue;
             var to = v.To;
-            _members.Find(m => m.Identity.Id == to)?.Send(v.Message is ClientRequest request ? Signed(loadClient, request)
-                : (PbftMessage)v.Message!);
+            _members
+                .Find(m => m.Identity.Id == to)
+                ?.Send(v.Message is ClientRequest request ? Signed(loadClient, request) : (PbftMessage)v.Message!);
         }
         loadClient.Outbox.Clear();
         if (loadClient.Core.IsBehind)
             throw new IOException("the membership has changed: replace the keys file with the output of `quorate members keys`");
-        if (answer is { } said) OnAnswer(loadClient, said);
+        if (answer is { } said)
+            OnAnswer(loadClient, said);
     }
 
     /// <summary>Signs a request, and reuses the signature for all members.</summary>
     private static ClientRequest Signed(LoadClient loadClient, ClientRequest request)
     {
-        if (loadClient.Newest?.Plain != request.Envelope) loadClient.Newest = (request.Envelope, loadClient.Keys.Sign(request.Envelope));
+        if (loadClient.Newest?.Plain != request.Envelope)
+            loadClient.Newest = (request.Envelope, loadClient.Keys.Sign(request.Envelope));
         return new ClientRequest(loadClient.Newest!.Value.Signed, request.InFull);
     }
 
     private void OnAnswer(LoadClient loadClient, ReadOnlyMemory<byte> said)
     {
         long now = Stopwatch.GetTimestamp();
-        if (DirectAnswer.Read(said) is not { } answer) throw new IOException("f + 1 members returned a malformed reply");
+        if (DirectAnswer.Read(said) is not { } answer)
+            throw new IOException("f + 1 members returned a malformed reply");
         if (!answer.HasSession)
         {
             Send(loadClient, DirectOperation.Open(SessionMillis, answer.Number));
             return;
         }
-        if (loadClient.Asked != DirectKind.Open) CheckReply(loadClient, answer.Rest.Span);
-        if (loadClient.IsCreate) _creating--;
+        if (loadClient.Asked != DirectKind.Open)
+            CheckReply(loadClient, answer.Rest.Span);
+        if (loadClient.IsCreate)
+            _creating--;
         loadClient.IsCreate = false;
         if (_measuring)
         {
@@ -195,10 +247,13 @@ internal sealed class DirectLoad : IDisposable
     {
         var asked = loadClient.Asked;
         int error = asked == DirectKind.Read ? BinaryPrimitives.ReadInt32LittleEndian(record) : new TreeResult(record).Error;
-        if (asked == DirectKind.Read && error == TreeError.Ok && !record[(sizeof(int) + TreeStat.Size)..].SequenceEqual(_payload)) _otherData++;
-        if (error is 0 or TreeError.NodeExists || !_measuring || loadClient.SentAt < _from) return;
+        if (asked == DirectKind.Read && error == TreeError.Ok && !record[(sizeof(int) + TreeStat.Size)..].SequenceEqual(_payload))
+            _otherData++;
+        if (error is 0 or TreeError.NodeExists || !_measuring || loadClient.SentAt < _from)
+            return;
         _errors++;
-        if (_firstError == 0) _firstError = error;
+        if (_firstError == 0)
+            _firstError = error;
     }
 
     private byte[] Next(LoadClient loadClient)
@@ -213,7 +268,8 @@ internal sealed class DirectLoad : IDisposable
             return DirectOperation.Of(DirectKind.Write, _operation.Written);
         }
         byte[] path = Encoding.UTF8.GetBytes(KeyOf(_prng.Below(_options.Keys)));
-        if (_options.Mode == LoadMode.Get) return DirectOperation.Of(DirectKind.Read, path);
+        if (_options.Mode == LoadMode.Get)
+            return DirectOperation.Of(DirectKind.Read, path);
         TreeRequests.SetData(_operation, path, _payload, false, -1);
         return DirectOperation.Of(DirectKind.Write, _operation.Written);
     }
@@ -239,8 +295,10 @@ internal sealed class DirectLoad : IDisposable
 
     public void Dispose()
     {
-        foreach (var member in _members) member.Dispose();
-        foreach (var loadClient in _clients.Values) loadClient.Keys.Dispose();
+        foreach (var member in _members)
+            member.Dispose();
+        foreach (var loadClient in _clients.Values)
+            loadClient.Keys.Dispose();
         _keys.Dispose();
     }
 }

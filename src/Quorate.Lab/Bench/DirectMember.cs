@@ -25,9 +25,14 @@ internal sealed class DirectMember : IDisposable
         Flush();
         ReadOnlySpan<byte> answer;
         int took;
-        while ((took = _link.Read(_in.AsSpan(0, _buffered), out answer)) == 0) Receive();
-        if (took < 0 || ClientLink.ReadWelcome(answer) is not { } answerer || keys.SecretWith(answerer) is not { } secret
-            || !_link.VerifyProof(secret, answer))
+        while ((took = _link.Read(_in.AsSpan(0, _buffered), out answer)) == 0)
+            Receive();
+        if (
+            took < 0
+            || ClientLink.ReadWelcome(answer) is not { } answerer
+            || keys.SecretWith(answerer) is not { } secret
+            || !_link.VerifyProof(secret, answer)
+        )
             throw new IOException($"{server} failed to authenticate as a member of this cluster");
         Identity = Array.Find(group.Latest.Members, m => m.Id == answerer.Id && m.Directory == answerer.Directory) is { } m
             ? new Signer(m.Id, m.Directory)
@@ -47,16 +52,19 @@ internal sealed class DirectMember : IDisposable
 
     public void Flush()
     {
-        for (int sent = 0; sent < _out.Length;) sent += Socket.Send(_out.Written[sent..]);
+        for (int sent = 0; sent < _out.Length; )
+            sent += Socket.Send(_out.Written[sent..]);
         _out.Clear();
     }
 
     /// <summary>Reads the available bytes. Blocks if there are none.</summary>
     public void Receive()
     {
-        if (_buffered == _in.Length) Array.Resize(ref _in, 2 * _in.Length);
+        if (_buffered == _in.Length)
+            Array.Resize(ref _in, 2 * _in.Length);
         int n = Socket.Receive(_in.AsSpan(_buffered));
-        if (n == 0) throw new IOException("a member closed the connection");
+        if (n == 0)
+            throw new IOException("a member closed the connection");
         _buffered += n;
     }
 
@@ -67,8 +75,10 @@ internal sealed class DirectMember : IDisposable
         int at = 0;
         for (int took; (took = _link.Read(_in.AsSpan(at, _buffered - at), out var body)) != 0; at += took)
         {
-            if (took < 0) throw new IOException($"a reply from {Identity.Id} failed its integrity check");
-            if (s_codec.Decode(body, _chunks, default) is Reply reply) replies.Add(reply);
+            if (took < 0)
+                throw new IOException($"a reply from {Identity.Id} failed its integrity check");
+            if (s_codec.Decode(body, _chunks, default) is Reply reply)
+                replies.Add(reply);
         }
         Drop(at);
         return replies;
@@ -77,7 +87,8 @@ internal sealed class DirectMember : IDisposable
     private void Drop(int count)
     {
         _buffered -= count;
-        if (_buffered > 0) Buffer.BlockCopy(_in, count, _in, 0, _buffered);
+        if (_buffered > 0)
+            Buffer.BlockCopy(_in, count, _in, 0, _buffered);
     }
 
     public void Dispose()

@@ -24,15 +24,21 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             int leader = await WaitUntilAllServeAsync(cluster.Servers, round, cancelled);
             await PrepareAsync(leader, cancelled);
             var (took, reconnects) = await RoundAsync(leader, cancelled);
-            string who = string.Create(CultureInfo.InvariantCulture, $"round {round,2}: killed {cluster.Servers[leader]}");
+            string who = string.Create(CultureInfo.InvariantCulture, $"round {round, 2}: killed {cluster.Servers[leader]}");
             if (took is { } millis)
             {
                 results.Add(millis);
-                report(string.Create(CultureInfo.InvariantCulture,
-                    $"{who}, reply after {millis:0.0} ms{(reconnects ? ", on a new connection" : "")}"));
+                report(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{who}, reply after {millis:0.0} ms{(reconnects ? ", on a new connection" : "")}"
+                    )
+                );
             }
-            else report(who + ", but no write was acknowledged in time");
-            if (round < rounds) cluster.Restart(leader);
+            else
+                report(who + ", but no write was acknowledged in time");
+            if (round < rounds)
+                cluster.Restart(leader);
         }
         return results;
     }
@@ -44,7 +50,12 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
         var running = Task.CompletedTask;
         if (loadConnections > 0)
         {
-            var options = new LoadOptions { Servers = survivors, Connections = loadConnections, Root = "/failover" };
+            var options = new LoadOptions
+            {
+                Servers = survivors,
+                Connections = loadConnections,
+                Root = "/failover",
+            };
             var load = await TryAgainAsync(() => Load.Start(options), cancelled);
             running = load.RunAsync(stop.Token);
         }
@@ -74,20 +85,27 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
         {
             string[] answers = [.. servers.Select(s => FourLetterClient.Send(s, "srvr"))];
             int leader = Array.FindIndex(answers, a => a.Contains("Mode: leader", StringComparison.Ordinal));
-            if (!answers.All(a => a.Contains("Mode: ", StringComparison.Ordinal))) leaderless = 0;
-            else if (leader >= 0) return leader;
-            else if (++leaderless == 30) return round % servers.Count;
+            if (!answers.All(a => a.Contains("Mode: ", StringComparison.Ordinal)))
+                leaderless = 0;
+            else if (leader >= 0)
+                return leader;
+            else if (++leaderless == 30)
+                return round % servers.Count;
         }
         throw new CommandException($"not all of {string.Join(',', servers)} are serving after {s_timeout.TotalSeconds} s", 1);
     }
 
-    private Task<bool> PrepareAsync(int leader, CancellationToken cancelled) => TryAgainAsync(() =>
-    {
-        using var connection = BenchConnection.Open(cluster.Servers[leader]);
-        connection.Create("/failover", []);
-        connection.Create("/failover/probe", s_data);
-        return true;
-    }, cancelled);
+    private Task<bool> PrepareAsync(int leader, CancellationToken cancelled) =>
+        TryAgainAsync(
+            () =>
+            {
+                using var connection = BenchConnection.Open(cluster.Servers[leader]);
+                connection.Create("/failover", []);
+                connection.Create("/failover/probe", s_data);
+                return true;
+            },
+            cancelled
+        );
 
     /// <summary>Retries a connection attempt. On a busy machine the leader may change again, which disconnects clients.</summary>
     private static async Task<T> TryAgainAsync<T>(Func<T> attempt, CancellationToken cancelled)
@@ -100,7 +118,8 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
             }
             catch (Exception error) when (error is SocketException or IOException)
             {
-                if (tries == 50) throw new CommandException($"the servers do not accept clients: {error.Message}", 1);
+                if (tries == 50)
+                    throw new CommandException($"the servers do not accept clients: {error.Message}", 1);
                 await Task.Delay(200, cancelled);
             }
         }
@@ -140,7 +159,8 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
         {
             while (!_stopping && !WriteUntilFound())
             {
-                if (_stopping) return;
+                if (_stopping)
+                    return;
                 Reconnected |= Volatile.Read(ref _killed) != 0;
                 Thread.Sleep(5);
                 Reopen();
@@ -157,7 +177,8 @@ internal sealed class Failover(IBenchCluster cluster, int loadConnections, Actio
                     long sent = Stopwatch.GetTimestamp();
                     var reply = _connection.Set("/failover/probe"u8, s_data);
                     long killed = Volatile.Read(ref _killed);
-                    if (killed == 0 || sent < killed || reply.Error != 0) continue;
+                    if (killed == 0 || sent < killed || reply.Error != 0)
+                        continue;
                     _found.TrySetResult(Stopwatch.GetElapsedTime(killed).TotalMilliseconds);
                     return true;
                 }

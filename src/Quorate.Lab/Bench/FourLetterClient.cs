@@ -15,7 +15,8 @@ internal static class FourLetterClient
             socket.Send(Encoding.ASCII.GetBytes(word));
             var answer = new StringBuilder();
             byte[] buffer = new byte[4096];
-            for (int n; (n = socket.Receive(buffer)) > 0;) answer.Append(Encoding.UTF8.GetString(buffer, 0, n));
+            for (int n; (n = socket.Receive(buffer)) > 0; )
+                answer.Append(Encoding.UTF8.GetString(buffer, 0, n));
             return answer.ToString();
         }
         catch (SocketException)

@@ -9,7 +9,10 @@ namespace Quorate.Lab.Bench;
 /// <summary>Benchmarks partition groups through Quorate.Client on a local cluster.</summary>
 internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> report)
 {
-    private const int Clients = 30, Callers = 16, Idle = 10, Rounds = 5;
+    private const int Clients = 30,
+        Callers = 16,
+        Idle = 10,
+        Rounds = 5;
 
     /// <summary>The seconds until tiered compilation has finished with periodic code, which must not count as idle cost.</summary>
     private const int Compiling = 35;
@@ -21,13 +24,15 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
     {
         await using var members = part == "memory" ? new LocalBenchCluster("raft", "storage=memory") : new LocalBenchCluster("raft");
         await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
-        await (part switch
-        {
-            "idle" => IdleAsync(members, cancelled),
-            "sets" => SetsAsync(members, cancelled),
-            "kills" => KillsAsync(members, cancelled),
-            _ => InMemoryAsync(members, cancelled),
-        });
+        await (
+            part switch
+            {
+                "idle" => IdleAsync(members, cancelled),
+                "sets" => SetsAsync(members, cancelled),
+                "kills" => KillsAsync(members, cancelled),
+                _ => InMemoryAsync(members, cancelled),
+            }
+        );
     }
 
     private async Task IdleAsync(LocalBenchCluster members, CancellationToken cancelled)
@@ -62,7 +67,8 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
     private async Task SetsAsync(LocalBenchCluster members, CancellationToken cancelled)
     {
         int[] sizes = [1, 8, 32];
-        foreach (int size in sizes) await CreateAsync(members, "raft" + size, size, "raft", cancelled);
+        foreach (int size in sizes)
+            await CreateAsync(members, "raft" + size, size, "raft", cancelled);
         var loads = await InTurnAsync(members, [.. sizes.Select(static size => "raft" + size)], cancelled);
         foreach (var (size, load) in sizes.Zip(loads))
         {
@@ -84,7 +90,9 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
     {
         var kinds = new (string Group, string Protocol, int Replicas)[]
         {
-            ("raft", "raft", 3), ("backups", GroupRow.PrimaryBackup, 3), ("backup", GroupRow.PrimaryBackup, 2),
+            ("raft", "raft", 3),
+            ("backups", GroupRow.PrimaryBackup, 3),
+            ("backup", GroupRow.PrimaryBackup, 2),
         };
         foreach (var (group, protocol, replicas) in kinds)
             await CreateAsync(members, group, 1, protocol, cancelled, replicas);
@@ -106,8 +114,11 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
         for (int round = 0; round < Rounds; round++)
             foreach (var (group, loads) in groups.Zip(rounds))
                 loads.Add(await LoadAsync(members, group, cancelled));
-        return Array.ConvertAll(rounds, static loads =>
-            new Loaded(Median(loads, static l => l.Sets), Median(loads, static l => l.Syncs), Median(loads, static l => l.Micros)));
+        return Array.ConvertAll(rounds, static loads => new Loaded(
+            Median(loads, static l => l.Sets),
+            Median(loads, static l => l.Syncs),
+            Median(loads, static l => l.Micros)
+        ));
         static double Median(List<Loaded> loads, Converter<Loaded, double> of) => LatencyTable.Median(loads.ConvertAll(of));
     }
 
@@ -118,20 +129,35 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
         var before = await CountAsync();
         await Task.Delay(TimeSpan.FromSeconds(seconds * 0.9), cancelled); // count before the load ends
         var after = await CountAsync();
-        double rate = await sets, span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
+        double rate = await sets,
+            span = Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds;
         return new Loaded(rate, (after.Syncs - before.Syncs) / span, 1e6 * (after.Worked - before.Worked) / span / rate);
 
         async Task<(double Syncs, double Worked, long At)> CountAsync() =>
-            ((await members.MetricAsync(LocalBenchCluster.Syncs, cancelled)).Average(), members.ProcessorSeconds().Sum(),
-                Stopwatch.GetTimestamp());
+            (
+                (await members.MetricAsync(LocalBenchCluster.Syncs, cancelled)).Average(),
+                members.ProcessorSeconds().Sum(),
+                Stopwatch.GetTimestamp()
+            );
     }
 
     private static async Task CreateAsync(
-        LocalBenchCluster members, string group, int partitions, string protocol, CancellationToken cancelled, int replicas = 0)
+        LocalBenchCluster members,
+        string group,
+        int partitions,
+        string protocol,
+        CancellationToken cancelled,
+        int replicas = 0
+    )
     {
         await using (var client = members.Connect())
         {
-            var options = new QuorateGroupOptions { Partitions = partitions, Protocol = protocol, Replicas = replicas };
+            var options = new QuorateGroupOptions
+            {
+                Partitions = partitions,
+                Protocol = protocol,
+                Replicas = replicas,
+            };
             await client.Groups.CreateAsync(group, options, cancelled);
         }
         await Task.Delay(TimeSpan.FromSeconds(5), cancelled); // until the preferred leaders have taken over
@@ -141,18 +167,24 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
     private async Task TransactAsync(LocalBenchCluster members, string group, int partitions, CancellationToken cancelled)
     {
         await using var client = members.Connect();
-        var (one, other) = (client.GetGroup(group).GetCounter(NameIn(0, partitions)),
-            client.GetGroup(group).GetCounter(NameIn(1, partitions)));
-        List<double> writes = [], transactions = [];
-        for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < 2 * seconds;) // alternate, so that noise affects both
+        var (one, other) = (
+            client.GetGroup(group).GetCounter(NameIn(0, partitions)),
+            client.GetGroup(group).GetCounter(NameIn(1, partitions))
+        );
+        List<double> writes = [],
+            transactions = [];
+        for (var all = Stopwatch.StartNew(); all.Elapsed.TotalSeconds < 2 * seconds; ) // alternate, so that noise affects both
         {
             await TimeAsync(writes, () => one.AddAsync(1, cancelled));
-            await TimeAsync(transactions, () => client.TransactAsync((transaction, _) =>
-            {
-                transaction.Add(one, -1);
-                transaction.Add(other, 1);
-                return Task.FromResult(true);
-            }, cancelled));
+            await TimeAsync(transactions, () => client.TransactAsync(
+                    (transaction, _) =>
+                    {
+                        transaction.Add(one, -1);
+                        transaction.Add(other, 1);
+                        return Task.FromResult(true);
+                    },
+                    cancelled
+                ));
         }
         report(new("one write at a time, median", LatencyTable.Median(writes), "ms"));
         report(new("one transaction over two partitions at a time, median", LatencyTable.Median(transactions), "ms"));
@@ -175,17 +207,21 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
         {
             long killed = long.MaxValue;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
-            var writing = Enumerable.Range(0, partitions).Select(async partition =>
-            {
-                var map = client.GetGroup(group).GetMap<int, int>(NameIn(partition, partitions));
-                for (int i = 0; ; i++)
+            var writing = Enumerable
+                .Range(0, partitions)
+                .Select(async partition =>
                 {
-                    long began = Stopwatch.GetTimestamp();
-                    await map.SetAsync(1, i, end.Token);
-                    if (began < Volatile.Read(ref killed)) continue; // the reply may predate the kill
-                    return Stopwatch.GetElapsedTime(Volatile.Read(ref killed)).TotalMilliseconds;
-                }
-            }).ToList();
+                    var map = client.GetGroup(group).GetMap<int, int>(NameIn(partition, partitions));
+                    for (int i = 0; ; i++)
+                    {
+                        long began = Stopwatch.GetTimestamp();
+                        await map.SetAsync(1, i, end.Token);
+                        if (began < Volatile.Read(ref killed))
+                            continue; // the reply may predate the kill
+                        return Stopwatch.GetElapsedTime(Volatile.Read(ref killed)).TotalMilliseconds;
+                    }
+                })
+                .ToList();
             await Task.Delay(TimeSpan.FromSeconds(2), cancelled);
             Volatile.Write(ref killed, Stopwatch.GetTimestamp());
             Signals.Send(members.PidOf(0), Signals.Kill);
@@ -202,6 +238,7 @@ internal sealed class GroupsBench(double seconds, Action<BenchMeasurement> repor
     private static string NameIn(int partition, int partitions)
     {
         for (int i = 0; ; i++)
-            if (GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes("kill" + i)), partitions) == partition) return "kill" + i;
+            if (GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes("kill" + i)), partitions) == partition)
+                return "kill" + i;
     }
 }

@@ -16,12 +16,14 @@ internal sealed class LatencyTable
     {
         _buckets[BucketOf(nanos)]++;
         Count++;
-        if (nanos > Max) Max = nanos;
+        if (nanos > Max)
+            Max = nanos;
     }
 
     public void Add(LatencyTable other)
     {
-        for (int i = 0; i < _buckets.Length; i++) _buckets[i] += other._buckets[i];
+        for (int i = 0; i < _buckets.Length; i++)
+            _buckets[i] += other._buckets[i];
         Count += other.Count;
         Max = Math.Max(Max, other.Max);
     }
@@ -31,7 +33,8 @@ internal sealed class LatencyTable
     {
         long rank = Math.Min(Count - 1, (long)(part * Count));
         for (int i = 0; i < _buckets.Length && Count > 0; i++)
-            if ((rank -= _buckets[i]) < 0) return Math.Min(MiddleOf(i), Max);
+            if ((rank -= _buckets[i]) < 0)
+                return Math.Min(MiddleOf(i), Max);
         return 0;
     }
 
@@ -46,14 +49,16 @@ internal sealed class LatencyTable
 
     private static int BucketOf(long value)
     {
-        if (value < 1 << Fine) return (int)Math.Max(0, value);
+        if (value < 1 << Fine)
+            return (int)Math.Max(0, value);
         int shift = BitOperations.Log2((ulong)value) - Fine;
         return ((shift + 1) << Fine) + (int)(value >> shift) - (1 << Fine);
     }
 
     private static long MiddleOf(int bucket)
     {
-        if (bucket < 1 << Fine) return bucket;
+        if (bucket < 1 << Fine)
+            return bucket;
         int shift = (bucket >> Fine) - 1;
         long low = (long)((bucket & ((1 << Fine) - 1)) + (1 << Fine)) << shift;
         return low + ((1L << shift) >> 1);

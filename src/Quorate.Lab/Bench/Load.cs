@@ -37,11 +37,14 @@ internal sealed class Load(LoadOptions options)
     public void Prepare()
     {
         using var connection = BenchConnection.Open(options.Servers[0], tls: options.Tls);
-        if (connection.Create(options.Root, []) is var root && root.Error != RawRequests.NodeExists) Expect(root);
+        if (connection.Create(options.Root, []) is var root && root.Error != RawRequests.NodeExists)
+            Expect(root);
         if (options.Mode != LoadMode.Create)
             for (int k = 0; k < options.Keys; k++)
-                if (connection.Create(KeyOf(k), _payload) is var made && made.Error == RawRequests.NodeExists) Expect(connection.Set(Encoding.UTF8.GetBytes(KeyOf(k)), _payload));
-                else Expect(made);
+                if (connection.Create(KeyOf(k), _payload) is var made && made.Error == RawRequests.NodeExists)
+                    Expect(connection.Set(Encoding.UTF8.GetBytes(KeyOf(k)), _payload));
+                else
+                    Expect(made);
     }
 
     /// <summary>Opens and syncs all connections. If one fails, all are closed.</summary>
@@ -68,7 +71,11 @@ internal sealed class Load(LoadOptions options)
         if (options is { IsPolled: true, Tls: null })
         {
             await Task.Factory.StartNew(
-                () => Poll(cancelled), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                () => Poll(cancelled),
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            );
             return;
         }
         using var stop = cancelled.Register(Stop);
@@ -81,10 +88,15 @@ internal sealed class Load(LoadOptions options)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         var running = RunAsync(stop.Token);
         await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(options.WarmSeconds), cancelled));
-        long before = Done, start = Stopwatch.GetTimestamp();
+        long before = Done,
+            start = Stopwatch.GetTimestamp();
         _measuring = true;
         double elapsed;
-        while ((elapsed = Stopwatch.GetElapsedTime(start).TotalSeconds) < options.Seconds && !running.IsCompleted && !cancelled.IsCancellationRequested)
+        while (
+            (elapsed = Stopwatch.GetElapsedTime(start).TotalSeconds) < options.Seconds
+            && !running.IsCompleted
+            && !cancelled.IsCancellationRequested
+        )
         {
             var pause = TimeSpan.FromSeconds(Math.Clamp(options.Seconds - elapsed, 0.001, 1));
             await Task.WhenAny(running, Task.Delay(pause, CancellationToken.None));
@@ -105,14 +117,17 @@ internal sealed class Load(LoadOptions options)
         var ready = new List<Socket>();
         try
         {
-            foreach (var loop in _loops) loop.Begin();
-            foreach (var loop in _loops) loop.Flush();
+            foreach (var loop in _loops)
+                loop.Begin();
+            foreach (var loop in _loops)
+                loop.Flush();
             while (!cancelled.IsCancellationRequested)
             {
                 ready.Clear();
                 ready.AddRange(loops.Keys);
                 Socket.Select(ready, null, null, TimeSpan.FromMilliseconds(100));
-                foreach (var socket in ready) loops[socket].Exchange();
+                foreach (var socket in ready)
+                    loops[socket].Exchange();
             }
         }
         finally
@@ -124,13 +139,26 @@ internal sealed class Load(LoadOptions options)
     private LoadResult Result(long ops, double elapsed)
     {
         var all = new LatencyTable();
-        foreach (var loop in _loops) all.Add(loop.Latencies);
+        foreach (var loop in _loops)
+            all.Add(loop.Latencies);
         return new LoadResult
         {
-            Mode = options.Mode.ToString().ToLowerInvariant(), Conns = options.Connections, Pipeline = options.Pipeline, Size = options.Size,
-            Ops = ops, Errors = Errors, FirstError = _loops.Select(l => l.FirstError).FirstOrDefault(e => e != 0),
-            OrderBreaches = _loops.Sum(l => l.OrderBreaches), ZxidBreaches = _loops.Sum(l => l.ZxidBreaches), SizeBreaches = _loops.Sum(l => l.SizeBreaches), LostConns = _loops.Count(l => l.Lost),
-            OpsPerS = ops / elapsed, P50Us = all.Quantile(0.5) / 1e3, P99Us = all.Quantile(0.99) / 1e3, P999Us = all.Quantile(0.999) / 1e3, MaxUs = all.Max / 1e3,
+            Mode = options.Mode.ToString().ToLowerInvariant(),
+            Conns = options.Connections,
+            Pipeline = options.Pipeline,
+            Size = options.Size,
+            Ops = ops,
+            Errors = Errors,
+            FirstError = _loops.Select(l => l.FirstError).FirstOrDefault(e => e != 0),
+            OrderBreaches = _loops.Sum(l => l.OrderBreaches),
+            ZxidBreaches = _loops.Sum(l => l.ZxidBreaches),
+            SizeBreaches = _loops.Sum(l => l.SizeBreaches),
+            LostConns = _loops.Count(l => l.Lost),
+            OpsPerS = ops / elapsed,
+            P50Us = all.Quantile(0.5) / 1e3,
+            P99Us = all.Quantile(0.99) / 1e3,
+            P999Us = all.Quantile(0.999) / 1e3,
+            MaxUs = all.Max / 1e3,
             LongestGapMs = _loops.Select(l => l.LongestGap).DefaultIfEmpty().Max() / 1e6,
         };
     }
@@ -138,19 +166,26 @@ internal sealed class Load(LoadOptions options)
     private void Stop()
     {
         _stopping = true;
-        foreach (var loop in _loops) loop.Close();
+        foreach (var loop in _loops)
+            loop.Close();
     }
 
     private string KeyOf(long k) => options.Root + "/k" + k.ToString(CultureInfo.InvariantCulture);
 
     private static void Expect(ReplyHeader reply)
     {
-        if (reply.Error != 0) throw new IOException($"the server returned ZooKeeper error {reply.Error}");
+        if (reply.Error != 0)
+            throw new IOException($"the server returned ZooKeeper error {reply.Error}");
     }
 
     private sealed class Loop(Load load, LoadOptions options, BenchConnection connection, ulong number)
     {
-        public long Replies, Errors, OrderBreaches, ZxidBreaches, SizeBreaches, LongestGap;
+        public long Replies,
+            Errors,
+            OrderBreaches,
+            ZxidBreaches,
+            SizeBreaches,
+            LongestGap;
         public int FirstError;
         public bool Lost;
         public readonly LatencyTable Latencies = new();
@@ -159,8 +194,10 @@ internal sealed class Load(LoadOptions options)
         private readonly byte[] _path = new byte[256];
         private byte[] _in = new byte[256 * 1024];
         private Prng _prng = new(number + 1);
-        private int _have, _xid = 1_000_000;
-        private long _lastZxid, _lastReceived;
+        private int _have,
+            _xid = 1_000_000;
+        private long _lastZxid,
+            _lastReceived;
 
         public Socket Socket => connection.Socket;
 
@@ -168,7 +205,8 @@ internal sealed class Load(LoadOptions options)
 
         public void Begin()
         {
-            for (int i = 0; i < options.Pipeline; i++) Enqueue();
+            for (int i = 0; i < options.Pipeline; i++)
+                Enqueue();
             _lastReceived = Stopwatch.GetTimestamp();
         }
 
@@ -181,7 +219,8 @@ internal sealed class Load(LoadOptions options)
 
         public void Flush()
         {
-            for (int sent = 0; sent < _out.Length;) sent += Socket.Send(_out.Written[sent..]);
+            for (int sent = 0; sent < _out.Length; )
+                sent += Socket.Send(_out.Written[sent..]);
             _out.Clear();
         }
 
@@ -199,7 +238,8 @@ internal sealed class Load(LoadOptions options)
             }
             catch (Exception gone) when (gone is SocketException or IOException or ObjectDisposedException)
             {
-                if (load._stopping) return;
+                if (load._stopping)
+                    return;
                 Lost = true;
                 Volatile.Write(ref Errors, Errors + _pending.Count);
             }
@@ -207,54 +247,69 @@ internal sealed class Load(LoadOptions options)
 
         private void TakeReplies(int received)
         {
-            if (received == 0) throw new IOException("the server closed the connection");
+            if (received == 0)
+                throw new IOException("the server closed the connection");
             _have += received;
             long now = Stopwatch.GetTimestamp();
-            if (load._measuring) LongestGap = Math.Max(LongestGap, LatencyTable.Nanos(now - _lastReceived));
+            if (load._measuring)
+                LongestGap = Math.Max(LongestGap, LatencyTable.Nanos(now - _lastReceived));
             _lastReceived = now;
             int at = 0;
-            for (int length; (length = RawRequests.FrameLength(_in.AsSpan(at, _have - at))) > 0; at += length) TakeReply(_in.AsSpan(at, length), now);
+            for (int length; (length = RawRequests.FrameLength(_in.AsSpan(at, _have - at))) > 0; at += length)
+                TakeReply(_in.AsSpan(at, length), now);
             _have -= at;
-            if (_have > 0) Buffer.BlockCopy(_in, at, _in, 0, _have);
-            if (_have == _in.Length) Array.Resize(ref _in, _in.Length * 2);
+            if (_have > 0)
+                Buffer.BlockCopy(_in, at, _in, 0, _have);
+            if (_have == _in.Length)
+                Array.Resize(ref _in, _in.Length * 2);
         }
 
         private void TakeReply(ReadOnlySpan<byte> frame, long now)
         {
             var reply = ReplyHeader.Read(frame);
-            if (reply.Xid < 0) return;
+            if (reply.Xid < 0)
+                return;
             if (!_pending.TryDequeue(out var request))
             {
                 OrderBreaches++;
                 return;
             }
-            if (request.Xid != reply.Xid) OrderBreaches++;
-            if (reply.Zxid < _lastZxid) ZxidBreaches++;
+            if (request.Xid != reply.Xid)
+                OrderBreaches++;
+            if (reply.Zxid < _lastZxid)
+                ZxidBreaches++;
             _lastZxid = reply.Zxid;
             if (reply.Error != 0)
             {
                 Volatile.Write(ref Errors, Errors + 1);
-                if (FirstError == 0) FirstError = reply.Error;
+                if (FirstError == 0)
+                    FirstError = reply.Error;
             }
-            else if (request.Read && BinaryPrimitives.ReadInt32BigEndian(frame[20..]) != load._payload.Length) SizeBreaches++;
-            if (load._measuring) Latencies.Add(LatencyTable.Nanos(now - request.Sent));
+            else if (request.Read && BinaryPrimitives.ReadInt32BigEndian(frame[20..]) != load._payload.Length)
+                SizeBreaches++;
+            if (load._measuring)
+                Latencies.Add(LatencyTable.Nanos(now - request.Sent));
             Volatile.Write(ref Replies, Replies + 1);
-            if (!load._stopping) Enqueue();
+            if (!load._stopping)
+                Enqueue();
         }
 
         private void Enqueue()
         {
             int xid = ++_xid;
             bool read = options.Mode == LoadMode.Get || (options.Mode == LoadMode.Mix && _prng.Below(100) < options.ReadPercent);
-            if (options.Mode == LoadMode.Create) RawRequests.CreateNode(_out, xid, Encoding.UTF8.GetBytes(load.NextName()), load._payload);
+            if (options.Mode == LoadMode.Create)
+                RawRequests.CreateNode(_out, xid, Encoding.UTF8.GetBytes(load.NextName()), load._payload);
             else
             {
                 int length = Encoding.UTF8.GetBytes(options.Root, _path);
                 "/k"u8.CopyTo(_path.AsSpan(length));
                 _prng.Below(options.Keys).TryFormat(_path.AsSpan(length + 2), out int digits, provider: CultureInfo.InvariantCulture);
                 var path = _path.AsSpan(0, length + 2 + digits);
-                if (read) RawRequests.Get(_out, xid, path);
-                else RawRequests.Set(_out, xid, path, load._payload);
+                if (read)
+                    RawRequests.Get(_out, xid, path);
+                else
+                    RawRequests.Set(_out, xid, path, load._payload);
             }
             _pending.Enqueue((xid, read, Stopwatch.GetTimestamp()));
         }

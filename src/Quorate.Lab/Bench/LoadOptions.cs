@@ -3,7 +3,13 @@ using System.Net.Security;
 namespace Quorate.Lab.Bench;
 
 /// <summary>The operations that a load performs.</summary>
-internal enum LoadMode { Set, Get, Create, Mix }
+internal enum LoadMode
+{
+    Set,
+    Get,
+    Create,
+    Mix,
+}
 
 /// <summary>The parameters of a closed-loop load.</summary>
 internal sealed record LoadOptions
@@ -26,11 +32,23 @@ internal sealed record LoadOptions
     /// <summary>Parses a mode with an optional size, such as "set100" or "mix". Returns null if the text is invalid.</summary>
     public static (LoadMode Mode, int? Size)? Parse(string text)
     {
-        string word = text.TrimEnd("0123456789k".ToCharArray()), size = text[word.Length..];
-        if (!Enum.TryParse<LoadMode>(word, ignoreCase: true, out var mode) || !Enum.IsDefined(mode)) return null;
-        if (size.Length == 0) return (mode, null);
+        string word = text.TrimEnd("0123456789k".ToCharArray()),
+            size = text[word.Length..];
+        if (!Enum.TryParse<LoadMode>(word, ignoreCase: true, out var mode) || !Enum.IsDefined(mode))
+            return null;
+        if (size.Length == 0)
+            return (mode, null);
         int unit = size.EndsWith('k') ? 1024 : 1;
-        if (!int.TryParse(size.TrimEnd('k'), System.Globalization.NumberStyles.None, System.Globalization.CultureInfo.InvariantCulture, out int bytes) || bytes > 1_000_000 / unit) return null;
+        if (
+            !int.TryParse(
+                size.TrimEnd('k'),
+                System.Globalization.NumberStyles.None,
+                System.Globalization.CultureInfo.InvariantCulture,
+                out int bytes
+            )
+            || bytes > 1_000_000 / unit
+        )
+            return null;
         return (mode, bytes * unit);
     }
 }

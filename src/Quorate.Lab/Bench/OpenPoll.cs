@@ -18,7 +18,8 @@ internal sealed class OpenPoll(ConsolePoll poll, PollResult first, double phase)
         var clock = Stopwatch.StartNew();
         while (_due < turn)
         {
-            if (_due - clock.Elapsed is { Ticks: > 0 } wait) await Task.Delay(wait, cancelled);
+            if (_due - clock.Elapsed is { Ticks: > 0 } wait)
+                await Task.Delay(wait, cancelled);
             _last = await poll.RefreshAsync(get, _last);
             _due = clock.Elapsed + TimeSpan.FromSeconds(_last.RefreshSeconds);
         }

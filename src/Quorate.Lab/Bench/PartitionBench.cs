@@ -11,32 +11,44 @@ namespace Quorate.Lab.Bench;
 /// <summary>Implements <c>quorate bench partition</c>, which compares a Raft map and a gossip map during a network partition.</summary>
 internal sealed class PartitionBench(double seconds, CancellationToken cancelled)
 {
-    private const int Members = 3, Timeout = 1_000, Pause = 100;
-    private const string Group = "gossip", Name = "bench", Shared = "who";
+    private const int Members = 3,
+        Timeout = 1_000,
+        Pause = 100;
+    private const string Group = "gossip",
+        Name = "bench",
+        Shared = "who";
 
     public static Command Create()
     {
         var length = Flag.Seconds("--seconds", 6, "Duration of the network partition");
-        var command = new Command("partition",
+        var command = new Command(
+            "partition",
             "Compare a raft map and a gossip map during a network partition. Isolates one of three members, and shows the responses on "
-                + "both sides.") { length };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
+                + "both sides."
+        )
         {
-            double seconds = parsed.GetInRange(length, 3, 600);
-            string directory = Directory.CreateTempSubdirectory("quorate-partition-").FullName;
-            try
+            length,
+        };
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
             {
-                using var members = new QuorateEnsemble(Members, directory, "raft");
-                using var proxies = new Proxies(Members, members.Routes, members.IdentifyCaller);
-                for (int i = 0; i < Members; i++) members.Start(i); // the members die with the thread that starts them
-                await new PartitionBench(seconds, cancelled).RunAsync(members, proxies);
-            }
-            finally
-            {
-                Directory.Delete(directory, recursive: true);
-            }
-            return 0;
-        }));
+                double seconds = parsed.GetInRange(length, 3, 600);
+                string directory = Directory.CreateTempSubdirectory("quorate-partition-").FullName;
+                try
+                {
+                    using var members = new QuorateEnsemble(Members, directory, "raft");
+                    using var proxies = new Proxies(Members, members.Routes, members.IdentifyCaller);
+                    for (int i = 0; i < Members; i++)
+                        members.Start(i); // the members die with the thread that starts them
+                    await new PartitionBench(seconds, cancelled).RunAsync(members, proxies);
+                }
+                finally
+                {
+                    Directory.Delete(directory, recursive: true);
+                }
+                return 0;
+            })
+        );
         return command;
     }
 
@@ -46,7 +58,8 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
         await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
         await using var clients = new BenchClients(Members, i => AsRemote(servers[i]));
         await clients[0].Groups.CreateAsync(Group, new QuorateGroupOptions { Protocol = "gossip" }, cancelled);
-        foreach (var client in clients) await WarmUpAsync(client);
+        foreach (var client in clients)
+            await WarmUpAsync(client);
         long micros = (long)(seconds * Instant.MicrosPerMilli * 1_000);
         proxies.Post(links =>
         {
@@ -65,8 +78,7 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
     /// Returns a non-loopback address of the server. A client that uses it is not told the other members' loopback addresses, so it stays
     /// on its side of the partition.
     /// </summary>
-    private static string AsRemote(Address server) =>
-        $"0.0.0.0:{server.Port}";
+    private static string AsRemote(Address server) => $"0.0.0.0:{server.Port}";
 
     private async Task WarmUpAsync(QuorateClient client)
     {
@@ -81,14 +93,18 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
         var raft = client.GetMap<string, string>(Name);
         var gossip = client.GetGossip(Group).GetMap<string, string>(Name);
         return Task.WhenAll(
-            ProbeAsync(stop => raft.SetAsync(Shared, own, stop)), ProbeAsync(stop => raft.GetAsync(Shared, stop)),
-            ProbeAsync(stop => gossip.PutAsync(Shared, own, null, stop)), ProbeAsync(stop => gossip.SeeAsync(Shared, stop)));
+            ProbeAsync(stop => raft.SetAsync(Shared, own, stop)),
+            ProbeAsync(stop => raft.GetAsync(Shared, stop)),
+            ProbeAsync(stop => gossip.PutAsync(Shared, own, null, stop)),
+            ProbeAsync(stop => gossip.SeeAsync(Shared, stop))
+        );
     }
 
     /// <summary>Repeats a call while the partition lasts. A call that takes more than a second counts as unanswered.</summary>
     private async Task<(int Answered, int Asked)> ProbeAsync(Func<CancellationToken, Task> call)
     {
-        int answered = 0, asked = 0;
+        int answered = 0,
+            asked = 0;
         var last = TimeSpan.FromSeconds(seconds) - TimeSpan.FromMilliseconds(Timeout + Pause);
         for (var all = Stopwatch.StartNew(); all.Elapsed < last; await Task.Delay(Pause, cancelled))
         {
@@ -110,12 +126,15 @@ internal sealed class PartitionBench(double seconds, CancellationToken cancelled
 
     private static void ShowAnswers((int Answered, int Asked)[][] answers)
     {
-        var table = new Table().Border(TableBorder.Rounded)
+        var table = new Table()
+            .Border(TableBorder.Rounded)
             .AddColumns("answered while member 3 is cut off", "member 1", "member 2", "member 3");
         string[] rows = ["raft map, writes", "raft map, reads", "gossip map, writes", "gossip map, reads"];
         for (int row = 0; row < rows.Length; row++)
-            table.AddRow([rows[row], .. answers.Select(a =>
-                string.Create(CultureInfo.InvariantCulture, $"{a[row].Answered} of {a[row].Asked}"))]);
+            table.AddRow([
+                rows[row],
+                .. answers.Select(a => string.Create(CultureInfo.InvariantCulture, $"{a[row].Answered} of {a[row].Asked}")),
+            ]);
         AnsiConsole.Write(table);
     }
 

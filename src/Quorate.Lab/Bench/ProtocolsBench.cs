@@ -40,30 +40,40 @@ internal static class ProtocolsBench
 {
     private sealed record Count(double Seconds, double Frames, double Batches, double Cpu);
 
-    public static async Task<IReadOnlyList<ProtocolRow>> RunAsync(string[] names, int rounds, double seconds, int kills, CancellationToken cancelled)
+    public static async Task<IReadOnlyList<ProtocolRow>> RunAsync(
+        string[] names,
+        int rounds,
+        double seconds,
+        int kills,
+        CancellationToken cancelled
+    )
     {
         var rows = names.Select(n => new ProtocolRow(n)).ToList();
         var groups = new List<LocalBenchCluster>();
         try
         {
-            foreach (string name in names) groups.Add(new LocalBenchCluster(name));
-            for (int i = 0; i < groups.Count; i++) await Failover.WaitUntilAllServeAsync(groups[i].Servers, 0, cancelled);
+            foreach (string name in names)
+                groups.Add(new LocalBenchCluster(name));
+            for (int i = 0; i < groups.Count; i++)
+                await Failover.WaitUntilAllServeAsync(groups[i].Servers, 0, cancelled);
             for (int round = 1; round <= rounds; round++)
-                for (int i = 0; i < groups.Count; i++)
-                {
-                    ShowProgress(string.Create(CultureInfo.InvariantCulture, $"round {round} of {rounds}: {names[i]}"));
-                    await LoadAsync(groups[i], rows[i], seconds, cancelled);
-                }
+            for (int i = 0; i < groups.Count; i++)
+            {
+                ShowProgress(string.Create(CultureInfo.InvariantCulture, $"round {round} of {rounds}: {names[i]}"));
+                await LoadAsync(groups[i], rows[i], seconds, cancelled);
+            }
         }
         finally
         {
-            foreach (var group in groups) await group.DisposeAsync();
+            foreach (var group in groups)
+                await group.DisposeAsync();
         }
         foreach (var row in rows)
         {
             ShowProgress("injecting faults: " + row.Name);
             await InjectFaultsAsync(row, seconds, kills, cancelled);
-            if (SlowSyncs.ArePossible) await SlowDisksAsync(row, seconds, cancelled);
+            if (SlowSyncs.ArePossible)
+                await SlowDisksAsync(row, seconds, cancelled);
             await ThroughProxiesAsync(row, cancelled);
         }
         ShowProgress("");
@@ -77,10 +87,19 @@ internal static class ProtocolsBench
         var before = await CountsAsync(group, cancelled);
         await Task.Delay(TimeSpan.FromSeconds(10), cancelled);
         var idle = await CountsAsync(group, cancelled);
-        double quiet = idle.Seconds - before.Seconds, framesASecond = (idle.Frames - before.Frames) / quiet, batchesASecond = (idle.Batches - before.Batches) / quiet;
+        double quiet = idle.Seconds - before.Seconds,
+            framesASecond = (idle.Frames - before.Frames) / quiet,
+            batchesASecond = (idle.Batches - before.Batches) / quiet;
         (row.IdleFrames, row.IdleCpu) = (framesASecond / group.Servers.Count, (idle.Cpu - before.Cpu) / quiet / group.Servers.Count * 100);
 
-        var one = new LoadOptions { Servers = group.Servers, Connections = 1, Pipeline = 1, Seconds = seconds / group.Servers.Count, WarmSeconds = 0 };
+        var one = new LoadOptions
+        {
+            Servers = group.Servers,
+            Connections = 1,
+            Pipeline = 1,
+            Seconds = seconds / group.Servers.Count,
+            WarmSeconds = 0,
+        };
         for (int i = 0; i < group.Servers.Count; i++) // connect to each member, because some are one hop closer
         {
             var load = Load.Start(one with { Servers = [group.Servers[i]], Keys = 10 });
@@ -89,7 +108,8 @@ internal static class ProtocolsBench
             var after = await CountsAsync(group, cancelled);
             row.Single.Add(result.P50Us);
             double took = after.Seconds - before.Seconds;
-            if (i == 0) (row.FramesPerWrite, row.SyncsPerWrite) = (0, 0);
+            if (i == 0)
+                (row.FramesPerWrite, row.SyncsPerWrite) = (0, 0);
             row.FramesPerWrite += (after.Frames - before.Frames - (took * framesASecond)) / load.Done / group.Servers.Count;
             row.SyncsPerWrite += (after.Batches - before.Batches - (took * batchesASecond)) / load.Done / group.Servers.Count;
         }
@@ -101,7 +121,8 @@ internal static class ProtocolsBench
     private static async Task InjectFaultsAsync(ProtocolRow row, double seconds, int kills, CancellationToken cancelled)
     {
         await using var group = new LocalBenchCluster(row.Name);
-        int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled), follower = (leader + 1) % group.Servers.Count;
+        int leader = await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled),
+            follower = (leader + 1) % group.Servers.Count;
         Address[] others = [.. group.Servers.Where((_, i) => i != follower)];
         Signals.Send(group.PidOf(follower), Signals.Stop);
         try
@@ -116,7 +137,8 @@ internal static class ProtocolsBench
         row.FollowerKilledMillis = await LongestGapAsync(others, () => Signals.Send(group.PidOf(follower), Signals.Kill), cancelled);
         group.Restart(follower);
         var results = await new Failover(group, 6, _ => { }).RunAsync(kills, cancelled);
-        if (results.Count > 0) (row.LeaderKilledMillis, row.LeaderKilledWorst) = (LatencyTable.Median(results), results.Max());
+        if (results.Count > 0)
+            (row.LeaderKilledMillis, row.LeaderKilledWorst) = (LatencyTable.Median(results), results.Max());
     }
 
     /// <summary>Measures writes with one slow disk, then with all disks slow. It uses few nodes, because each costs a write.</summary>
@@ -130,11 +152,19 @@ internal static class ProtocolsBench
             Signals.Send(group.PidOf(member), Signals.Term);
             group.RestartSlow(member);
             await Failover.WaitUntilAllServeAsync(group.Servers, 0, cancelled);
-            if (next != 1 && next != group.Servers.Count) continue;
-            var options = new LoadOptions { Servers = group.Servers, Keys = 100, Seconds = seconds };
+            if (next != 1 && next != group.Servers.Count)
+                continue;
+            var options = new LoadOptions
+            {
+                Servers = group.Servers,
+                Keys = 100,
+                Seconds = seconds,
+            };
             double writes = (await MeasureAsync(options, cancelled)).OpsPerS;
-            if (next == 1) row.WritesWithASlowDisk = writes;
-            else row.WritesWithSlowDisks = writes;
+            if (next == 1)
+                row.WritesWithASlowDisk = writes;
+            else
+                row.WritesWithSlowDisks = writes;
         }
     }
 
@@ -147,16 +177,22 @@ internal static class ProtocolsBench
         {
             using var ensemble = new QuorateEnsemble(members, directory, row.Name);
             using var proxies = new Proxies(members, ensemble.Routes, ensemble.IdentifyCaller);
-            for (int i = 0; i < members; i++) ensemble.Start(i);
+            for (int i = 0; i < members; i++)
+                ensemble.Start(i);
             Address[] servers = [.. Enumerable.Range(0, members).Select(ensemble.ClientOf)];
             int leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
             var delays = await DelaysAsync(servers, proxies, cancelled);
             (row.DelaysNear, row.DelaysFar) = (delays.Min(), delays.Max());
             leader = await Failover.WaitUntilAllServeAsync(servers, 0, cancelled);
-            row.OneWayMillis = await LongestGapAsync([.. servers.Where((_, i) => i != leader)], () => proxies.Post(links => ForEachLink(links, (from, to) =>
-            {
-                if (from == leader + 1) links.Stall(from, to, proxies.Now + (5_000 * Instant.MicrosPerMilli));
-            })), cancelled);
+            row.OneWayMillis = await LongestGapAsync(
+                [.. servers.Where((_, i) => i != leader)],
+                () => proxies.Post(links => ForEachLink(links, (from, to) =>
+                        {
+                            if (from == leader + 1)
+                                links.Stall(from, to, proxies.Now + (5_000 * Instant.MicrosPerMilli));
+                        })),
+                cancelled
+            );
         }
         finally
         {
@@ -170,7 +206,15 @@ internal static class ProtocolsBench
         const int LinkMillis = 20;
         async Task<double[]> MedianOfEachAsync()
         {
-            var options = new LoadOptions { Servers = servers, Connections = 1, Pipeline = 1, Keys = 10, Seconds = 1, WarmSeconds = 0.5 };
+            var options = new LoadOptions
+            {
+                Servers = servers,
+                Connections = 1,
+                Pipeline = 1,
+                Keys = 10,
+                Seconds = 1,
+                WarmSeconds = 0.5,
+            };
             var medians = new double[servers.Length];
             for (int i = 0; i < servers.Length; i++)
                 medians[i] = (await MeasureAsync(options with { Servers = [servers[i]] }, cancelled)).P50Us;
@@ -186,29 +230,48 @@ internal static class ProtocolsBench
     private static void ForEachLink(LinkTable links, Action<int, int> each)
     {
         for (int from = 1; from <= links.Members; from++)
-            for (int to = 1; to <= links.Members; to++)
-                if (from != to) each(from, to);
+        for (int to = 1; to <= links.Members; to++)
+            if (from != to)
+                each(from, to);
     }
 
     /// <summary>Injects a fault while two clients write, and returns the longest time in which neither received a reply.</summary>
     private static async Task<double> LongestGapAsync(IReadOnlyList<Address> servers, Action inject, CancellationToken cancelled)
     {
-        var load = Load.Start(new() { Servers = servers, Connections = 2, Pipeline = 1, Keys = 10, Seconds = 5, WarmSeconds = 1 });
+        var load = Load.Start(
+            new()
+            {
+                Servers = servers,
+                Connections = 2,
+                Pipeline = 1,
+                Keys = 10,
+                Seconds = 5,
+                WarmSeconds = 1,
+            }
+        );
         bool injected = false;
-        var result = await load.MeasureAsync((_, _) =>
-        {
-            if (!injected) inject();
-            injected = true;
-        }, cancelled);
+        var result = await load.MeasureAsync(
+            (_, _) =>
+            {
+                if (!injected)
+                    inject();
+                injected = true;
+            },
+            cancelled
+        );
         return result.LongestGapMs;
     }
 
     private static Task<LoadResult> MeasureAsync(LoadOptions options, CancellationToken cancelled) =>
         Load.Start(options).MeasureAsync(null, cancelled);
 
-    private static LoadResult Clean(LoadResult result, ProtocolRow row) => result.Clean ? result
-        : throw new CommandException($"{row.Name}: the load failed ({result.Errors} errors, "
-        + $"{result.LostConns} connections lost)", 1);
+    private static LoadResult Clean(LoadResult result, ProtocolRow row) =>
+        result.Clean
+            ? result
+            : throw new CommandException(
+                $"{row.Name}: the load failed ({result.Errors} errors, " + $"{result.LostConns} connections lost)",
+                1
+            );
 
     /// <summary>Sums the counters of all members. It waits first, because members publish metrics only ten times per second.</summary>
     private static async Task<Count> CountsAsync(LocalBenchCluster group, CancellationToken cancelled)
@@ -216,12 +279,17 @@ internal static class ProtocolsBench
         await Task.Delay(250, cancelled);
         double[] frames = await group.MetricAsync("quorate_mesh_frames_total", cancelled);
         double[] batches = await group.MetricAsync(LocalBenchCluster.Syncs, cancelled);
-        return new Count(Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency, frames.Sum(), batches.Sum(),
-            group.ProcessorSeconds().Sum());
+        return new Count(
+            Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency,
+            frames.Sum(),
+            batches.Sum(),
+            group.ProcessorSeconds().Sum()
+        );
     }
 
     private static void ShowProgress(string text)
     {
-        if (!Console.IsErrorRedirected) Console.Error.Write("\r" + text.PadRight(60) + (text.Length == 0 ? "\r" : ""));
+        if (!Console.IsErrorRedirected)
+            Console.Error.Write("\r" + text.PadRight(60) + (text.Length == 0 ? "\r" : ""));
     }
 }

@@ -11,29 +11,57 @@ internal static class ProtocolsCommand
 {
     public static Command Create()
     {
-        var only = Flag.WithDefault("--protocols", "NAME,...", string.Join(',', GroupProtocol.Names),
-            "Comma-separated protocols to compare");
+        var only = Flag.WithDefault(
+            "--protocols",
+            "NAME,...",
+            string.Join(',', GroupProtocol.Names),
+            "Comma-separated protocols to compare"
+        );
         var rounds = Flag.WithDefault("--rounds", "N", 3, "Number of rounds per protocol; medians are reported");
         var seconds = Flag.Seconds("--seconds", 4, "Duration of each measurement");
         var kills = Flag.WithDefault("--kills", "N", 8, "Number of times to kill each leader");
-        var command = new Command("protocols", "Compare the protocols under the same loads and faults. Uses three members per protocol "
-            + "(four for pbft).") { only, rounds, seconds, kills };
-        command.SetAction(parsed => Interrupt.Run(async cancelled =>
+        var command = new Command(
+            "protocols",
+            "Compare the protocols under the same loads and faults. Uses three members per protocol " + "(four for pbft)."
+        )
         {
-            string[] names = parsed.GetValue(only)!.Split(',');
-            foreach (string name in names) CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocols", name);
-            Show(await ProtocolsBench.RunAsync(
-                names, parsed.GetPositive(rounds), parsed.GetPositive(seconds), parsed.GetPositive(kills), cancelled));
-            return 0;
-        }));
+            only,
+            rounds,
+            seconds,
+            kills,
+        };
+        command.SetAction(parsed =>
+            Interrupt.Run(async cancelled =>
+            {
+                string[] names = parsed.GetValue(only)!.Split(',');
+                foreach (string name in names)
+                    CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocols", name);
+                Show(
+                    await ProtocolsBench.RunAsync(
+                        names,
+                        parsed.GetPositive(rounds),
+                        parsed.GetPositive(seconds),
+                        parsed.GetPositive(kills),
+                        cancelled
+                    )
+                );
+                return 0;
+            })
+        );
         return command;
     }
 
     private static void Show(IReadOnlyList<ProtocolRow> rows)
     {
-        var table = new Table().Border(TableBorder.Markdown).AddColumn("three members; pbft: four").AddColumns([.. rows.Select(r => new TableColumn(r.Name).RightAligned())]);
+        var table = new Table()
+            .Border(TableBorder.Markdown)
+            .AddColumn("three members; pbft: four")
+            .AddColumns([.. rows.Select(r => new TableColumn(r.Name).RightAligned())]);
         void Add(string what, Func<ProtocolRow, double> value, string format) =>
-            table.AddRow([what, .. rows.Select(r => double.IsNaN(value(r)) ? "-" : value(r).ToString(format, CultureInfo.InvariantCulture))]);
+            table.AddRow([
+                what,
+                .. rows.Select(r => double.IsNaN(value(r)) ? "-" : value(r).ToString(format, CultureInfo.InvariantCulture)),
+            ]);
         Add("peer frames per sequential write", r => r.FramesPerWrite, "0.0");
         Add("message delays per write, client at the nearest member", r => r.DelaysNear, "0.0");
         Add("message delays per write, client at the farthest member", r => r.DelaysFar, "0.0");

@@ -5,7 +5,10 @@ namespace Quorate.Lab.Bench;
 /// <summary>The few requests of ZooKeeper's protocol that a load needs, as bytes (zookeeper.md §1.2, §1.3). Jute is big-endian.</summary>
 internal static class RawRequests
 {
-    public const int Create = 1, GetData = 4, SetData = 5, Sync = 9;
+    public const int Create = 1,
+        GetData = 4,
+        SetData = 5,
+        Sync = 9;
     public const int NodeExists = -110;
 
     public static void Connect(ByteWriter w, int timeoutMillis)
@@ -61,9 +64,11 @@ internal static class RawRequests
     /// <summary>Returns the length of the first frame including its prefix, or 0 if it is incomplete.</summary>
     public static int FrameLength(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < 4) return 0;
+        if (bytes.Length < 4)
+            return 0;
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (length is < 0 or > 64 * 1024 * 1024) throw new IOException($"the server sent a frame of {length} bytes");
+        if (length is < 0 or > 64 * 1024 * 1024)
+            throw new IOException($"the server sent a frame of {length} bytes");
         return bytes.Length >= 4 + length ? 4 + length : 0;
     }
 
@@ -94,7 +99,12 @@ internal static class RawRequests
 internal readonly record struct ReplyHeader(int Xid, long Zxid, int Error)
 {
     /// <summary>Reads the header from a frame that includes its length prefix.</summary>
-    public static ReplyHeader Read(ReadOnlySpan<byte> frame) => frame.Length < 20
-        ? throw new IOException("the server sent a reply that is too short")
-        : new(BinaryPrimitives.ReadInt32BigEndian(frame[4..]), BinaryPrimitives.ReadInt64BigEndian(frame[8..]), BinaryPrimitives.ReadInt32BigEndian(frame[16..]));
+    public static ReplyHeader Read(ReadOnlySpan<byte> frame) =>
+        frame.Length < 20
+            ? throw new IOException("the server sent a reply that is too short")
+            : new(
+                BinaryPrimitives.ReadInt32BigEndian(frame[4..]),
+                BinaryPrimitives.ReadInt64BigEndian(frame[8..]),
+                BinaryPrimitives.ReadInt32BigEndian(frame[16..])
+            );
 }

@@ -14,10 +14,16 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     /// <summary>The number of ports that the two clusters of a comparison use.</summary>
     public const int Ports = 3 * (Few + Many);
 
-    private const int Few = 3, Many = 9, SetPartitions = 8, ListPartitions = 16, IdlePartitions = 64;
+    private const int Few = 3,
+        Many = 9,
+        SetPartitions = 8,
+        ListPartitions = 16,
+        IdlePartitions = 64;
 
     /// <summary>Durations in turns. Tiered compilation must finish first, or it would count as the cost of the work.</summary>
-    private const int WarmTurns = 4, SettleTurns = 10, IdleTurns = 5;
+    private const int WarmTurns = 4,
+        SettleTurns = 10,
+        IdleTurns = 5;
 
     /// <summary>The write loads: the prefix of their JSON names, and the concurrent callers of each client.</summary>
     private static readonly (string Prefix, int Callers)[] s_loads = [("", ScaleMap.Callers), ("peak_", ScaleMap.PeakCallers)];
@@ -30,12 +36,17 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         {
             await using var members = new LocalBenchCluster(Many, options.FirstPort + (3 * Few), "raft");
             await using var map = await ScaleMap.CreateAsync(members, options.Partitions, cancelled);
-            if (parts.Contains("balance")) await BalanceAsync(members, map);
-            if (parts.Contains("cpu")) await CpuAsync(map);
+            if (parts.Contains("balance"))
+                await BalanceAsync(members, map);
+            if (parts.Contains("cpu"))
+                await CpuAsync(map);
         }
-        if (parts.Contains("sets")) await SetsAsync();
-        if (parts.Contains("idle")) await IdleAsync();
-        if (parts.Contains("list")) await ListAsync();
+        if (parts.Contains("sets"))
+            await SetsAsync();
+        if (parts.Contains("idle"))
+            await IdleAsync();
+        if (parts.Contains("list"))
+            await ListAsync();
     }
 
     private static double TimesEven(IReadOnlyList<int> shares) => shares.Max() / shares.Average();
@@ -68,7 +79,9 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         var held = await ReplicasAsync(members);
         var numbers = held.SelectMany(static partitions => partitions).Select(static p => p.Number).Distinct().Order().ToList();
         var leaders = held.ConvertAll(static partitions => partitions.Count(static p => p.Leads));
-        var sizes = Enumerable.Range(0, entries).CountBy(i => numbers[ScaleMap.PartitionOf(ScaleMap.KeyOf(i), numbers.Count)])
+        var sizes = Enumerable
+            .Range(0, entries)
+            .CountBy(i => numbers[ScaleMap.PartitionOf(ScaleMap.KeyOf(i), numbers.Count)])
             .ToDictionary();
         var stored = held.ConvertAll(partitions => partitions.Sum(p => sizes.GetValueOrDefault(p.Number)));
         Report("entries_share", $"entries of the busiest of {Many} members, {options.Partitions} partitions", TimesEven(stored), "x even");
@@ -80,10 +93,15 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     {
         for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < 60; await Task.Delay(200, cancelled))
         {
-            var held = (await members.SeriesAsync("quorate_partition_leader", cancelled)).Select(static (series, index) =>
-                Array.ConvertAll(series, one => (Number: NumberOf(one.Labels), Leads: (int)one.Value == index + 1))).ToList();
+            var held = (await members.SeriesAsync("quorate_partition_leader", cancelled))
+                .Select(
+                    static (series, index) =>
+                        Array.ConvertAll(series, one => (Number: NumberOf(one.Labels), Leads: (int)one.Value == index + 1))
+                )
+                .ToList();
             var led = held.SelectMany(static partitions => partitions).Where(static p => p.Leads).ToList();
-            if (led.Count == options.Partitions && led.Distinct().Count() == led.Count) return held;
+            if (led.Count == options.Partitions && led.Distinct().Count() == led.Count)
+                return held;
         }
         throw new CommandException("not all partitions have a leader after 60 s; the machine may be overloaded", 1);
     }
@@ -95,8 +113,12 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         foreach (var (prefix, callers) in s_loads)
         {
             var rounds = await CompareWritesAsync(few, many, callers);
-            Report(prefix + "cpu_ratio", $"CPU per write of the busiest member, {Many} members compared with {Few}, {callers} callers",
-                Median(rounds, static r => r.Other.Micros / r.Baseline.Micros), "x");
+            Report(
+                prefix + "cpu_ratio",
+                $"CPU per write of the busiest member, {Many} members compared with {Few}, {callers} callers",
+                Median(rounds, static r => r.Other.Micros / r.Baseline.Micros),
+                "x"
+            );
             Report(prefix + "cpu_us_3", $"    with {Few} members", Median(rounds, static r => r.Baseline.Micros), "us");
             Report(prefix + "cpu_us_9", $"    with {Many} members", Median(rounds, static r => r.Other.Micros), "us");
             Report(prefix + "cpu_sets_per_s_3", $"    sets with {Few} members", Median(rounds, static r => r.Baseline.PerSecond), "/s");
@@ -112,8 +134,12 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         foreach (var (prefix, callers) in s_loads)
         {
             var rounds = await CompareWritesAsync(one, spread, callers);
-            Report(prefix + "sets_ratio", $"sets into one map, {SetPartitions} partitions compared with 1, {callers} callers",
-                Median(rounds, static r => r.Other.PerSecond / r.Baseline.PerSecond), "x");
+            Report(
+                prefix + "sets_ratio",
+                $"sets into one map, {SetPartitions} partitions compared with 1, {callers} callers",
+                Median(rounds, static r => r.Other.PerSecond / r.Baseline.PerSecond),
+                "x"
+            );
             Report(prefix + "sets_per_s_1", $"    with 1 partition", Median(rounds, static r => r.Baseline.PerSecond), "/s");
             Report(prefix + "sets_per_s_8", $"    with {SetPartitions} partitions", Median(rounds, static r => r.Other.PerSecond), "/s");
         }
@@ -123,17 +149,30 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     {
         await using var members = StartFew();
         string group = await ScaleMap.CreateGroupAsync(members, IdlePartitions, cancelled);
-        string[] keys = [.. Enumerable.Range(0, int.MaxValue).Select(ScaleMap.KeyOf)
-            .DistinctBy(static key => ScaleMap.PartitionOf(key, IdlePartitions)).Take(IdlePartitions)];
+        string[] keys =
+        [
+            .. Enumerable
+                .Range(0, int.MaxValue)
+                .Select(ScaleMap.KeyOf)
+                .DistinctBy(static key => ScaleMap.PartitionOf(key, IdlePartitions))
+                .Take(IdlePartitions),
+        ];
         await using var clients = new BenchClients(options.Clients, _ => string.Join(',', members.Servers));
-        await Parallel.ForEachAsync(clients, new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancelled },
-            async (client, stop) => await Task.WhenAll(keys.Select(key => ScaleMap.MapOf(client, group).SetAsync(key, [], stop))));
+        await Parallel.ForEachAsync(
+            clients,
+            new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancelled },
+            async (client, stop) => await Task.WhenAll(keys.Select(key => ScaleMap.MapOf(client, group).SetAsync(key, [], stop)))
+        );
         await WaitAsync(SettleTurns);
         double[] before = members.ProcessorSeconds();
         var watch = Stopwatch.StartNew();
         await WaitAsync(IdleTurns);
-        Report("idle_cpu_percent", $"CPU of the busiest member, {options.Clients:#,0} idle clients of {IdlePartitions} partitions",
-            100 * members.BusiestSince(before) / watch.Elapsed.TotalSeconds, "% of a core");
+        Report(
+            "idle_cpu_percent",
+            $"CPU of the busiest member, {options.Clients:#,0} idle clients of {IdlePartitions} partitions",
+            100 * members.BusiestSince(before) / watch.Elapsed.TotalSeconds,
+            "% of a core"
+        );
     }
 
     private async Task ListAsync()
@@ -147,8 +186,12 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
             await map.ListAsync(options.Entries); // the warm-up
         }
         var rounds = await AlternateAsync(one, spread, map => map.ListAsync(options.Entries));
-        Report("list_ratio", $"time to list {options.Entries:#,0} entries, {ListPartitions} partitions compared with 1",
-            Median(rounds, static r => r.Other / r.Baseline), "x");
+        Report(
+            "list_ratio",
+            $"time to list {options.Entries:#,0} entries, {ListPartitions} partitions compared with 1",
+            Median(rounds, static r => r.Other / r.Baseline),
+            "x"
+        );
         Report("list_ms_1", $"    with 1 partition", 1e3 * Median(rounds, static r => r.Baseline), "ms");
         Report("list_ms_16", $"    with {ListPartitions} partitions", 1e3 * Median(rounds, static r => r.Other), "ms");
     }

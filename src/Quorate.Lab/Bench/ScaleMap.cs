@@ -13,9 +13,11 @@ internal readonly record struct WriteCost(double PerSecond, double Micros);
 internal sealed class ScaleMap : IAsyncDisposable
 {
     /// <summary>The concurrent callers of each client at a moderate load, and at a load that forms large batches.</summary>
-    public const int Callers = 16, PeakCallers = 128;
+    public const int Callers = 16,
+        PeakCallers = 128;
 
-    private const int Clients = 30, WrittenKeys = 20_000;
+    private const int Clients = 30,
+        WrittenKeys = 20_000;
     private const string Name = "scale";
     private static readonly byte[] s_value = new byte[100];
     private static readonly string[] s_keys = [.. Enumerable.Range(0, WrittenKeys).Select(KeyOf)];
@@ -46,10 +48,16 @@ internal sealed class ScaleMap : IAsyncDisposable
         await Failover.WaitUntilAllServeAsync(members.Servers, 0, cancelled);
         await using var client = members.Connect();
         string group = string.Create(CultureInfo.InvariantCulture, $"scale{partitions}");
-        await client.Groups.CreateAsync(group, new QuorateGroupOptions
-        {
-            Partitions = partitions, Replicas = 3, PartitionBy = partitions > 1 ? QuoratePartitionBy.Key : QuoratePartitionBy.Name,
-        }, cancelled);
+        await client.Groups.CreateAsync(
+            group,
+            new QuorateGroupOptions
+            {
+                Partitions = partitions,
+                Replicas = 3,
+                PartitionBy = partitions > 1 ? QuoratePartitionBy.Key : QuoratePartitionBy.Name,
+            },
+            cancelled
+        );
         return group;
     }
 
@@ -69,8 +77,11 @@ internal sealed class ScaleMap : IAsyncDisposable
         long writes = 0;
         double[] before = _members.ProcessorSeconds();
         var watch = Stopwatch.StartNew();
-        await WriteAsync(callers, () => Interlocked.Read(ref writes) == 0 || watch.Elapsed.TotalSeconds < seconds
-            ? s_keys[Interlocked.Increment(ref writes) % WrittenKeys] : null);
+        await WriteAsync(callers, () =>
+            Interlocked.Read(ref writes) == 0 || watch.Elapsed.TotalSeconds < seconds
+                ? s_keys[Interlocked.Increment(ref writes) % WrittenKeys]
+                : null
+        );
         double elapsed = watch.Elapsed.TotalSeconds;
         return new WriteCost(writes / elapsed, 1e6 * _members.BusiestSince(before) / writes);
     }
@@ -83,15 +94,26 @@ internal sealed class ScaleMap : IAsyncDisposable
         await foreach (var entry in _maps[0].ReadAllAsync(_cancelled))
             if (int.Parse(entry.Key, CultureInfo.InvariantCulture) != listed++)
                 throw new CommandException($"the listing returned the key {entry.Key} instead of {KeyOf(listed - 1)}", 1);
-        return listed == entries ? watch.Elapsed.TotalSeconds
+        return listed == entries
+            ? watch.Elapsed.TotalSeconds
             : throw new CommandException($"the listing returned {listed} of {entries} entries", 1);
     }
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
 
     private Task WriteAsync(int callers, Func<string?> nextKey) =>
-        Task.WhenAll(Enumerable.Range(0, Clients * callers).Select(caller => Task.Run(async () =>
-        {
-            while (nextKey() is { } key) await _maps[caller % Clients].SetAsync(key, s_value, _cancelled);
-        }, _cancelled)));
+        Task.WhenAll(
+            Enumerable
+                .Range(0, Clients * callers)
+                .Select(caller =>
+                    Task.Run(
+                        async () =>
+                        {
+                            while (nextKey() is { } key)
+                                await _maps[caller % Clients].SetAsync(key, s_value, _cancelled);
+                        },
+                        _cancelled
+                    )
+                )
+        );
 }

@@ -13,5 +13,17 @@ internal static class SlowSyncs
 
     /// <summary>Gets the wrapper command. With -D the tracer is a grandchild, so the member keeps the process ID.</summary>
     public static IReadOnlyList<string> Under =>
-        [Strace, "-D", "-f", "--seccomp-bpf", "-qqq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_exit=" + (Millis * 1000).ToString(CultureInfo.InvariantCulture)];
+        [
+            Strace,
+            "-D",
+            "-f",
+            "--seccomp-bpf",
+            "-qqq",
+            "-o",
+            "/dev/null",
+            "-e",
+            "trace=fdatasync",
+            "-e",
+            "inject=fdatasync:delay_exit=" + (Millis * 1000).ToString(CultureInfo.InvariantCulture),
+        ];
 }

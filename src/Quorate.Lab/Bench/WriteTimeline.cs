@@ -17,7 +17,8 @@ internal sealed class WriteTimeline
         lock (_gate)
         {
             _steps[CurrentStep()]++;
-            if (latency > _longest) _longest = latency;
+            if (latency > _longest)
+                _longest = latency;
         }
     }
 
@@ -35,7 +36,8 @@ internal sealed class WriteTimeline
     private int CurrentStep()
     {
         int step = (int)(_clock.Elapsed.TotalSeconds * StepsPerSecond);
-        while (_steps.Count <= step) _steps.Add(0);
+        while (_steps.Count <= step)
+            _steps.Add(0);
         return step;
     }
 }

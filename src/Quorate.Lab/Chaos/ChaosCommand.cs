@@ -17,41 +17,73 @@ internal static class ChaosCommand
     {
         var seconds = new Option<double?>("--seconds")
         {
-            Description = "Seconds of fault injection; default: 60 unless --kills is given", HelpName = "S",
+            Description = "Seconds of fault injection; default: 60 unless --kills is given",
+            HelpName = "S",
             CustomParser = Flag.ParseOptionalSeconds,
         };
         var kills = Flag.Optional<int?>("--kills", "N", "Maximum number of kills and pauses");
         var nodes = Flag.Optional<int?>("--nodes", "3|5", "Number of members: 3 or 5, or 4 or 7 with pbft; default: the smaller number");
-        var seed = Flag.Optional<ulong?>("--seed", "N",
-            "Seed for faults and requests; timing is not reproducible. Default: a random seed, which is printed");
+        var seed = Flag.Optional<ulong?>(
+            "--seed",
+            "N",
+            "Seed for faults and requests; timing is not reproducible. Default: a random seed, which is printed"
+        );
         var clients = Flag.WithDefault("--clients", "N", 9, "Number of clients");
         var against = Flag.Optional<string?>("--against", "zookeeper", "Repeat the run against Debian's ZooKeeper and compare the results");
-        var directory = Flag.Optional<string?>("--data", "DIR",
-            "Directory for data and logs, kept after a violation; default: a temporary directory");
+        var directory = Flag.Optional<string?>(
+            "--data",
+            "DIR",
+            "Directory for data and logs, kept after a violation; default: a temporary directory"
+        );
         var keep = Flag.Switch("--keep", "Keep the data and logs even if the run passes");
         var protocol = Flag.WithDefault("--protocol", string.Join('|', GroupProtocol.Names), "raft", "Consensus protocol");
-        var command = new Command("chaos", "Inject faults into a real local cluster under load. Kills, pauses and isolates members and "
-            + "fills their disks, checks all guarantees, and measures failover times.")
-            { seconds, kills, nodes, protocol, seed, clients, against, directory, keep };
+        var command = new Command(
+            "chaos",
+            "Inject faults into a real local cluster under load. Kills, pauses and isolates members and "
+                + "fills their disks, checks all guarantees, and measures failover times."
+        )
+        {
+            seconds,
+            kills,
+            nodes,
+            protocol,
+            seed,
+            clients,
+            against,
+            directory,
+            keep,
+        };
         command.SetAction(parsed =>
         {
             CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
             int min = GroupProtocol.Find(parsed.GetValue(protocol)!, new AgreementOptions())!.MinMembersForOneFault;
             int more = (2 * min) - 1; // tolerates two faults
             int count = parsed.GetValue(nodes) ?? min;
-            if (count != min && count != more) throw new CommandException($"--nodes: must be {min} or {more}");
-            if (parsed.GetValue(kills) is < 1) throw new CommandException("--kills: must be more than 0");
-            if (parsed.GetValue(seconds) is <= 0) throw new CommandException("--seconds: must be more than 0");
+            if (count != min && count != more)
+                throw new CommandException($"--nodes: must be {min} or {more}");
+            if (parsed.GetValue(kills) is < 1)
+                throw new CommandException("--kills: must be more than 0");
+            if (parsed.GetValue(seconds) is <= 0)
+                throw new CommandException("--seconds: must be more than 0");
             int clientCount = parsed.GetInRange(clients, 1, 200);
-            if (parsed.GetValue(against) is { } other) CommandException.ThrowIfNotAllowed(["zookeeper"], "--against", other);
-            if (parsed.GetValue(against) is not null && ZooKeeperEnsemble.Missing() is { } missing) throw new CommandException("--against zookeeper: " + missing);
-            string place = parsed.GetValue(directory) is { } given ? Path.GetFullPath(given) : Directory.CreateTempSubdirectory("quorate-chaos-").FullName;
-            if (Directory.Exists(place) && Directory.EnumerateFileSystemEntries(place).Any()) throw new CommandException($"--data: {place} is not empty");
+            if (parsed.GetValue(against) is { } other)
+                CommandException.ThrowIfNotAllowed(["zookeeper"], "--against", other);
+            if (parsed.GetValue(against) is not null && ZooKeeperEnsemble.Missing() is { } missing)
+                throw new CommandException("--against zookeeper: " + missing);
+            string place = parsed.GetValue(directory) is { } given
+                ? Path.GetFullPath(given)
+                : Directory.CreateTempSubdirectory("quorate-chaos-").FullName;
+            if (Directory.Exists(place) && Directory.EnumerateFileSystemEntries(place).Any())
+                throw new CommandException($"--data: {place} is not empty");
             var options = new ChaosOptions
             {
-                Nodes = count, Protocol = parsed.GetValue(protocol)!, Clients = clientCount, Directory = place,
+                Nodes = count,
+                Protocol = parsed.GetValue(protocol)!,
+                Clients = clientCount,
+                Directory = place,
                 Seed = parsed.GetValue(seed) ?? (ulong)Random.Shared.NextInt64(1_000_000),
-                Kills = parsed.GetValue(kills) ?? int.MaxValue, Seconds = parsed.GetValue(seconds) ?? (parsed.GetValue(kills) is null ? 60 : double.MaxValue),
+                Kills = parsed.GetValue(kills) ?? int.MaxValue,
+                Seconds = parsed.GetValue(seconds) ?? (parsed.GetValue(kills) is null ? 60 : double.MaxValue),
             };
             bool compare = parsed.GetValue(against) is not null;
             return Interrupt.Run(cancelled => OnOneThread(() => Run(options, compare, parsed.GetValue(keep), cancelled)));
@@ -64,14 +96,17 @@ internal static class ChaosCommand
         Console.WriteLine($"seed {options.Seed}, {options.Nodes} members, data in {options.Directory}");
         var runs = new List<ChaosRun>();
         RunCluster(new QuorateEnsemble(options.Nodes, Path.Combine(options.Directory, "quorate"), options.Protocol));
-        if (against && !cancelled.IsCancellationRequested) RunCluster(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
+        if (against && !cancelled.IsCancellationRequested)
+            RunCluster(new ZooKeeperEnsemble(options.Nodes, Path.Combine(options.Directory, "zookeeper")));
         Report.Show(runs);
         foreach (var run in runs)
-            foreach (var (promise, count, first) in run.Tally.Violations)
-                Console.WriteLine($"{run.Ensemble.Name} violates {promise} ({count} times), seed {options.Seed}: {Shortened(first)}");
+        foreach (var (promise, count, first) in run.Tally.Violations)
+            Console.WriteLine($"{run.Ensemble.Name} violates {promise} ({count} times), seed {options.Seed}: {Shortened(first)}");
         bool broken = runs[0].Tally.Violations.Count > 0;
-        if (broken || keep) Console.WriteLine($"data and logs of every member are kept in {options.Directory}");
-        else Directory.Delete(options.Directory, recursive: true);
+        if (broken || keep)
+            Console.WriteLine($"data and logs of every member are kept in {options.Directory}");
+        else
+            Directory.Delete(options.Directory, recursive: true);
         return broken ? 1 : 0;
 
         void RunCluster(Ensemble ensemble)
@@ -87,8 +122,9 @@ internal static class ChaosCommand
     private static string Shortened(string text)
     {
         string[] lines = text.Split('\n');
-        return lines.Length <= 12 ? text : string.Join('\n', lines.Take(10))
-            + string.Create(CultureInfo.InvariantCulture, $"\n  and {lines.Length - 10} more lines");
+        return lines.Length <= 12
+            ? text
+            : string.Join('\n', lines.Take(10)) + string.Create(CultureInfo.InvariantCulture, $"\n  and {lines.Length - 10} more lines");
     }
 
     private static long s_lastProgress;
@@ -96,7 +132,8 @@ internal static class ChaosCommand
     // Updates one line on a terminal, and otherwise prints a line every 30 seconds.
     private static void ShowProgress(string text)
     {
-        if (!Console.IsErrorRedirected) Console.Error.Write("\r" + text.PadRight(100) + (text.Length == 0 ? "\r" : ""));
+        if (!Console.IsErrorRedirected)
+            Console.Error.Write("\r" + text.PadRight(100) + (text.Length == 0 ? "\r" : ""));
         else if (text.Length > 0 && (s_lastProgress == 0 || Stopwatch.GetElapsedTime(s_lastProgress).TotalSeconds >= 30))
         {
             s_lastProgress = Stopwatch.GetTimestamp();

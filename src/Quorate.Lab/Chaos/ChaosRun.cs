@@ -36,9 +36,11 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         {
             using var proxies = new Proxies(ensemble.Count, ensemble.Routes, ensemble.IdentifyCaller);
             using var clients = new ChaosWorkload(ensemble, Tally, options.Seed);
-            for (int i = 0; i < ensemble.Count; i++) ensemble.Start(i);
+            for (int i = 0; i < ensemble.Count; i++)
+                ensemble.Start(i);
             InjectFaults(proxies, clients);
-            if (proxies.Failure is { } failure) throw new CommandException($"the proxy event loop failed: {failure}", 1);
+            if (proxies.Failure is { } failure)
+                throw new CommandException($"the proxy event loop failed: {failure}", 1);
         }
         catch (BreachException breach)
         {
@@ -77,22 +79,28 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
     {
         clients.Post(() =>
         {
-            foreach (string path in (string[])["", "/r", "/seq", "/locks", "/flags", "/probe", "/bulk"]) clients.NodeCreator.Enqueue(ChaosWorkload.Root + path, []);
+            foreach (string path in (string[])["", "/r", "/seq", "/locks", "/flags", "/probe", "/bulk"])
+                clients.NodeCreator.Enqueue(ChaosWorkload.Root + path, []);
             clients.Start();
         });
         WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle), "the initial nodes were not created");
         clients.Post(() =>
         {
-            for (int i = 0; i < ensemble.Count; i++) clients.NodeCreator.Enqueue(Probe.PathOf(i), []);
+            for (int i = 0; i < ensemble.Count; i++)
+                clients.NodeCreator.Enqueue(Probe.PathOf(i), []);
             clients.Registers.Prepare();
             clients.Parents.Prepare();
-            foreach (var probe in probes) clients.Add(probe);
+            foreach (var probe in probes)
+                clients.Add(probe);
         });
-        WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle && clients.Registers.IsReady && clients.Parents.IsReady),
-            "the initial nodes were not created");
+        WaitFor(
+            () => clients.Invoke(() => clients.NodeCreator.Idle && clients.Registers.IsReady && clients.Parents.IsReady),
+            "the initial nodes were not created"
+        );
         clients.Post(() =>
         {
-            for (int i = 0; i < options.Clients; i++) clients.AddClient();
+            for (int i = 0; i < options.Clients; i++)
+                clients.AddClient();
             clients.Loaded = true;
         });
     }
@@ -104,26 +112,36 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         clients.Post(() =>
         {
             clients.Loaded = false;
-            foreach (var client in clients.Clients) client.Finish();
+            foreach (var client in clients.Clients)
+                client.Finish();
         });
         if (!TryWaitFor(() => clients.Invoke(() => clients.Clients.All(c => c.Done))))
-            throw new BreachException("Progress", "some outstanding requests did not complete: "
-                + clients.Invoke(() => string.Join("; ", clients.Clients.Where(c => !c.Done).Select(c => c.Description))));
+            throw new BreachException(
+                "Progress",
+                "some outstanding requests did not complete: "
+                    + clients.Invoke(() => string.Join("; ", clients.Clients.Where(c => !c.Done).Select(c => c.Description)))
+            );
         clients.Post(() =>
         {
             foreach (var client in clients.Clients)
-                if (!client.Gone) client.Leave(orderly: client.Number % 2 == 0);
-            foreach (var probe in probes) probe.Leave(orderly: true);
+                if (!client.Gone)
+                    client.Leave(orderly: client.Number % 2 == 0);
+            foreach (var probe in probes)
+                probe.Leave(orderly: true);
         });
         WaitFor(() => clients.Invoke(() => clients.NodeCreator.Idle), "node creation did not finish");
-        WaitFor(() => ReadTree(clients, 0, ChaosWorkload.Root + "/locks").Count == 1,
-            "ephemeral nodes of ended sessions still exist", "EphemeralGone");
+        WaitFor(
+            () => ReadTree(clients, 0, ChaosWorkload.Root + "/locks").Count == 1,
+            "ephemeral nodes of ended sessions still exist",
+            "EphemeralGone"
+        );
     }
 
     private SortedDictionary<string, string> ReadTree(ChaosWorkload clients, int member, string root)
     {
         var treeReader = clients.Launch(() => new TreeReader(clients, ensemble.ClientOf(member).ToString(), root));
-        if (!treeReader.Done.Wait(s_timeout)) throw new BreachException("Progress", $"cannot read the tree of member {member + 1}");
+        if (!treeReader.Done.Wait(s_timeout))
+            throw new BreachException("Progress", $"cannot read the tree of member {member + 1}");
         return treeReader.Done.Result;
     }
 
@@ -139,29 +157,55 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         var tree = new TreeChecker();
         Try(() =>
         {
-            for (int i = 0; i < trees.Count; i++) tree.Saw(i + 1, trees[i]);
+            for (int i = 0; i < trees.Count; i++)
+                tree.Saw(i + 1, trees[i]);
         });
         CheckSequenceNumbers(clients, trees);
         var registers = clients.RegisterHistory;
         for (int key = 0; key < clients.Registers.End; key++)
-            for (int i = 0; i < trees.Count; i++)
-            {
-                if (!trees[i].TryGetValue(ChaosWorkload.RegisterPath(key), out string? shown))
-                    throw new BreachException("NothingAcknowledgedLost", $"register {key} is missing at member {i + 1}");
-                var (version, value) = TreeReader.RegisterIn(shown);
-                registers.Add(new Operation { Client = -1 - i, Key = key, Kind = VersionedModel.Read, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = value, Output2 = version });
-            }
+        for (int i = 0; i < trees.Count; i++)
+        {
+            if (!trees[i].TryGetValue(ChaosWorkload.RegisterPath(key), out string? shown))
+                throw new BreachException("NothingAcknowledgedLost", $"register {key} is missing at member {i + 1}");
+            var (version, value) = TreeReader.RegisterIn(shown);
+            registers.Add(
+                new Operation
+                {
+                    Client = -1 - i,
+                    Key = key,
+                    Kind = VersionedModel.Read,
+                    Called = clients.NextOrder(),
+                    Returned = clients.NextOrder(),
+                    Output = value,
+                    Output2 = version,
+                }
+            );
+        }
         for (int key = 0; key < clients.Flags.End; key++)
-            for (int i = 0; i < trees.Count; i++)
-                clients.FlagHistory.Add(new Operation { Client = -1 - i, Key = key, Kind = PresenceModel.Look, Called = clients.NextOrder(), Returned = clients.NextOrder(), Output = trees[i].ContainsKey(ChaosWorkload.FlagPath(key)) ? 1 : 0 });
+        for (int i = 0; i < trees.Count; i++)
+            clients.FlagHistory.Add(
+                new Operation
+                {
+                    Client = -1 - i,
+                    Key = key,
+                    Kind = PresenceModel.Look,
+                    Called = clients.NextOrder(),
+                    Returned = clients.NextOrder(),
+                    Output = trees[i].ContainsKey(ChaosWorkload.FlagPath(key)) ? 1 : 0,
+                }
+            );
         CheckLinearizability(new VersionedModel(), registers, clients.Registers.End, "registers");
         CheckLinearizability(new PresenceModel(), clients.FlagHistory, clients.Flags.End, "nodes created and deleted");
         Try(clients.Ephemerals.Check);
         Tally.Checked.Add(("EphemeralLives, EphemeralGone", FormatCount(clients.Ephemerals.Looks, "reads after a sync")));
         Tally.Checked.Add(("LockExclusion, FencingGrows", FormatCount(clients.LockOwners.Owned, "ownerships")));
-        Tally.Checked.Add(("EventOnce, EventBeforeReply, EventNotEarly, EventInOrder", FormatCount(clients.Clients.Sum(c => c.Events), "events")));
+        Tally.Checked.Add(
+            ("EventOnce, EventBeforeReply, EventNotEarly, EventInOrder", FormatCount(clients.Clients.Sum(c => c.Events), "events"))
+        );
         Tally.Checked.Add(("ZxidMonotone, VersionMonotone, ReadsAfterOwnWrites", FormatCount(Tally.Acknowledged, "replies")));
-        Tally.Checked.Add(("ReplicasEqual", string.Create(CultureInfo.InvariantCulture, $"{tree.Nodes:#,0} nodes at {ensemble.Count} members")));
+        Tally.Checked.Add(
+            ("ReplicasEqual", string.Create(CultureInfo.InvariantCulture, $"{tree.Nodes:#,0} nodes at {ensemble.Count} members"))
+        );
     }
 
     private void CheckSequenceNumbers(ChaosWorkload clients, List<SortedDictionary<string, string>> trees)
@@ -173,22 +217,42 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
             foreach (string path in tree.Keys)
             {
                 int slash = path.LastIndexOf('/');
-                if (!path.StartsWith(prefix, StringComparison.Ordinal) || slash < prefix.Length) continue;
+                if (!path.StartsWith(prefix, StringComparison.Ordinal) || slash < prefix.Length)
+                    continue;
                 var (number, place) = ChaosClient.NumberIn(path[(slash + 1)..]);
-                found.Add((number, (long.Parse(path.AsSpan(prefix.Length, slash - prefix.Length), CultureInfo.InvariantCulture) << 32) + place));
+                found.Add(
+                    (number, (long.Parse(path.AsSpan(prefix.Length, slash - prefix.Length), CultureInfo.InvariantCulture) << 32) + place)
+                );
             }
             Try(() => clients.Once.Check(found, clients.NextOrder()));
         }
-        Tally.Checked.Add(("ExactlyOnce, ClientOrder, NothingAcknowledgedLost", FormatCount(clients.Once.Acknowledgements, "acknowledged numbered nodes")));
+        Tally.Checked.Add(
+            ("ExactlyOnce, ClientOrder, NothingAcknowledgedLost", FormatCount(clients.Once.Acknowledgements, "acknowledged numbered nodes"))
+        );
     }
 
     private void CheckLinearizability(ISequentialModel model, List<Operation> history, int keys, string what)
     {
         var result = Linearizability.Check(model, history, out var broken);
         if (result == LinearizabilityResult.Broken)
-            Tally.RecordViolation(new BreachException("Linearizable", string.Join("\n  ",
-                broken.OrderBy(o => o.Called).Prepend((object)$"key {broken[0].Key} of the {what} is not linearizable:"))));
-        Tally.Checked.Add(("Linearizable: " + what, string.Create(CultureInfo.InvariantCulture, $"{history.Count:#,0} operations on {keys:#,0} keys{(result == LinearizabilityResult.Undecided ? ", not all decided" : "")}")));
+            Tally.RecordViolation(
+                new BreachException(
+                    "Linearizable",
+                    string.Join(
+                        "\n  ",
+                        broken.OrderBy(o => o.Called).Prepend((object)$"key {broken[0].Key} of the {what} is not linearizable:")
+                    )
+                )
+            );
+        Tally.Checked.Add(
+            (
+                "Linearizable: " + what,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{history.Count:#,0} operations on {keys:#,0} keys{(result == LinearizabilityResult.Undecided ? ", not all decided" : "")}"
+                )
+            )
+        );
     }
 
     private void Try(Action check)
@@ -210,13 +274,15 @@ internal sealed class ChaosRun(Ensemble ensemble, ChaosOptions options, Action<s
         for (long start = Stopwatch.GetTimestamp(); !condition(); Thread.Sleep(20))
         {
             cancelled.ThrowIfCancellationRequested();
-            if (Stopwatch.GetElapsedTime(start) > s_timeout) return false;
+            if (Stopwatch.GetElapsedTime(start) > s_timeout)
+                return false;
         }
         return true;
     }
 
     private void WaitFor(Func<bool> condition, string otherwise, string promise = "Progress")
     {
-        if (!TryWaitFor(condition)) throw new BreachException(promise, $"{otherwise} after {s_timeout.TotalSeconds} s");
+        if (!TryWaitFor(condition))
+            throw new BreachException(promise, $"{otherwise} after {s_timeout.TotalSeconds} s");
     }
 }

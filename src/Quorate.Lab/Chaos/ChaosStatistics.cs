@@ -13,7 +13,9 @@ internal sealed class ChaosStatistics
     private readonly SortedDictionary<string, int> _faults = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, (int Count, string First)> _breaches = new(StringComparer.Ordinal);
     private readonly List<FailoverTime> _failovers = [];
-    private long _acknowledged, _unknown, _refused;
+    private long _acknowledged,
+        _unknown,
+        _refused;
 
     public long Acknowledged => Volatile.Read(ref _acknowledged);
     public long Unknown => Volatile.Read(ref _unknown);
@@ -26,7 +28,8 @@ internal sealed class ChaosStatistics
     {
         get
         {
-            lock (_lock) return [.. _faults.Select(f => (f.Key, f.Value))];
+            lock (_lock)
+                return [.. _faults.Select(f => (f.Key, f.Value))];
         }
     }
 
@@ -34,7 +37,8 @@ internal sealed class ChaosStatistics
     {
         get
         {
-            lock (_lock) return [.. _failovers];
+            lock (_lock)
+                return [.. _failovers];
         }
     }
 
@@ -42,29 +46,38 @@ internal sealed class ChaosStatistics
     {
         get
         {
-            lock (_lock) return [.. _breaches.Select(b => (b.Key, b.Value.Count, b.Value.First))];
+            lock (_lock)
+                return [.. _breaches.Select(b => (b.Key, b.Value.Count, b.Value.First))];
         }
     }
 
     public void RecordFault(string what)
     {
-        lock (_lock) _faults[what] = _faults.GetValueOrDefault(what) + 1;
+        lock (_lock)
+            _faults[what] = _faults.GetValueOrDefault(what) + 1;
     }
 
     public void RecordFailover(FailoverTime time)
     {
-        lock (_lock) _failovers.Add(time);
+        lock (_lock)
+            _failovers.Add(time);
     }
 
     public void RecordViolation(BreachException breach)
     {
-        lock (_lock) _breaches[breach.Promise] = _breaches.TryGetValue(breach.Promise, out var before) ? (before.Count + 1, before.First) : (1, breach.Message);
+        lock (_lock)
+            _breaches[breach.Promise] = _breaches.TryGetValue(breach.Promise, out var before)
+                ? (before.Count + 1, before.First)
+                : (1, breach.Message);
     }
 
     public void RecordReply(bool unknown, bool refused)
     {
-        if (unknown) Interlocked.Increment(ref _unknown);
-        else if (refused) Interlocked.Increment(ref _refused);
-        else Interlocked.Increment(ref _acknowledged);
+        if (unknown)
+            Interlocked.Increment(ref _unknown);
+        else if (refused)
+            Interlocked.Increment(ref _refused);
+        else
+            Interlocked.Increment(ref _acknowledged);
     }
 }

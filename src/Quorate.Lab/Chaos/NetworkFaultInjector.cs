@@ -24,7 +24,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     public void Calm()
     {
         _mayInject.Reset();
-        lock (_lock) proxies.Post(links => links.Heal());
+        lock (_lock)
+            proxies.Post(links => links.Heal());
     }
 
     public void Resume() => _mayInject.Set();
@@ -32,7 +33,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     public void Dispose()
     {
         _ending.Cancel();
-        while (NextAlive() is { } thread) thread.Join(); // the main thread may start others until it exits
+        while (NextAlive() is { } thread)
+            thread.Join(); // the main thread may start others until it exits
         _ending.Dispose();
         _mayInject.Dispose();
     }
@@ -48,12 +50,16 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
                 int lasts;
                 lock (_lock)
                 {
-                    if (!_mayInject.IsSet) continue;
+                    if (!_mayInject.IsSet)
+                        continue;
                     lasts = Inject();
                 }
-                if (lasts == 0) continue;
-                for (long until = Environment.TickCount64 + lasts; Environment.TickCount64 < until && _mayInject.IsSet;) Wait(20);
-                lock (_lock) proxies.Post(links => links.Heal());
+                if (lasts == 0)
+                    continue;
+                for (long until = Environment.TickCount64 + lasts; Environment.TickCount64 < until && _mayInject.IsSet; )
+                    Wait(20);
+                lock (_lock)
+                    proxies.Post(links => links.Heal());
             }
         }
         catch (OperationCanceledException)
@@ -64,14 +70,18 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
 
     private void Wait(long millis)
     {
-        if (_ending.Token.WaitHandle.WaitOne((int)millis)) throw new OperationCanceledException();
+        if (_ending.Token.WaitHandle.WaitOne((int)millis))
+            throw new OperationCanceledException();
     }
 
     /// <summary>Injects a random fault, and returns its duration in milliseconds, or 0 if it is instantaneous.</summary>
     private int Inject()
     {
-        int members = proxies.Links.Members, one = 1 + (int)_prng.Below(members), other = 1 + (int)_prng.Below(members - 1);
-        if (other >= one) other++;
+        int members = proxies.Links.Members,
+            one = 1 + (int)_prng.Below(members),
+            other = 1 + (int)_prng.Below(members - 1);
+        if (other >= one)
+            other++;
         switch (_prng.Below(11))
         {
             case 0:
@@ -117,7 +127,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     private int Slow(string what, int one, int other)
     {
         statistics.RecordFault(what);
-        long there = _prng.Between(1_000, 60_000), back = _prng.Between(1_000, 60_000);
+        long there = _prng.Between(1_000, 60_000),
+            back = _prng.Between(1_000, 60_000);
         proxies.Post(links =>
         {
             links.Delay(one, other, there);
@@ -131,7 +142,8 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
         statistics.RecordFault(what);
         int millis = (int)_prng.Between(50, 2_500);
         proxies.Post(links => HoldNow(links, one, other, millis, both));
-        if (millis <= HeldMillis) return millis;
+        if (millis <= HeldMillis)
+            return millis;
         Later(millis, () => proxies.Cut(one, other));
         return millis + 20;
     }
@@ -141,24 +153,29 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
         // A link that will be cut stays stalled until then.
         long until = proxies.Now + ((millis + (millis > HeldMillis ? 200 : 0)) * 1_000L);
         links.Stall(one, other, until);
-        if (both) links.Stall(other, one, until);
+        if (both)
+            links.Stall(other, one, until);
     }
 
     /// <summary>Partitions a member and its clients from the other members.</summary>
     private int Isolate(int member)
     {
         statistics.RecordFault("a member with its clients cut off from the others");
-        int millis = (int)_prng.Between(100, 3_000), members = proxies.Links.Members;
+        int millis = (int)_prng.Between(100, 3_000),
+            members = proxies.Links.Members;
         proxies.Post(links =>
         {
             for (int other = 1; other <= members; other++)
-                if (other != member) HoldNow(links, member, other, millis, both: true);
+                if (other != member)
+                    HoldNow(links, member, other, millis, both: true);
         });
-        if (millis <= HeldMillis) return millis;
+        if (millis <= HeldMillis)
+            return millis;
         Later(millis, () =>
         {
             for (int other = 1; other <= members; other++)
-                if (other != member) proxies.Cut(member, other);
+                if (other != member)
+                    proxies.Cut(member, other);
         });
         return millis + 20;
     }
@@ -166,19 +183,22 @@ internal sealed class NetworkFaultInjector(Proxies proxies, ChaosWorkload client
     private int Flap(int one, int other)
     {
         statistics.RecordFault("a flapping link between members");
-        for (int i = 1; i <= 5; i++) Later(i * 60, () => proxies.Cut(one, other));
+        for (int i = 1; i <= 5; i++)
+            Later(i * 60, () => proxies.Cut(one, other));
         return 320;
     }
 
-    private void Later(int millis, Action action) => Begin(
-        "network fault in " + millis.ToString(CultureInfo.InvariantCulture) + " ms", () =>
-    {
-        if (!_ending.Token.WaitHandle.WaitOne(millis)) action();
-    });
+    private void Later(int millis, Action action) =>
+        Begin("network fault in " + millis.ToString(CultureInfo.InvariantCulture) + " ms", () =>
+        {
+            if (!_ending.Token.WaitHandle.WaitOne(millis))
+                action();
+        });
 
     private Thread? NextAlive()
     {
-        lock (_threads) return _threads.Find(t => t.IsAlive);
+        lock (_threads)
+            return _threads.Find(t => t.IsAlive);
     }
 
     private void Begin(string name, Action work)

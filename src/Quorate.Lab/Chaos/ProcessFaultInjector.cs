@@ -11,8 +11,15 @@ namespace Quorate.Lab.Chaos;
 /// to recover after each. Leader faults are timed, and 60% of them run without network faults, to measure failover in isolation.
 /// </summary>
 internal sealed class ProcessFaultInjector(
-    Ensemble ensemble, ChaosWorkload clients, IReadOnlyList<Probe> probes, NetworkFaultInjector injector, ChaosStatistics statistics,
-    ChaosOptions options, Action<string> report, CancellationToken cancelled)
+    Ensemble ensemble,
+    ChaosWorkload clients,
+    IReadOnlyList<Probe> probes,
+    NetworkFaultInjector injector,
+    ChaosStatistics statistics,
+    ChaosOptions options,
+    Action<string> report,
+    CancellationToken cancelled
+)
 {
     /// <summary>The time limit for a failover, and for a member to recover from a fault.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
@@ -32,7 +39,7 @@ internal sealed class ProcessFaultInjector(
     public void Run()
     {
         WaitUntilAllServe();
-        for (int fullDisks = 0; FaultCount < options.Kills && Elapsed < options.Seconds && !cancelled.IsCancellationRequested;)
+        for (int fullDisks = 0; FaultCount < options.Kills && Elapsed < options.Seconds && !cancelled.IsCancellationRequested; )
         {
             // One fault in 25 is a full disk. The first comes early, so that a short run includes one.
             if (ensemble.IsQuorate && fullDisks < 1 + (FaultCount / 25) && FaultCount >= 5 + (25 * fullDisks))
@@ -40,11 +47,17 @@ internal sealed class ProcessFaultInjector(
                 fullDisks++;
                 FillDisk();
             }
-            else Inject();
-            if (statistics.Violations.Count > 0 && ensemble.IsQuorate) return;
-            report(string.Create(CultureInfo.InvariantCulture,
-                $"{ensemble.Name}: {FaultCount} of {options.Kills} kills and pauses, "
-                + $"{statistics.Acknowledged:#,0} operations, {Elapsed:0} s"));
+            else
+                Inject();
+            if (statistics.Violations.Count > 0 && ensemble.IsQuorate)
+                return;
+            report(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{ensemble.Name}: {FaultCount} of {options.Kills} kills and pauses, "
+                        + $"{statistics.Acknowledged:#,0} operations, {Elapsed:0} s"
+                )
+            );
         }
     }
 
@@ -53,20 +66,28 @@ internal sealed class ProcessFaultInjector(
     {
         for (long start = Stopwatch.GetTimestamp(); ; Thread.Sleep(20))
         {
-            int leaders = 0, followers = 0;
+            int leaders = 0,
+                followers = 0;
             for (int i = 0; i < ensemble.Count; i++)
             {
                 if (ensemble.ExitCodeOf(i) is { } code)
-                    throw new BreachException("MemberLives",
-                        $"member {i + 1} exited unexpectedly with code {code}:\n{ensemble.LogTailOf(i)}");
+                    throw new BreachException(
+                        "MemberLives",
+                        $"member {i + 1} exited unexpectedly with code {code}:\n{ensemble.LogTailOf(i)}"
+                    );
                 string role = ensemble.RoleOf(i);
-                if (role == "leader") leaders++;
-                else if (role.Length > 0) followers++;
+                if (role == "leader")
+                    leaders++;
+                else if (role.Length > 0)
+                    followers++;
             }
-            if (leaders == 1 && leaders + followers == ensemble.Count) return;
+            if (leaders == 1 && leaders + followers == ensemble.Count)
+                return;
             if (Stopwatch.GetElapsedTime(start) > s_timeout)
-                throw new BreachException("Progress",
-                    $"some members are still not serving {s_timeout.TotalSeconds} s after the last process fault");
+                throw new BreachException(
+                    "Progress",
+                    $"some members are still not serving {s_timeout.TotalSeconds} s after the last process fault"
+                );
             cancelled.ThrowIfCancellationRequested();
         }
     }
@@ -129,18 +150,25 @@ internal sealed class ProcessFaultInjector(
         try
         {
             var found = probe.FirstAcknowledgementAfter(since);
-            if (!found.Wait(s_timeout)) throw new BreachException("Progress",
-                $"no write was acknowledged within {s_timeout.TotalSeconds} s after the leader was killed or paused");
+            if (!found.Wait(s_timeout))
+                throw new BreachException(
+                    "Progress",
+                    $"no write was acknowledged within {s_timeout.TotalSeconds} s after the leader was killed or paused"
+                );
             statistics.RecordFailover(new FailoverTime(kill ? "kill -9" : "SIGSTOP", calm, found.Result.Millis, found.Result.Reconnected));
-            if (calm) injector.Resume();
+            if (calm)
+                injector.Resume();
             Thread.Sleep((int)_prng.Between(20, 800));
         }
         finally
         {
-            if (calm) injector.Resume();
-            if (!kill) ensemble.Continue(leader);
+            if (calm)
+                injector.Resume();
+            if (!kill)
+                ensemble.Continue(leader);
         }
-        if (!kill) return;
+        if (!kill)
+            return;
         ensemble.WaitForExit(leader);
         ensemble.Start(leader);
     }
@@ -150,7 +178,8 @@ internal sealed class ProcessFaultInjector(
         statistics.RecordFault(what);
         FaultCount++;
         SignalCount += members.Length;
-        foreach (int member in members) _ = kill ? ensemble.Kill(member) : ensemble.Stop(member);
+        foreach (int member in members)
+            _ = kill ? ensemble.Kill(member) : ensemble.Stop(member);
         Thread.Sleep(millis > 0 ? millis : (int)_prng.Between(0, 1_200));
         foreach (int member in members)
         {
@@ -158,9 +187,11 @@ internal sealed class ProcessFaultInjector(
             {
                 ensemble.WaitForExit(member);
                 ensemble.Start(member);
-                if (_prng.Chance(0.2)) KillDuringStartup(member);
+                if (_prng.Chance(0.2))
+                    KillDuringStartup(member);
             }
-            else ensemble.Continue(member);
+            else
+                ensemble.Continue(member);
         }
     }
 
@@ -195,11 +226,18 @@ internal sealed class ProcessFaultInjector(
         try
         {
             disk.Fill(1 << 20);
-            for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start).TotalSeconds < 20 && clients.Invoke(() => diskFiller.Refused) == 0; Thread.Sleep(50))
+            for (
+                long start = Stopwatch.GetTimestamp();
+                Stopwatch.GetElapsedTime(start).TotalSeconds < 20 && clients.Invoke(() => diskFiller.Refused) == 0;
+                Thread.Sleep(50)
+            )
                 if (ensemble.ExitCodeOf(member) is { } code)
-                    throw new BreachException("MemberLives",
-                        $"member {member + 1} exited with code {code} on a full disk:\n{ensemble.LogTailOf(member)}");
-            if (clients.Invoke(() => diskFiller.Refused) > 0) statistics.RecordFault("a full disk: writes refused");
+                    throw new BreachException(
+                        "MemberLives",
+                        $"member {member + 1} exited with code {code} on a full disk:\n{ensemble.LogTailOf(member)}"
+                    );
+            if (clients.Invoke(() => diskFiller.Refused) > 0)
+                statistics.RecordFault("a full disk: writes refused");
             Thread.Sleep(500);
             disk.Empty();
             WaitFor(() => clients.Invoke(() => diskFiller.LastAccepted), "writes are still rejected after disk space was freed");
@@ -242,7 +280,8 @@ internal sealed class ProcessFaultInjector(
         for (long start = Stopwatch.GetTimestamp(); !condition(); Thread.Sleep(10))
         {
             cancelled.ThrowIfCancellationRequested();
-            if (Stopwatch.GetElapsedTime(start) > s_timeout) throw new BreachException("Progress", $"{otherwise} after {s_timeout.TotalSeconds} s");
+            if (Stopwatch.GetElapsedTime(start) > s_timeout)
+                throw new BreachException("Progress", $"{otherwise} after {s_timeout.TotalSeconds} s");
         }
     }
 }

@@ -26,10 +26,30 @@ internal static class PlantedBuild
         Directory.CreateDirectory(folder);
         using (Lock(Path.Combine(root, ".build", "mutants.lock"), cancelled))
         {
-            if (!Console.IsErrorRedirected) Console.Error.WriteLine("building the configuration with planted bugs");
+            if (!Console.IsErrorRedirected)
+                Console.Error.WriteLine("building the configuration with planted bugs");
             string log = Path.Combine(root, ".build", "mutants.log");
-            int built = Start("dotnet", ["build", Path.Combine(root, "src", "Quorate.Cli", "Quorate.Cli.csproj"), "-c", "Release", "-p:Mutants=true", "-p:RunAnalyzers=false", "-o", folder, "-v", "quiet", "-nologo", "-nodeReuse:false"], log, cancelled);
-            if (built != 0) throw new CommandException($"the configuration with planted bugs does not build; the log is in {log}");
+            int built = Start(
+                "dotnet",
+                [
+                    "build",
+                    Path.Combine(root, "src", "Quorate.Cli", "Quorate.Cli.csproj"),
+                    "-c",
+                    "Release",
+                    "-p:Mutants=true",
+                    "-p:RunAnalyzers=false",
+                    "-o",
+                    folder,
+                    "-v",
+                    "quiet",
+                    "-nologo",
+                    "-nodeReuse:false",
+                ],
+                log,
+                cancelled
+            );
+            if (built != 0)
+                throw new CommandException($"the configuration with planted bugs does not build; the log is in {log}");
         }
         return Start("dotnet", [Path.Combine(folder, "Quorate.Cli.dll"), "sim", .. arguments], null, cancelled);
     }
@@ -37,7 +57,8 @@ internal static class PlantedBuild
     private static string? Root()
     {
         for (string? at = AppContext.BaseDirectory; at is not null; at = Path.GetDirectoryName(at))
-            if (File.Exists(Path.Combine(at, "Quorate.slnx"))) return at;
+            if (File.Exists(Path.Combine(at, "Quorate.slnx")))
+                return at;
         return null;
     }
 

@@ -8,11 +8,16 @@ namespace Quorate.Lab.Sim;
 /// <summary>The options that set the size of <c>quorate sim --world scale</c>.</summary>
 internal sealed class ScaleFlags
 {
-    public Option<int> Members { get; } = Flag.WithDefault("--members", "N", ScaleWorld.DefaultMembers,
-        $"Number of members to which --world scale grows, {ScaleWorld.MinMembers} to {ScaleWorld.MaxMembers}");
+    public Option<int> Members { get; } =
+        Flag.WithDefault(
+            "--members",
+            "N",
+            ScaleWorld.DefaultMembers,
+            $"Number of members to which --world scale grows, {ScaleWorld.MinMembers} to {ScaleWorld.MaxMembers}"
+        );
 
-    public Option<int> Partitions { get; } = Flag.WithDefault("--partitions", "N", ScaleWorld.DefaultPartitions,
-        "Number of partitions in all groups of --world scale");
+    public Option<int> Partitions { get; } =
+        Flag.WithDefault("--partitions", "N", ScaleWorld.DefaultPartitions, "Number of partitions in all groups of --world scale");
 
     public SimOptions Apply(ParseResult parsed, string? world, SimOptions options)
     {

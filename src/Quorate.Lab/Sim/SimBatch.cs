@@ -7,22 +7,47 @@ namespace Quorate.Lab.Sim;
 /// <summary>
 /// Runs a range of seeds in parallel and aggregates the results. A worker shrinks its own failure while the others continue.
 /// </summary>
-internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOptions options, SimFailures failures,
-    CancellationToken cancelled)
+internal sealed class SimBatch(
+    ulong from,
+    ulong to,
+    SimWorlds worlds,
+    SimOptions options,
+    SimFailures failures,
+    CancellationToken cancelled
+)
 {
     private readonly Lock _lock = new();
     private readonly Queue<string> _lines = [];
     private readonly FaultTally _faultsByKind = new();
     private readonly long _start = Stopwatch.GetTimestamp();
-    private readonly ulong _to = to, _wanted = to - from;
-    private ulong _next = from, _worlds, _broken, _hash;
-    private long _operations, _faults, _undecided, _micros;
+    private readonly ulong _to = to,
+        _wanted = to - from;
+    private ulong _next = from,
+        _worlds,
+        _broken,
+        _hash;
+    private long _operations,
+        _faults,
+        _undecided,
+        _micros;
     private string _doing = "";
 
     /// <summary>Gets the function that runs one world. Tests replace it.</summary>
     internal Func<ulong, SimOptions, SimOutcome> RunOne { get; init; } = SimRun.Run;
 
-    public readonly record struct Metrics(ulong Worlds, ulong Wanted, ulong Broken, long Operations, long Faults, long Undecided, long Micros, ulong Hash, double Seconds, string Doing, IReadOnlyList<(string Kind, long Count)> FaultsByKind);
+    public readonly record struct Metrics(
+        ulong Worlds,
+        ulong Wanted,
+        ulong Broken,
+        long Operations,
+        long Faults,
+        long Undecided,
+        long Micros,
+        ulong Hash,
+        double Seconds,
+        string Doing,
+        IReadOnlyList<(string Kind, long Count)> FaultsByKind
+    );
 
     public bool Cancelled => cancelled.IsCancellationRequested;
 
@@ -31,8 +56,25 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
         get
         {
             lock (_lock)
-                return new Metrics(_worlds, _wanted, _broken, _operations, _faults, _undecided, _micros, _hash, Stopwatch.GetElapsedTime(_start).TotalSeconds, _doing,
-                    [.. FaultTally.Kinds.Where(k => _faultsByKind[k] > 0).OrderByDescending(k => _faultsByKind[k]).ThenBy(k => k).Select(k => (FaultTally.NameOf(k), _faultsByKind[k]))]);
+                return new Metrics(
+                    _worlds,
+                    _wanted,
+                    _broken,
+                    _operations,
+                    _faults,
+                    _undecided,
+                    _micros,
+                    _hash,
+                    Stopwatch.GetElapsedTime(_start).TotalSeconds,
+                    _doing,
+                    [
+                        .. FaultTally
+                            .Kinds.Where(k => _faultsByKind[k] > 0)
+                            .OrderByDescending(k => _faultsByKind[k])
+                            .ThenBy(k => k)
+                            .Select(k => (FaultTally.NameOf(k), _faultsByKind[k])),
+                    ]
+                );
         }
     }
 
@@ -52,7 +94,8 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
     {
         var threads = SimThreads.Start(workers, Work);
         watch(() => threads.TrueForAll(t => !t.IsAlive));
-        foreach (var thread in threads) thread.Join();
+        foreach (var thread in threads)
+            thread.Join();
     }
 
     private void Work()
@@ -63,13 +106,19 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
             var mine = worlds.Of(seed, options);
             var outcome = RunOne(seed, mine);
             Add(outcome);
-            if (outcome.Broken is not null) failures.Report(outcome, mine, AddLine, doing => { lock (_lock) _doing = doing; });
+            if (outcome.Broken is not null)
+                failures.Report(outcome, mine, AddLine, doing =>
+                {
+                    lock (_lock)
+                        _doing = doing;
+                });
         }
     }
 
     private void AddLine(string line)
     {
-        lock (_lock) _lines.Enqueue(line);
+        lock (_lock)
+            _lines.Enqueue(line);
     }
 
     private void Add(SimOutcome outcome)
@@ -77,7 +126,8 @@ internal sealed class SimBatch(ulong from, ulong to, SimWorlds worlds, SimOption
         lock (_lock)
         {
             _worlds++;
-            if (outcome.Broken is not null) _broken++;
+            if (outcome.Broken is not null)
+                _broken++;
             _operations += outcome.Operations;
             _faults += outcome.Faults;
             _undecided += outcome.Undecided;

@@ -13,15 +13,20 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal sealed class SimFailures(DirectoryInfo folder, double seconds, CancellationToken cancelled)
 {
-    private const int MaxTries = 20_000, MaxShrunk = 5;
+    private const int MaxTries = 20_000,
+        MaxShrunk = 5;
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
 
     /// <summary>Gets the function that shrinks a failed run. Tests replace it.</summary>
-    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, ShrinkResult?> Shrink { get; init; } = (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MaxTries, enough, progress);
+    internal Func<SimOutcome, SimOptions, Func<bool>, Action<WorldSize, int>, ShrinkResult?> Shrink { get; init; } =
+        (broken, options, enough, progress) => Shrinker.Shrink(broken, options, MaxTries, enough, progress);
 
     public static string CommandOf(SimOutcome outcome, SimOptions options) =>
-        string.Create(CultureInfo.InvariantCulture, $"./quorate sim {SimWorlds.FlagsOf(options)} --seed {outcome.Seed}{(options.FaultMicros == 3_000_000 ? "" : $" --fault-seconds {options.FaultMicros / 1e6:0.######}")}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"./quorate sim {SimWorlds.FlagsOf(options)} --seed {outcome.Seed}{(options.FaultMicros == 3_000_000 ? "" : $" --fault-seconds {options.FaultMicros / 1e6:0.######}")}"
+        );
 
     public static string TitleOf(SimOutcome outcome, SimOptions options) =>
         $"The {SimWorlds.NameOf(options)} world of seed {outcome.Seed}.";
@@ -32,9 +37,11 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
     {
         print($"seed {outcome.Seed}: {outcome.Broken} was violated: {WithoutName(outcome)}");
         print($"  to reproduce: {CommandOf(outcome, options)}");
-        if (seconds == 0) return;
+        if (seconds == 0)
+            return;
         lock (_lock)
-            if (_seen.Count >= MaxShrunk || !_seen.Add($"{options.World} {outcome.Broken}")) return;
+            if (_seen.Count >= MaxShrunk || !_seen.Add($"{options.World} {outcome.Broken}"))
+                return;
         try
         {
             ShrinkAndSave(outcome, options, print, doing);
@@ -66,7 +73,8 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
 
     private void ShrinkAndSave(SimOutcome outcome, SimOptions options, Action<string> print, Action<string> doing)
     {
-        if (options.World is WorldKind.Commit or WorldKind.Scale) return; // the trace is sufficient
+        if (options.World is WorldKind.Commit or WorldKind.Scale)
+            return; // the trace is sufficient
         if (options.World is WorldKind.Pbft or WorldKind.Swim or WorldKind.Convergent or WorldKind.Tree)
         {
             // The faults and requests of these worlds cannot be removed one by one.
@@ -74,7 +82,15 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
             return;
         }
         long start = Stopwatch.GetTimestamp();
-        var (shrunk, name) = (Shrink(outcome, options, () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds, Progress), NameOf(outcome, options));
+        var (shrunk, name) = (
+            Shrink(
+                outcome,
+                options,
+                () => cancelled.IsCancellationRequested || Stopwatch.GetElapsedTime(start).TotalSeconds > seconds,
+                Progress
+            ),
+            NameOf(outcome, options)
+        );
         if (shrunk is null)
         {
             print("  the run could not be shrunk: the equivalent scenario does not violate the same invariant");
@@ -82,15 +98,27 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
             return;
         }
         string scenario = Path.Combine(folder.FullName, name + ".txt");
-        Write(scenario,
-            shrunk.Scenario.Write($"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}"));
-        print(string.Create(CultureInfo.InvariantCulture,
-            $"  shrunk in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"));
+        Write(
+            scenario,
+            shrunk.Scenario.Write($"{SimWorlds.NameOf(options)} seed {outcome.Seed}: {outcome.Broken}; {shrunk.Before.To(shrunk.After)}")
+        );
+        print(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  shrunk in {shrunk.Tries} worlds{(shrunk.Whole ? "" : " (ended early)")}: {shrunk.Before.To(shrunk.After)}"
+            )
+        );
         print($"  as a scenario: ./quorate sim --scenario {Relative(scenario)}");
         Draw(shrunk.Outcome, shrunk.Scenario.Options, $"./quorate sim --scenario {Relative(scenario)} --trace", name, print);
 
-        void Progress(WorldSize size, int tries) => doing(string.Create(CultureInfo.InvariantCulture, $"shrinking seed {outcome.Seed}: "
-            + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"));
+        void Progress(WorldSize size, int tries) =>
+            doing(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"shrinking seed {outcome.Seed}: "
+                        + $"{size.Faults} faults, {size.Clients} clients, {size.Turns} turns, {size.Micros / 1e6:0.00} s after {tries} worlds"
+                )
+            );
     }
 
     private void Draw(SimOutcome outcome, SimOptions options, string command, string name, Action<string> print)
@@ -107,5 +135,8 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
 
     private static string Relative(string path) => Path.GetRelativePath(Environment.CurrentDirectory, path);
 
-    private static string WithoutName(SimOutcome outcome) => outcome.Detail.StartsWith(outcome.Broken + ": ", StringComparison.Ordinal) ? outcome.Detail[(outcome.Broken!.Length + 2)..] : outcome.Detail;
+    private static string WithoutName(SimOutcome outcome) =>
+        outcome.Detail.StartsWith(outcome.Broken + ": ", StringComparison.Ordinal)
+            ? outcome.Detail[(outcome.Broken!.Length + 2)..]
+            : outcome.Detail;
 }

@@ -9,21 +9,27 @@ namespace Quorate.Lab.Sim;
 /// </summary>
 internal sealed class SimProgress(SimBatch batch)
 {
-    private const int BarWidth = 32, KindsShown = 10;
+    private const int BarWidth = 32,
+        KindsShown = 10;
 
     public void Watch(Func<bool> done)
     {
-        if (Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Ansi) WatchInLines(done);
+        if (Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Ansi)
+            WatchInLines(done);
         else
-            AnsiConsole.Live(Table()).AutoClear(true).Start(context =>
-            {
-                while (!done())
+            AnsiConsole
+                .Live(Table())
+                .AutoClear(true)
+                .Start(context =>
                 {
-                    Thread.Sleep(100);
-                    foreach (string line in batch.TakeLines()) AnsiConsole.WriteLine(line);
-                    context.UpdateTarget(Table());
-                }
-            });
+                    while (!done())
+                    {
+                        Thread.Sleep(100);
+                        foreach (string line in batch.TakeLines())
+                            AnsiConsole.WriteLine(line);
+                        context.UpdateTarget(Table());
+                    }
+                });
         PrintLines();
     }
 
@@ -31,13 +37,28 @@ internal sealed class SimProgress(SimBatch batch)
     public int Close()
     {
         var f = batch.Now;
-        if (f.FaultsByKind.Count > 0) Console.WriteLine("faults by kind: " + string.Join(", ", f.FaultsByKind.Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))));
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Worlds} worlds, {f.Broken} broken; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"));
+        if (f.FaultsByKind.Count > 0)
+            Console.WriteLine(
+                "faults by kind: "
+                    + string.Join(", ", f.FaultsByKind.Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}")))
+            );
+        Console.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{f.Worlds} worlds, {f.Broken} broken; {f.Faults:#,0} faults, {f.Operations:#,0} operations checked, {f.Undecided} histories undecided; {f.Micros / 1e6:#,0} simulated seconds in {f.Seconds:0.0} s; trace hash {f.Hash:x16}"
+            )
+        );
         bool early = batch.Cancelled && f.Worlds < f.Wanted;
         if (early)
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were not run"));
-        return f.Broken > 0 ? 1 : early ? 130 : 0;
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"stopped early: {f.Wanted - f.Worlds:#,0} of {f.Wanted:#,0} worlds were not run"
+                )
+            );
+        return f.Broken > 0 ? 1
+            : early ? 130
+            : 0;
     }
 
     // The interval grows to 30 seconds, so that a long run does not flood the log.
@@ -49,15 +70,22 @@ internal sealed class SimProgress(SimBatch batch)
             Thread.Sleep(100);
             PrintLines();
             var f = batch.Now;
-            if (f.Seconds < next) continue;
+            if (f.Seconds < next)
+                continue;
             next = Math.Min(next * 2, next + 30);
-            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{f.Seconds:0} s: {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {f.Broken} broken, {f.Micros / 1e6:#,0} simulated seconds, {f.Operations:#,0} operations, {f.Faults:#,0} faults{(f.Doing.Length > 0 ? "; " + f.Doing : "")}"));
+            Console.Error.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{f.Seconds:0} s: {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {f.Broken} broken, {f.Micros / 1e6:#,0} simulated seconds, {f.Operations:#,0} operations, {f.Faults:#,0} faults{(f.Doing.Length > 0 ? "; " + f.Doing : "")}"
+                )
+            );
         }
     }
 
     private void PrintLines()
     {
-        foreach (string line in batch.TakeLines()) Console.WriteLine(line);
+        foreach (string line in batch.TakeLines())
+            Console.WriteLine(line);
     }
 
     private Rows Table()
@@ -68,18 +96,40 @@ internal sealed class SimProgress(SimBatch batch)
         double left = f.Worlds == 0 ? 0 : f.Seconds / part - f.Seconds;
         var rows = new List<IRenderable>
         {
-            new Markup(string.Create(CultureInfo.InvariantCulture, $"[green]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/] {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {(f.Broken == 0 ? "none broken" : $"[red]{f.Broken} broken[/]")}, {Span(left)} left")),
-            new Markup(string.Create(CultureInfo.InvariantCulture, $"{f.Micros / 1e6:#,0} simulated seconds "
-                + $"({f.Micros / 1e6 / Math.Max(f.Seconds, 0.1):#,0} per second), {f.Operations:#,0} operations checked, {f.Faults:#,0} "
-                + $"faults")),
-            new Markup("[grey]" + Markup.Escape(string.Join(", ", f.FaultsByKind.Take(KindsShown)
-                .Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}")))
-                + (f.FaultsByKind.Count > KindsShown ? $" and {f.FaultsByKind.Count - KindsShown} more kinds" : "")) + "[/]"),
+            new Markup(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"[green]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/] {f.Worlds:#,0} of {f.Wanted:#,0} worlds, {(f.Broken == 0 ? "none broken" : $"[red]{f.Broken} broken[/]")}, {Span(left)} left"
+                )
+            ),
+            new Markup(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{f.Micros / 1e6:#,0} simulated seconds "
+                        + $"({f.Micros / 1e6 / Math.Max(f.Seconds, 0.1):#,0} per second), {f.Operations:#,0} operations checked, {f.Faults:#,0} "
+                        + $"faults"
+                )
+            ),
+            new Markup(
+                "[grey]"
+                    + Markup.Escape(
+                        string.Join(
+                            ", ",
+                            f.FaultsByKind.Take(KindsShown)
+                                .Select(k => string.Create(CultureInfo.InvariantCulture, $"{k.Kind} {k.Count:#,0}"))
+                        ) + (f.FaultsByKind.Count > KindsShown ? $" and {f.FaultsByKind.Count - KindsShown} more kinds" : "")
+                    )
+                    + "[/]"
+            ),
         };
-        if (f.Doing.Length > 0) rows.Add(new Markup("[yellow]" + Markup.Escape(f.Doing) + "[/]"));
+        if (f.Doing.Length > 0)
+            rows.Add(new Markup("[yellow]" + Markup.Escape(f.Doing) + "[/]"));
         rows.Add(new Markup("[grey]Press Ctrl-C to stop[/]"));
         return new Rows(rows);
     }
 
-    private static string Span(double seconds) => seconds < 90 ? string.Create(CultureInfo.InvariantCulture, $"{seconds:0} s") : string.Create(CultureInfo.InvariantCulture, $"{seconds / 60:0} min");
+    private static string Span(double seconds) =>
+        seconds < 90
+            ? string.Create(CultureInfo.InvariantCulture, $"{seconds:0} s")
+            : string.Create(CultureInfo.InvariantCulture, $"{seconds / 60:0} min");
 }

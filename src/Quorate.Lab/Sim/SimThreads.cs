@@ -6,7 +6,8 @@ internal static class SimThreads
     public static List<Thread> Start(int count, ThreadStart work)
     {
         var threads = Enumerable.Range(0, count).Select(i => new Thread(work, 16 * 1024 * 1024) { Name = $"world {i}" }).ToList();
-        foreach (var thread in threads) thread.Start();
+        foreach (var thread in threads)
+            thread.Start();
         return threads;
     }
 }

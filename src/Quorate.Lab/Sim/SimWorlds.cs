@@ -11,8 +11,10 @@ internal sealed class SimWorlds
 
     public SimWorlds(string? protocol, string? world)
     {
-        if (protocol is not null) CommandException.ThrowIfNotAllowed(Protocols, "--protocol", protocol);
-        if (world is not null) CommandException.ThrowIfNotAllowed(Names, "--world", world);
+        if (protocol is not null)
+            CommandException.ThrowIfNotAllowed(Protocols, "--protocol", protocol);
+        if (world is not null)
+            CommandException.ThrowIfNotAllowed(Names, "--world", world);
         string[] supported = protocol switch
         {
             null => Names,
@@ -24,8 +26,10 @@ internal sealed class SimWorlds
             _ => [.. Names.Except(["tree"])],
         };
         if (world is not null && !supported.Contains(world))
-            throw new CommandException($"--world {world} cannot be used with --protocol {protocol}; omit --world"
-                + (supported.Length > 0 ? ", or use one of: " + string.Join(", ", supported) : ""));
+            throw new CommandException(
+                $"--world {world} cannot be used with --protocol {protocol}; omit --world"
+                    + (supported.Length > 0 ? ", or use one of: " + string.Join(", ", supported) : "")
+            );
         _core = protocol is null or "caspaxos" or "swim" or "gossip" || (protocol == "pbft" && world is null) ? "raft" : protocol;
         _kindOf = (protocol, world) switch
         {
@@ -49,17 +53,21 @@ internal sealed class SimWorlds
             (null, "core") => seed => seed % 4 == 1 ? WorldKind.Cas : WorldKind.Core,
             (not null, "core") => _ => WorldKind.Core,
             (not null, _) => seed => seed % 4 == 3 ? WorldKind.Served : WorldKind.Core,
-            _ => seed => (seed % 4) switch { 3 => WorldKind.Served, 1 => WorldKind.Cas, _ => WorldKind.Core },
+            _ => seed =>
+                (seed % 4) switch
+                {
+                    3 => WorldKind.Served,
+                    1 => WorldKind.Cas,
+                    _ => WorldKind.Core,
+                },
         };
     }
 
     public static string[] Protocols { get; } =
-        [
-            "raft", "multi-paxos", "zab", "totem", "caspaxos", "pbft", "primary-backup", "2pc", "3pc", "3pc-cut", "swim", "gossip",
-        ];
+    ["raft", "multi-paxos", "zab", "totem", "caspaxos", "pbft", "primary-backup", "2pc", "3pc", "3pc-cut", "swim", "gossip"];
 
     public static string[] Names { get; } =
-        ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale", "revocations"];
+    ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale", "revocations"];
 
     public SimOptions Of(ulong seed, SimOptions options) => options with { World = _kindOf(seed), Protocol = _core };
 
@@ -81,14 +89,17 @@ internal sealed class SimWorlds
     public static string KeywordOf(WorldKind kind) => kind.ToString().ToLowerInvariant();
 
     /// <summary>Returns the command-line options that select a world.</summary>
-    public static string FlagsOf(SimOptions options) => options.World switch
-    {
-        WorldKind.Cas => "--protocol caspaxos",
-        WorldKind.Pbft => "--protocol pbft",
-        WorldKind.Swim => "--protocol swim",
-        WorldKind.Commit => "--protocol " + options.Protocol,
-        WorldKind.Convergent => "--protocol gossip",
-        WorldKind.Scale => $"--protocol {options.Protocol} --world scale --members {options.Members} --partitions {options.Partitions}",
-        _ => (options is { Protocol: "raft", World: not WorldKind.Core } ? "" : $"--protocol {options.Protocol} ") + "--world " + KeywordOf(options.World),
-    };
+    public static string FlagsOf(SimOptions options) =>
+        options.World switch
+        {
+            WorldKind.Cas => "--protocol caspaxos",
+            WorldKind.Pbft => "--protocol pbft",
+            WorldKind.Swim => "--protocol swim",
+            WorldKind.Commit => "--protocol " + options.Protocol,
+            WorldKind.Convergent => "--protocol gossip",
+            WorldKind.Scale => $"--protocol {options.Protocol} --world scale --members {options.Members} --partitions {options.Partitions}",
+            _ => (options is { Protocol: "raft", World: not WorldKind.Core } ? "" : $"--protocol {options.Protocol} ")
+                + "--world "
+                + KeywordOf(options.World),
+        };
 }

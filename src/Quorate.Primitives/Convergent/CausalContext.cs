@@ -15,13 +15,18 @@ internal sealed class CausalContext
     private readonly record struct DotRange(long Replica, long First, long Last) : IComparable<DotRange>
     {
         public int CompareTo(DotRange other) =>
-            Replica != other.Replica ? Replica.CompareTo(other.Replica) : Last < other.First ? -1 : First > other.Last ? 1 : 0;
+            Replica != other.Replica ? Replica.CompareTo(other.Replica)
+            : Last < other.First ? -1
+            : First > other.Last ? 1
+            : 0;
     }
 
     public int RangeCount => _all.Count + _beyond.Count;
 
     /// <summary>Returns whether the dot was seen. A dot that no replica can issue counts as seen, so it is never stored.</summary>
-    public bool Has(in Dot dot) => dot.Number <= LastOf(dot.Replica) || dot.Number > Dot.MaxNumber
+    public bool Has(in Dot dot) =>
+        dot.Number <= LastOf(dot.Replica)
+        || dot.Number > Dot.MaxNumber
         || _beyond.Contains(new DotRange(dot.Replica, dot.Number, dot.Number));
 
     public void Add(in Dot dot) => Add(dot.Replica, dot.Number, dot.Number);
@@ -35,8 +40,10 @@ internal sealed class CausalContext
     /// </summary>
     public void TakeOver(CausalContext other)
     {
-        foreach (var (replica, number) in other._all) Add(replica, 1, number);
-        foreach (var (replica, first, last) in other._beyond) Add(replica, first, last);
+        foreach (var (replica, number) in other._all)
+            Add(replica, 1, number);
+        foreach (var (replica, first, last) in other._beyond)
+            Add(replica, first, last);
     }
 
     /// <summary>Writes as many ranges as fit into these bytes, those without a gap before them first.</summary>
@@ -55,7 +62,8 @@ internal sealed class CausalContext
     public static CausalContext ReadRanges(scoped ref ByteReader r)
     {
         var context = new CausalContext();
-        for (int left = r.Count(RangeBytes); left > 0; left--) context.Add(r.Int64(), r.Int64(), r.Int64());
+        for (int left = r.Count(RangeBytes); left > 0; left--)
+            context.Add(r.Int64(), r.Int64(), r.Int64());
         return context;
     }
 
@@ -74,21 +82,25 @@ internal sealed class CausalContext
     public static CausalContext ReadDots(scoped ref ByteReader r)
     {
         var context = new CausalContext();
-        foreach (var last in Dot.ReadList(ref r)) context.Add(last.Replica, 1, last.Number);
-        foreach (var dot in Dot.ReadList(ref r)) context.Add(dot);
+        foreach (var last in Dot.ReadList(ref r))
+            context.Add(last.Replica, 1, last.Number);
+        foreach (var dot in Dot.ReadList(ref r))
+            context.Add(dot);
         return context;
     }
 
     private IEnumerable<Dot> DotsBeyond()
     {
         foreach (var (replica, first, last) in _beyond)
-            for (long number = first; number <= last; number++) yield return new Dot(replica, number);
+            for (long number = first; number <= last; number++)
+                yield return new Dot(replica, number);
     }
 
     private void Add(long replica, long first, long last)
     {
         long all = LastOf(replica);
-        if (first < 1 || last < first || last <= all || last > Dot.MaxNumber) return;
+        if (first < 1 || last < first || last <= all || last > Dot.MaxNumber)
+            return;
         while (_beyond.TryGetValue(new DotRange(replica, first - 1, last + 1), out var touching))
         {
             _beyond.Remove(touching);
@@ -96,7 +108,9 @@ internal sealed class CausalContext
         }
         bool isNext = first <= all + 1;
         Mutants.Swap(Mutant.GapCountsAsSeen, ref isNext, true);
-        if (isNext) _all[replica] = last;
-        else _beyond.Add(new DotRange(replica, first, last));
+        if (isNext)
+            _all[replica] = last;
+        else
+            _beyond.Add(new DotRange(replica, first, last));
     }
 }

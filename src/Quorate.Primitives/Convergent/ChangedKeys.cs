@@ -24,25 +24,32 @@ internal sealed class ChangedKeys(long first)
 
     public void Begin()
     {
-        if (_keys.Length == 0) _keys = new (byte[], int)[Max];
+        if (_keys.Length == 0)
+            _keys = new (byte[], int)[Max];
     }
 
     public void Add(ReadOnlySpan<byte> key)
     {
-        if (_keys.Length == 0) return;
-        if (End - _first == Max) DropOldest();
+        if (_keys.Length == 0)
+            return;
+        if (End - _first == Max)
+            DropOldest();
         ref var slot = ref _keys[End++ % Max];
-        if (slot.Bytes is null || slot.Bytes.Length < key.Length) slot.Bytes = new byte[Math.Max(key.Length, 32)];
+        if (slot.Bytes is null || slot.Bytes.Length < key.Length)
+            slot.Bytes = new byte[Math.Max(key.Length, 32)];
         key.CopyTo(slot.Bytes);
         slot.Length = key.Length;
-        if (key.Length > ShortKeyBytes) _longBytes += key.Length;
-        while (_longBytes > MaxLongBytes) DropOldest();
+        if (key.Length > ShortKeyBytes)
+            _longBytes += key.Length;
+        while (_longBytes > MaxLongBytes)
+            DropOldest();
     }
 
     private void DropOldest()
     {
         ref var slot = ref _keys[_first++ % Max];
-        if (slot.Length <= ShortKeyBytes) return;
+        if (slot.Length <= ShortKeyBytes)
+            return;
         _longBytes -= slot.Length;
         slot = default;
     }

@@ -15,12 +15,17 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     private const long HandOverMicros = 250_000;
 
     /// <summary>Estimates of heap bytes: the hash tree and buffers, an entry without its key and siblings, a range of dots.</summary>
-    private const int FixedBytes = 256 * 1024, BytesPerEntry = 128, BytesPerRange = 64;
+    private const int FixedBytes = 256 * 1024,
+        BytesPerEntry = 128,
+        BytesPerRange = 64;
 
     private readonly ByteWriter _changes = new(1024);
     private readonly List<PeerState> _peers = [];
     private Prng _random = new(seed);
-    private long _wake, _handOverVersion, _versionAtPeerLoss, _askToPullAt = Instant.Never;
+    private long _wake,
+        _handOverVersion,
+        _versionAtPeerLoss,
+        _askToPullAt = Instant.Never;
 
     public GossipLimits Limits { get; init; } = GossipLimits.Default;
 
@@ -46,8 +51,7 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     /// Gets a value indicating whether every peer that can do so has pulled what this replica had at <see cref="Retire"/> (README.md,
     /// rule 14). One peer is not enough: if the context is cut short, only a peer that holds a removed dot learns of its removal.
     /// </summary>
-    public bool IsHandedOver =>
-        _handOverVersion == 0 || _peers.TrueForAll(p => p.Has(_handOverVersion) || p.IsAbsent || p.Sync.IsSilent);
+    public bool IsHandedOver => _handOverVersion == 0 || _peers.TrueForAll(p => p.Has(_handOverVersion) || p.IsAbsent || p.Sync.IsSilent);
 
     /// <summary>Gets a value indicating whether the hand-over is unfinished, and no peer that stays has this replica's data.</summary>
     public bool MayLoseData => !IsHandedOver && !_peers.Exists(p => p.Has(_handOverVersion) && !p.IsStopping);
@@ -59,16 +63,19 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     public void Broadcast(ReadOnlySpan<byte> change)
     {
         _changes.Bytes(change);
-        if (_changes.Length >= Limits.PageBytes) SendChanges();
+        if (_changes.Length >= Limits.PageBytes)
+            SendChanges();
     }
 
     /// <summary>Sets the peers whose links are up. A peer that is left out is forgotten, and starts anew when it returns.</summary>
     public void SetPeers(IReadOnlyList<GossipPeer> peers)
     {
-        if (_peers.RemoveAll(known => !peers.Any(p => p.Id == known.Id)) > 0) OnPeerLost();
+        if (_peers.RemoveAll(known => !peers.Any(p => p.Id == known.Id)) > 0)
+            OnPeerLost();
         foreach (var (id, isLegacy) in peers)
         {
-            if (Find(id) is not { } peer) _peers.Add(peer = new PeerState(this, id, _random.Next()));
+            if (Find(id) is not { } peer)
+                _peers.Add(peer = new PeerState(this, id, _random.Next()));
             peer.IsLegacy = isLegacy;
         }
         _wake = 0;
@@ -80,9 +87,12 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     public void Poll(Instant now)
     {
         NowMicros = now.Micros;
-        if (_changes.Length > 0) SendChanges();
-        if (now.Micros < _wake) return;
-        if (now.Micros >= _askToPullAt) RequestPull();
+        if (_changes.Length > 0)
+            SendChanges();
+        if (now.Micros < _wake)
+            return;
+        if (now.Micros >= _askToPullAt)
+            RequestPull();
         _wake = _askToPullAt;
         foreach (var peer in _peers)
         {
@@ -96,18 +106,22 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     {
         var r = new ByteReader(message);
         var kind = (GossipMessage)r.Byte();
-        if (kind == GossipMessage.Changes) return MergeChanges(from, ref r);
-        if (Find(from) is not { } peer) return true; // no answer could reach it, and it will ask again
+        if (kind == GossipMessage.Changes)
+            return MergeChanges(from, ref r);
+        if (Find(from) is not { } peer)
+            return true; // no answer could reach it, and it will ask again
         _wake = 0;
         switch (kind)
         {
-            case >= GossipMessage.Sum and <= GossipMessage.Items: return peer.Legacy.Receive(kind, ref r);
+            case >= GossipMessage.Sum and <= GossipMessage.Items:
+                return peer.Legacy.Receive(kind, ref r);
             case GossipMessage.Summary or GossipMessage.LeafSums or GossipMessage.Page or GossipMessage.Absent:
                 return peer.Pull.Receive(kind, ref r);
             case GossipMessage.Confirm:
                 peer.Observe(r.Int64());
                 (long source, long version) = (r.Int64(), r.Int64());
-                if (r.Ok && source == State.Replica) peer.Confirm(version);
+                if (r.Ok && source == State.Replica)
+                    peer.Confirm(version);
                 return r.Ok;
             case GossipMessage.Stopping:
                 peer.Observe(r.Int64());
@@ -115,10 +129,12 @@ internal sealed class ConvergentCore(long replica, ulong seed)
                 peer.Sync.Hurry();
                 return r.Ok;
             case var _ when PullAnswers.IsRequest(kind):
-                if (PullAnswers.Answer(this, peer, kind, ref r) is not { } answer) return false;
+                if (PullAnswers.Answer(this, peer, kind, ref r) is not { } answer)
+                    return false;
                 Send(from, answer);
                 return true;
-            default: return true; // a later release's
+            default:
+                return true; // a later release's
         }
     }
 
@@ -135,14 +151,16 @@ internal sealed class ConvergentCore(long replica, ulong seed)
     private bool MergeChanges(byte from, ref ByteReader r)
     {
         bool isValid = State.MergeAll(ref r);
-        if (Find(from) is null) OnPeerLost();
+        if (Find(from) is null)
+            OnPeerLost();
         return isValid;
     }
 
     private PeerState? Find(byte id)
     {
         foreach (var peer in _peers)
-            if (peer.Id == id) return peer;
+            if (peer.Id == id)
+                return peer;
         return null;
     }
 
@@ -153,7 +171,8 @@ internal sealed class ConvergentCore(long replica, ulong seed)
         w.Int64(State.Replica);
         Send(0, w);
         foreach (var peer in _peers)
-            if (peer.IsLegacy) peer.Sync.Hurry(); // such a peer cannot be asked, but a comparison sends it what it lacks
+            if (peer.IsLegacy)
+                peer.Sync.Hurry(); // such a peer cannot be asked, but a comparison sends it what it lacks
     }
 
     private void SendChanges()

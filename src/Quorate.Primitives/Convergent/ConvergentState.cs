@@ -23,7 +23,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     private readonly RowTable _rows = CreateRows();
     private readonly List<Dot> _replaced = [];
-    private readonly ByteWriter _value = new(256), _change = new(256);
+    private readonly ByteWriter _value = new(256),
+        _change = new(256);
 
     public long Replica => replica;
 
@@ -73,19 +74,26 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
         var here = Sibling.DotsOf(Find(key));
         var replaced = over ?? here;
         Mutants.Swap(Mutant.WriteReplacesUnseen, ref replaced, here);
-        long number = Seen.LastOf(replica) + 1, above = Math.Max(stamp, NewestOf(Find(key)) + 1);
+        long number = Seen.LastOf(replica) + 1,
+            above = Math.Max(stamp, NewestOf(Find(key)) + 1);
         Mutants.Swap(Mutant.DotsCountedByEntry, ref number, here.LastOrDefault(d => d.Replica == replica).Number + 1);
         Mutants.Swap(Mutant.StampByClockAlone, ref above, stamp);
         BeginChange(key, replaced);
         _change.Bool(true);
-        new Sibling { Dot = new Dot(replica, number), Stamp = above, Value = value }.Write(_change);
+        new Sibling
+        {
+            Dot = new Dot(replica, number),
+            Stamp = above,
+            Value = value,
+        }.Write(_change);
         return ApplyLocalChange();
     }
 
     /// <summary>Checks whether a write stays within the sibling limit. Each write that is based on a stale read adds a sibling.</summary>
     public bool CanAddSibling(ReadOnlySpan<byte> key, IReadOnlyList<Dot>? over)
     {
-        if (over is null) return true;
+        if (over is null)
+            return true;
         int left = Sibling.DotsOf(Find(key)).Count(d => !over.Contains(d));
         Mutants.Swap(Mutant.SiblingsWithoutEnd, ref left, 0);
         return left < MaxSiblings;
@@ -95,11 +103,13 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     public int BytesAfterWrite(ReadOnlySpan<byte> key, int valueBytes, IReadOnlyList<Dot>? over)
     {
         int bytes = Sibling.HeaderBytes + valueBytes;
-        if (over is null) return bytes;
-        for (var r = new ByteReader(Find(key)); !r.AtEnd;)
+        if (over is null)
+            return bytes;
+        for (var r = new ByteReader(Find(key)); !r.AtEnd; )
         {
             var sibling = Sibling.Read(ref r);
-            if (!over.Contains(sibling.Dot)) bytes += Sibling.HeaderBytes + sibling.Value.Length;
+            if (!over.Contains(sibling.Dot))
+                bytes += Sibling.HeaderBytes + sibling.Value.Length;
         }
         return bytes;
     }
@@ -117,7 +127,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     /// <summary>Returns whether an addition would overflow neither this replica's sum nor the counter's value.</summary>
     public bool CanAdd(ReadOnlySpan<byte> key, long amount)
     {
-        Int128 own = (Int128)OwnShare(key, []) + amount, total = GossipCounters.ExactValue(Find(key)) + amount;
+        Int128 own = (Int128)OwnShare(key, []) + amount,
+            total = GossipCounters.ExactValue(Find(key)) + amount;
         return amount == 0 || (amount > 0 ? Int128.Max(own, total) <= long.MaxValue : Int128.Min(own, total) >= long.MinValue);
     }
 
@@ -133,12 +144,13 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     private long OwnShare(ReadOnlySpan<byte> key, List<Dot> dots)
     {
         long share = 0;
-        for (var r = new ByteReader(Find(key)); !r.AtEnd;)
+        for (var r = new ByteReader(Find(key)); !r.AtEnd; )
         {
             var sibling = Sibling.Read(ref r);
             bool isOwn = sibling.Dot.Replica == replica;
             Mutants.Swap(Mutant.CounterTakesAll, ref isOwn, true);
-            if (!isOwn) continue;
+            if (!isOwn)
+                continue;
             dots.Add(sibling.Dot);
             share = GossipCounters.Share(sibling.Value);
         }
@@ -149,7 +161,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     public bool MergeAll(scoped ref ByteReader r)
     {
         while (!r.AtEnd)
-            if (!Merge(ref r)) return false;
+            if (!Merge(ref r))
+                return false;
         return true;
     }
 
@@ -158,21 +171,26 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         var key = r.Sized();
         _replaced.Clear();
-        for (int left = r.Count(Dot.Bytes); left > 0; left--) _replaced.Add(Dot.Read(ref r));
+        for (int left = r.Count(Dot.Bytes); left > 0; left--)
+            _replaced.Add(Dot.Read(ref r));
         var added = r.Bool() ? Sibling.Read(ref r) : default;
-        if (r.Failed || key.IsEmpty || key.Length > MaxKeyBytes) return false;
+        if (r.Failed || key.IsEmpty || key.Length > MaxKeyBytes)
+            return false;
         bool isNew = added.Dot != default && !Seen.Has(added.Dot);
         Mutants.Swap(Mutant.SeenChangeTakenAgain, ref isNew, added.Dot != default);
 #if MUTANTS
-        if (Mutants.On(Mutant.RemovalTakesUnseen) && added.Dot == default) _replaced.AddRange(Sibling.DotsOf(Find(key)));
+        if (Mutants.On(Mutant.RemovalTakesUnseen) && added.Dot == default)
+            _replaced.AddRange(Sibling.DotsOf(Find(key)));
 #endif
         _replaced.Sort();
         Store(key, dot => _replaced.BinarySearch(dot) < 0, isNew ? added : default);
         bool remembers = true;
         Mutants.Swap(Mutant.RemovalUnseen, ref remembers, false);
         if (remembers)
-            foreach (var dot in _replaced) Seen.Add(dot);
-        if (isNew) Seen.Add(added.Dot);
+            foreach (var dot in _replaced)
+                Seen.Add(dot);
+        if (isNew)
+            Seen.Add(added.Dot);
         return true;
     }
 
@@ -184,10 +202,11 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         var listed = Sibling.DotsOf(theirs);
         Store(key, dot => listed.Contains(dot) || !IsRemoved(dot, seen), default);
-        for (var r = new ByteReader(theirs); !r.AtEnd;)
+        for (var r = new ByteReader(theirs); !r.AtEnd; )
         {
             var sibling = Sibling.Read(ref r);
-            if (Seen.Has(sibling.Dot)) continue;
+            if (Seen.Has(sibling.Dot))
+                continue;
             Store(key, static _ => true, sibling);
             Seen.Add(sibling.Dot);
         }
@@ -224,9 +243,10 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     public bool TryFind(ulong hash, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> siblings)
     {
         key = siblings = default;
-        for (var entries = EntriesOf(RowStore.BucketOf(hash), []); key.IsEmpty && entries.MoveNext();)
+        for (var entries = EntriesOf(RowStore.BucketOf(hash), []); key.IsEmpty && entries.MoveNext(); )
         {
-            if (entries.Hash != hash) continue;
+            if (entries.Hash != hash)
+                continue;
             key = entries.Key;
             siblings = entries.Siblings;
         }
@@ -265,9 +285,10 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     {
         int row = _rows.Find(key);
         bool adds = added.Dot != default;
-        if (!adds && (row == 0 || KeepsAll(_rows.Value(row), keeps))) return; // copying and hashing a large entry is slow
+        if (!adds && (row == 0 || KeepsAll(_rows.Value(row), keeps)))
+            return; // copying and hashing a large entry is slow
         _value.Clear();
-        for (var r = new ByteReader(row == 0 ? default : _rows.Value(row)); !r.AtEnd;)
+        for (var r = new ByteReader(row == 0 ? default : _rows.Value(row)); !r.AtEnd; )
         {
             var sibling = Sibling.Read(ref r);
             bool isBefore = adds && added.Dot.CompareTo(sibling.Dot) < 0;
@@ -277,18 +298,25 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
                 added.Write(_value);
                 adds = false;
             }
-            if (keeps(sibling.Dot)) sibling.Write(_value);
+            if (keeps(sibling.Dot))
+                sibling.Write(_value);
         }
-        if (adds) added.Write(_value);
-        if (IsCounter(key)) DropReplacedShares();
+        if (adds)
+            added.Write(_value);
+        if (IsCounter(key))
+            DropReplacedShares();
         ulong before = row == 0 ? 0 : FingerprintOf(row);
         int leaf = row == 0 ? LeafOf(key) : RowStore.BucketOf(_rows[row].Hash);
-        if (_value.Length == 0) _rows.Remove(row);
-        else if (row != 0) _rows.SetValue(row, _value.Written);
-        else row = _rows.Add(key, _value.Written, 0);
+        if (_value.Length == 0)
+            _rows.Remove(row);
+        else if (row != 0)
+            _rows.SetValue(row, _value.Written);
+        else
+            row = _rows.Add(key, _value.Written, 0);
         ulong after = _value.Length == 0 ? 0 : FingerprintOf(row);
         Mutants.Swap(Mutant.TreeForgetsRemovals, ref after, after == 0 ? before : after);
-        if (before == after) return;
+        if (before == after)
+            return;
         Tree.Change(leaf, before, after);
         Changed.Add(key);
         Version++;
@@ -301,15 +329,17 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
     private void DropReplacedShares()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.CounterKeepsReplacedShare)) return;
+        if (Mutants.On(Mutant.CounterKeepsReplacedShare))
+            return;
 #endif
         int kept = 0;
-        for (var r = new ByteReader(_value.Written); !r.AtEnd;)
+        for (var r = new ByteReader(_value.Written); !r.AtEnd; )
         {
             int start = r.Position;
             long owner = Sibling.Read(ref r).Dot.Replica;
             var next = r;
-            if (!r.AtEnd && next.Int64() == owner) continue;
+            if (!r.AtEnd && next.Int64() == owner)
+                continue;
             _value.Written[start..r.Position].CopyTo(_value.WrittenMutable[kept..]);
             kept += r.Position - start;
         }
@@ -318,15 +348,17 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     private static bool KeepsAll(ReadOnlySpan<byte> siblings, Predicate<Dot> keeps)
     {
-        for (var r = new ByteReader(siblings); !r.AtEnd;)
-            if (!keeps(Sibling.Read(ref r).Dot)) return false;
+        for (var r = new ByteReader(siblings); !r.AtEnd; )
+            if (!keeps(Sibling.Read(ref r).Dot))
+                return false;
         return true;
     }
 
     private static long NewestOf(ReadOnlySpan<byte> siblings)
     {
         long newest = 0;
-        for (var r = new ByteReader(siblings); !r.AtEnd;) newest = Math.Max(newest, Sibling.Read(ref r).Stamp);
+        for (var r = new ByteReader(siblings); !r.AtEnd; )
+            newest = Math.Max(newest, Sibling.Read(ref r).Stamp);
         return Math.Min(newest, long.MaxValue - 1);
     }
 }

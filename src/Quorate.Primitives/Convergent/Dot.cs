@@ -26,13 +26,15 @@ internal readonly record struct Dot(long Replica, long Number) : IComparable<Dot
     public static void WriteList(ByteWriter into, IReadOnlyList<Dot> dots)
     {
         into.Int32(dots.Count);
-        for (int i = 0; i < dots.Count; i++) dots[i].Write(into);
+        for (int i = 0; i < dots.Count; i++)
+            dots[i].Write(into);
     }
 
     public static List<Dot> ReadList(scoped ref ByteReader r)
     {
         var dots = new List<Dot>();
-        for (int left = r.Count(Bytes); left > 0; left--) dots.Add(Read(ref r));
+        for (int left = r.Count(Bytes); left > 0; left--)
+            dots.Add(Read(ref r));
         return dots;
     }
 }

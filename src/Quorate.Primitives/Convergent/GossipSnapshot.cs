@@ -33,7 +33,7 @@ internal sealed class GossipSnapshot(ConvergentState state)
         int start = into.Length;
         byte[]? next = null;
         var after = new ByteWriter(256);
-        for (after.Bytes(cursor); source.TryGetFrom(after.Written, out var key, out var siblings);)
+        for (after.Bytes(cursor); source.TryGetFrom(after.Written, out var key, out var siblings); )
         {
             if (into.Length > start && into.Length - start + 2L * sizeof(int) + key.Length + siblings.Length > maxBytes)
             {
@@ -52,14 +52,17 @@ internal sealed class GossipSnapshot(ConvergentState state)
     /// <summary>Merges a chunk. The order of chunks does not matter. Returns false if it is malformed.</summary>
     public bool Merge(ReadOnlySpan<byte> chunk)
     {
-        if (Parse(chunk, out var entries) is not { } range) return false;
+        if (Parse(chunk, out var entries) is not { } range)
+            return false;
         var earlier = _merged.FindAll(other => other.Contains(range.From) || range.Contains(other.From));
         var after = new ByteWriter(256);
         after.Bytes(range.From);
         for (var key = entries.Sized(); !key.IsEmpty; key = entries.Sized())
         {
-            if (!range.Contains(key) || key.SequenceCompareTo(after.Written) < 0) return false;
-            if (earlier.Count > 0) MergeAbsent(after, key, range.Seen);
+            if (!range.Contains(key) || key.SequenceCompareTo(after.Written) < 0)
+                return false;
+            if (earlier.Count > 0)
+                MergeAbsent(after, key, range.Seen);
             state.Merge(key, WithoutRemoved(key, entries.Sized(), earlier), range.Seen);
             MovePast(after, key);
         }
@@ -71,13 +74,16 @@ internal sealed class GossipSnapshot(ConvergentState state)
     /// <summary>Ends the merge. Returns false if the chunks do not cover all keys.</summary>
     public bool Complete()
     {
-        foreach (var range in _merged) state.Seen.TakeOver(range.Seen);
+        foreach (var range in _merged)
+            state.Seen.TakeOver(range.Seen);
         _merged.Sort(static (a, b) => a.From.AsSpan().SequenceCompareTo(b.From));
         byte[] covered = [];
         foreach (var range in _merged)
         {
-            if (!range.Contains(covered)) continue;
-            if (range.End.Length == 0) return true;
+            if (!range.Contains(covered))
+                continue;
+            if (range.End.Length == 0)
+                return true;
             covered = range.End;
         }
         return false;
@@ -90,7 +96,8 @@ internal sealed class GossipSnapshot(ConvergentState state)
         var seen = CausalContext.ReadRanges(ref r);
         entries = r;
         for (var key = r.Sized(); !key.IsEmpty; key = r.Sized())
-            if (key.Length > ConvergentState.MaxKeyBytes || !Sibling.AreWellFormed(r.Sized())) return null;
+            if (key.Length > ConvergentState.MaxKeyBytes || !Sibling.AreWellFormed(r.Sized()))
+                return null;
         byte[] end = r.Sized().ToArray();
         return r.Ok && r.AtEnd ? new KeyRange(from, end, seen) : null;
     }
@@ -108,13 +115,15 @@ internal sealed class GossipSnapshot(ConvergentState state)
     private ReadOnlySpan<byte> WithoutRemoved(ReadOnlySpan<byte> key, ReadOnlySpan<byte> siblings, List<KeyRange> earlier)
     {
         _surviving.Clear();
-        for (var r = new ByteReader(siblings); !r.AtEnd;)
+        for (var r = new ByteReader(siblings); !r.AtEnd; )
         {
             var sibling = Sibling.Read(ref r);
             bool wasSeen = false;
-            foreach (var range in earlier) wasSeen |= range.Contains(key) && range.Seen.Has(sibling.Dot);
+            foreach (var range in earlier)
+                wasSeen |= range.Contains(key) && range.Seen.Has(sibling.Dot);
             // The state has seen exactly the siblings that earlier chunks added, and never adds one of them again.
-            if (!wasSeen || state.Seen.Has(sibling.Dot)) sibling.Write(_surviving);
+            if (!wasSeen || state.Seen.Has(sibling.Dot))
+                sibling.Write(_surviving);
         }
         return _surviving.Written;
     }

@@ -18,10 +18,10 @@ internal ref struct LeafEntries(RowTable rows, int leaf, ReadOnlySpan<byte> from
         do
         {
             _row = rows.AtBucket(_cursor);
-            if (_row == 0 || RowStore.BucketOf(Hash) != leaf) return false;
+            if (_row == 0 || RowStore.BucketOf(Hash) != leaf)
+                return false;
             _cursor = rows.NextInBuckets(_cursor);
-        }
-        while (Key.SequenceCompareTo(_from) < 0);
+        } while (Key.SequenceCompareTo(_from) < 0);
         return true;
     }
 }

@@ -18,34 +18,49 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private ByteWriter? _leaves;
     private GossipMessage _expected;
     private long _version;
-    private bool _isStarted, _wasCut;
+    private bool _isStarted,
+        _wasCut;
 
     /// <summary>Handles a message of the comparison. Returns false if it is malformed.</summary>
     public bool Receive(GossipMessage kind, ref ByteReader r)
     {
         switch (kind)
         {
-            case GossipMessage.Sum: AnswerSum(ref r); break;
-            case GossipMessage.Leaves: AnswerLeaves(ref r); break;
-            case GossipMessage.Items: ReadItems(ref r); break;
-            case GossipMessage.Branches when Expects(kind): ReadBranches(ref r); break;
-            case GossipMessage.Prints when Expects(kind): ReadPrints(ref r); break;
+            case GossipMessage.Sum:
+                AnswerSum(ref r);
+                break;
+            case GossipMessage.Leaves:
+                AnswerLeaves(ref r);
+                break;
+            case GossipMessage.Items:
+                ReadItems(ref r);
+                break;
+            case GossipMessage.Branches when Expects(kind):
+                ReadBranches(ref r);
+                break;
+            case GossipMessage.Prints when Expects(kind):
+                ReadPrints(ref r);
+                break;
         }
         return r.Ok;
     }
 
     protected override ByteWriter? NextRequest()
     {
-        if (!_isStarted) return Start();
+        if (!_isStarted)
+            return Start();
         if (_leaves is { } leaves)
         {
             (_leaves, _expected) = (null, GossipMessage.Prints);
             return leaves;
         }
-        while (_differing.TryPeek(out ulong hash) && !Fits(hash)) _differing.Dequeue();
+        while (_differing.TryPeek(out ulong hash) && !Fits(hash))
+            _differing.Dequeue();
         _expected = GossipMessage.Items;
-        if (_differing.Count > 0) return Items(_differing, _toRemove, wantsAnswer: true);
-        if (_wasCut) return Start();
+        if (_differing.Count > 0)
+            return Items(_differing, _toRemove, wantsAnswer: true);
+        if (_wasCut)
+            return Start();
         _isStarted = false;
         _differing.TrimExcess();
         peer.Confirm(_version);
@@ -75,14 +90,16 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     {
         bool isSame = r.UInt64() == State.Tree.Sum;
         var seen = CausalContext.ReadDots(ref r);
-        if (r.Failed) return;
+        if (r.Failed)
+            return;
         if (isSame)
         {
             State.Seen.TakeOver(seen);
             return;
         }
         var w = GossipMessage.Branches.Begin();
-        for (int branch = 0; branch < HashTree.Width; branch++) w.UInt64(State.Tree.Branch(branch));
+        for (int branch = 0; branch < HashTree.Width; branch++)
+            w.UInt64(State.Tree.Branch(branch));
         Send(w);
     }
 
@@ -91,11 +108,14 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
         var w = GossipMessage.Leaves.Begin();
         for (int branch = 0; branch < HashTree.Width; branch++)
         {
-            if (r.UInt64() == State.Tree.Branch(branch)) continue;
+            if (r.UInt64() == State.Tree.Branch(branch))
+                continue;
             w.Int32(branch);
-            for (int leaf = 0; leaf < HashTree.Width; leaf++) w.UInt64(State.Tree.Leaf(branch * HashTree.Width + leaf));
+            for (int leaf = 0; leaf < HashTree.Width; leaf++)
+                w.UInt64(State.Tree.Leaf(branch * HashTree.Width + leaf));
         }
-        if (r.Failed) return;
+        if (r.Failed)
+            return;
         _leaves = w.Length > 1 ? w : null;
         Answered();
     }
@@ -103,16 +123,19 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private void AnswerLeaves(ref ByteReader r)
     {
         var w = GossipMessage.Prints.Begin();
-        for (int branch = -1; !r.AtEnd && TryReadAbove(ref r, ref branch, HashTree.Width);)
-            for (int leaf = branch * HashTree.Width; leaf < (branch + 1) * HashTree.Width; leaf++)
-                if (r.UInt64() != State.Tree.Leaf(leaf) && w.Length <= Core.Limits.PageBytes) WritePrints(leaf, w);
-        if (r.Ok && w.Length > 1) Send(w);
+        for (int branch = -1; !r.AtEnd && TryReadAbove(ref r, ref branch, HashTree.Width); )
+        for (int leaf = branch * HashTree.Width; leaf < (branch + 1) * HashTree.Width; leaf++)
+            if (r.UInt64() != State.Tree.Leaf(leaf) && w.Length <= Core.Limits.PageBytes)
+                WritePrints(leaf, w);
+        if (r.Ok && w.Length > 1)
+            Send(w);
     }
 
     private void WritePrints(int leaf, ByteWriter into)
     {
         into.Int32(leaf);
-        int at = into.Length, count = 0;
+        int at = into.Length,
+            count = 0;
         into.Int32(0);
         for (var entries = State.EntriesOf(leaf, []); entries.MoveNext(); count++)
         {
@@ -125,46 +148,61 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private void ReadPrints(ref ByteReader r)
     {
         _wasCut = r.Remaining >= Core.Limits.PageBytes;
-        for (int leaf = -1; !r.AtEnd && TryReadAbove(ref r, ref leaf, HashTree.Leaves);)
+        for (int leaf = -1; !r.AtEnd && TryReadAbove(ref r, ref leaf, HashTree.Leaves); )
         {
             var theirs = new SortedDictionary<ulong, uint>();
-            for (int left = r.Count(sizeof(ulong) + sizeof(uint)); left > 0; left--) theirs[r.UInt64()] = r.UInt32();
-            for (var entries = State.EntriesOf(leaf, []); entries.MoveNext();)
-                if (!theirs.Remove(entries.Hash, out uint print)
-                    || print != (uint)ConvergentState.FingerprintOf(entries.Hash, entries.Siblings))
+            for (int left = r.Count(sizeof(ulong) + sizeof(uint)); left > 0; left--)
+                theirs[r.UInt64()] = r.UInt32();
+            for (var entries = State.EntriesOf(leaf, []); entries.MoveNext(); )
+                if (
+                    !theirs.Remove(entries.Hash, out uint print)
+                    || print != (uint)ConvergentState.FingerprintOf(entries.Hash, entries.Siblings)
+                )
                     _differing.Enqueue(entries.Hash);
-            foreach (ulong hash in theirs.Keys) _differing.Enqueue(hash);
+            foreach (ulong hash in theirs.Keys)
+                _differing.Enqueue(hash);
         }
-        if (r.Ok) Answered();
-        else _differing.Clear();
+        if (r.Ok)
+            Answered();
+        else
+            _differing.Clear();
     }
 
     private void ReadItems(ref ByteReader r)
     {
-        bool wantsAnswer = r.Bool(), isAnswer = !wantsAnswer && Expects(GossipMessage.Items);
+        bool wantsAnswer = r.Bool(),
+            isAnswer = !wantsAnswer && Expects(GossipMessage.Items);
         var seen = CausalContext.ReadDots(ref r);
         var (hashes, removedHere) = (new List<ulong>(), new List<Dot>());
         for (int left = r.Count(sizeof(ulong) + 2 * sizeof(int)); left > 0; left--)
         {
             ulong hash = r.UInt64();
-            ReadOnlySpan<byte> key = r.Sized(), theirs = r.Sized();
-            if (key.Length > ConvergentState.MaxKeyBytes || !Sibling.AreWellFormed(theirs)) r.Fail();
-            if (r.Failed) return;
+            ReadOnlySpan<byte> key = r.Sized(),
+                theirs = r.Sized();
+            if (key.Length > ConvergentState.MaxKeyBytes || !Sibling.AreWellFormed(theirs))
+                r.Fail();
+            if (r.Failed)
+                return;
             hashes.Add(hash);
-            if (key.IsEmpty && !State.TryFind(hash, out key, out _)) continue; // both removed it meanwhile
+            if (key.IsEmpty && !State.TryFind(hash, out key, out _))
+                continue; // both removed it meanwhile
             byte[] own = key.ToArray();
             State.Merge(own, theirs, seen);
             removedHere.AddRange(Sibling.DotsOf(theirs).Except(Sibling.DotsOf(State.Find(own))));
         }
-        if (r.Ok && wantsAnswer) Send(Items(hashes, removedHere, wantsAnswer: false));
-        if (r.Failed || !isAnswer || hashes.Count == 0 || hashes[0] != _differing.Peek()) return;
+        if (r.Ok && wantsAnswer)
+            Send(Items(hashes, removedHere, wantsAnswer: false));
+        if (r.Failed || !isAnswer || hashes.Count == 0 || hashes[0] != _differing.Peek())
+            return;
         Answered();
 
         // If the peer still holds dots that were removed here, the batch is sent once more, naming them.
         _toRemove = _toRemove.Count == 0 ? removedHere : [];
-        if (_toRemove.Count > 0) return;
+        if (_toRemove.Count > 0)
+            return;
         foreach (ulong hash in hashes)
-            if (_differing.TryPeek(out ulong next) && next == hash) _differing.Dequeue();
+            if (_differing.TryPeek(out ulong next) && next == hash)
+                _differing.Dequeue();
     }
 
     /// <summary>The context may be cut short, so the dots that the peer must remove are named in any case.</summary>
@@ -173,11 +211,13 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
         var w = GossipMessage.Items.Begin();
         w.Bool(wantsAnswer);
         State.Seen.WriteDots(w, Core.Limits.ContextBytes, removedHere);
-        int at = w.Length, count = 0;
+        int at = w.Length,
+            count = 0;
         w.Int32(0);
         foreach (ulong hash in hashes.Where(Fits))
         {
-            if (count == MaxItems || w.Length - at > Core.Limits.PageBytes) break;
+            if (count == MaxItems || w.Length - at > Core.Limits.PageBytes)
+                break;
             State.TryFind(hash, out var key, out var siblings);
             w.UInt64(hash);
             w.Sized(key);
@@ -194,7 +234,8 @@ internal sealed class LegacyComparison(ConvergentCore core, PeerState peer) : Pe
     private static bool TryReadAbove(ref ByteReader r, ref int previous, int limit)
     {
         int next = r.Int32();
-        if (next <= previous || next >= limit) r.Fail();
+        if (next <= previous || next >= limit)
+            r.Fail();
         previous = next;
         return r.Ok;
     }

@@ -47,7 +47,7 @@ internal sealed class PageRequest(PagePosition from)
     public void AddLeaf(ConvergentState state, int leaf, int pageBytes)
     {
         _leaves.Add(leaf);
-        for (var entries = EntriesOf(state, _leaves.Count - 1); entries.MoveNext();)
+        for (var entries = EntriesOf(state, _leaves.Count - 1); entries.MoveNext(); )
         {
             if (_held.Count * Dot.Bytes >= pageBytes / RequestsPerPage)
             {
@@ -63,7 +63,8 @@ internal sealed class PageRequest(PagePosition from)
         from.Write(into);
         into.Sized(_until);
         into.Int32(_leaves.Count);
-        foreach (int leaf in _leaves) into.UInt16((ushort)leaf);
+        foreach (int leaf in _leaves)
+            into.UInt16((ushort)leaf);
         Dot.WriteList(into, _held);
     }
 
@@ -71,10 +72,16 @@ internal sealed class PageRequest(PagePosition from)
     public static PageRequest? Read(scoped ref ByteReader r)
     {
         var request = new PageRequest(PagePosition.Read(ref r)) { _until = r.Sized().ToArray() };
-        for (int left = r.Count(sizeof(ushort)); left > 0; left--) request._leaves.Add(r.UInt16());
+        for (int left = r.Count(sizeof(ushort)); left > 0; left--)
+            request._leaves.Add(r.UInt16());
         request._held = Dot.ReadList(ref r);
-        return r.Ok && request._leaves.Count is > 0 and <= MaxLeaves && request._leaves.Max() < HashTree.Leaves
-            && request._until.Length <= ConvergentState.MaxKeyBytes ? request : null;
+        return
+            r.Ok
+            && request._leaves.Count is > 0 and <= MaxLeaves
+            && request._leaves.Max() < HashTree.Leaves
+            && request._until.Length <= ConvergentState.MaxKeyBytes
+            ? request
+            : null;
     }
 
     /// <summary>Writes the answer from the state of the replica that was asked.</summary>
@@ -88,7 +95,8 @@ internal sealed class PageRequest(PagePosition from)
         into.Int32(leavesDone);
         next.Write(into);
         into.Int32(_held.Count);
-        foreach (var dot in _held) into.Bool(unmatched.Contains(dot) && ConvergentState.IsRemoved(dot, state.Seen));
+        foreach (var dot in _held)
+            into.Bool(unmatched.Contains(dot) && ConvergentState.IsRemoved(dot, state.Seen));
     }
 
     /// <summary>Merges the answer into the state of the replica that asked. Returns false if it is malformed.</summary>
@@ -97,14 +105,22 @@ internal sealed class PageRequest(PagePosition from)
         var changes = new ByteReader(r.Sized());
         (leavesDone, next) = (r.Int32(), PagePosition.Read(ref r));
         var marks = r.Sized();
-        if (r.Failed || (uint)leavesDone > _leaves.Count || marks.Length != _held.Count || next.Key.Length > ConvergentState.MaxKeyBytes
-            || !state.MergeAll(ref changes)) return false;
+        if (
+            r.Failed
+            || (uint)leavesDone > _leaves.Count
+            || marks.Length != _held.Count
+            || next.Key.Length > ConvergentState.MaxKeyBytes
+            || !state.MergeAll(ref changes)
+        )
+            return false;
         var removed = new HashSet<Dot>();
         for (int i = 0; i < marks.Length; i++)
-            if (marks[i] != 0) removed.Add(_held[i]);
+            if (marks[i] != 0)
+                removed.Add(_held[i]);
         int covered = leavesDone;
         Mutants.Swap(Mutant.CutOffIsAbsent, ref covered, _leaves.Count);
-        if (removed.Count > 0) Remove(state, removed, covered, next.Key);
+        if (removed.Count > 0)
+            Remove(state, removed, covered, next.Key);
         return true;
     }
 
@@ -113,12 +129,15 @@ internal sealed class PageRequest(PagePosition from)
     {
         var keys = new List<byte[]>();
         for (int i = 0; i <= leavesDone && i < _leaves.Count; i++)
-            for (var entries = EntriesOf(state, i); entries.MoveNext();)
-            {
-                if (i == leavesDone && entries.Key.SequenceCompareTo(nextKey) >= 0) break;
-                if (Sibling.DotsOf(entries.Siblings).Exists(removed.Contains)) keys.Add(entries.Key.ToArray());
-            }
-        foreach (byte[] key in keys) state.Drop(key, removed);
+        for (var entries = EntriesOf(state, i); entries.MoveNext(); )
+        {
+            if (i == leavesDone && entries.Key.SequenceCompareTo(nextKey) >= 0)
+                break;
+            if (Sibling.DotsOf(entries.Siblings).Exists(removed.Contains))
+                keys.Add(entries.Key.ToArray());
+        }
+        foreach (byte[] key in keys)
+            state.Drop(key, removed);
     }
 
     /// <summary>Writes at least one sibling if any is missing, and none that would pass <paramref name="end"/> after that.</summary>
@@ -126,26 +145,29 @@ internal sealed class PageRequest(PagePosition from)
     {
         int start = into.Length;
         for (int i = 0; i < _leaves.Count; i++)
-            for (var entries = EntriesOf(state, i); entries.MoveNext();)
+        for (var entries = EntriesOf(state, i); entries.MoveNext(); )
+        {
+            var key = entries.Key;
+            if (i == _leaves.Count - 1 && _until.Length > 0 && key.SequenceCompareTo(_until) >= 0)
+                break;
+            int before = into.Length;
+            Dot? last = null;
+            for (var r = new ByteReader(entries.Siblings); !r.AtEnd; )
             {
-                var key = entries.Key;
-                if (i == _leaves.Count - 1 && _until.Length > 0 && key.SequenceCompareTo(_until) >= 0) break;
-                int before = into.Length;
-                Dot? last = null;
-                for (var r = new ByteReader(entries.Siblings); !r.AtEnd;)
+                var sibling = Sibling.Read(ref r);
+                if (unmatched.Remove(sibling.Dot) || from.HasPassed(key, sibling.Dot))
+                    continue;
+                if (into.Length > start && into.Length + key.Length + sibling.Value.Length > end)
                 {
-                    var sibling = Sibling.Read(ref r);
-                    if (unmatched.Remove(sibling.Dot) || from.HasPassed(key, sibling.Dot)) continue;
-                    if (into.Length > start && into.Length + key.Length + sibling.Value.Length > end)
-                    {
-                        if (before == start) return (i, new PagePosition(key.ToArray(), last));
-                        into.Length = before; // an entry is split only if it fills a page alone
-                        return (i, new PagePosition(key.ToArray(), null));
-                    }
-                    ConvergentState.WriteAddition(into, key, sibling);
-                    last = sibling.Dot;
+                    if (before == start)
+                        return (i, new PagePosition(key.ToArray(), last));
+                    into.Length = before; // an entry is split only if it fills a page alone
+                    return (i, new PagePosition(key.ToArray(), null));
                 }
+                ConvergentState.WriteAddition(into, key, sibling);
+                last = sibling.Dot;
             }
+        }
         return _until.Length > 0 ? (_leaves.Count - 1, new PagePosition(_until, null)) : (_leaves.Count, PagePosition.Start);
     }
 

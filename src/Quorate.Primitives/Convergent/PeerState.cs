@@ -9,7 +9,9 @@ internal sealed class PeerState
     private const long Nothing = -1;
 
     private readonly ConvergentCore _core;
-    private long _replica, _confirmed = Nothing, _confirmedAt;
+    private long _replica,
+        _confirmed = Nothing,
+        _confirmedAt;
 
     public PeerState(ConvergentCore core, byte id, ulong seed)
     {
@@ -37,14 +39,17 @@ internal sealed class PeerState
     public void Observe(long replica)
     {
         IsAbsent = false;
-        if (replica == _replica) return;
-        if (_replica != 0) _core.OnPeerLost();
+        if (replica == _replica)
+            return;
+        if (_replica != 0)
+            _core.OnPeerLost();
         (_replica, _confirmed, IsStopping) = (replica, Nothing, false);
     }
 
     public void ObserveAbsence()
     {
-        if (!IsAbsent) _core.OnPeerLost();
+        if (!IsAbsent)
+            _core.OnPeerLost();
         (IsAbsent, _confirmed) = (true, Nothing);
     }
 

@@ -6,11 +6,16 @@ namespace Quorate.Primitives.Convergent;
 /// </summary>
 internal abstract class PeerSync(ConvergentCore core, byte peer)
 {
-    private const long MinRetryMicros = 500_000, MaxRetryMicros = 4_000_000, SilentMicros = 10_000_000;
+    private const long MinRetryMicros = 500_000,
+        MaxRetryMicros = 4_000_000,
+        SilentMicros = 10_000_000;
 
     private byte[]? _unanswered;
-    private long _askedAt, _retryMicros = MinRetryMicros;
-    private bool _isIdle = true, _isHurried, _wasRepeated;
+    private long _askedAt,
+        _retryMicros = MinRetryMicros;
+    private bool _isIdle = true,
+        _isHurried,
+        _wasRepeated;
 
     public long NextWake { get; private set; }
 
@@ -31,20 +36,24 @@ internal abstract class PeerSync(ConvergentCore core, byte peer)
     /// <summary>Starts a round now, or as soon as the present one has ended.</summary>
     public void Hurry()
     {
-        if (_isIdle) NextWake = 0;
-        else _isHurried = true;
+        if (_isIdle)
+            NextWake = 0;
+        else
+            _isHurried = true;
     }
 
     public void Poll(long now)
     {
-        if (now < NextWake) return;
+        if (now < NextWake)
+            return;
         if (_unanswered is not null)
         {
             IsSilent = now - _askedAt >= SilentMicros;
             (_retryMicros, _wasRepeated) = (Math.Min(2 * _retryMicros, MaxRetryMicros), true);
             _unanswered = Repeat(_unanswered);
         }
-        else (_unanswered, _askedAt, _wasRepeated) = (NextRequest()?.Written.ToArray(), now, false);
+        else
+            (_unanswered, _askedAt, _wasRepeated) = (NextRequest()?.Written.ToArray(), now, false);
         _isIdle = _unanswered is null;
         if (_unanswered is not null)
         {
@@ -66,7 +75,8 @@ internal abstract class PeerSync(ConvergentCore core, byte peer)
     /// <summary>Records that the open request was answered. The next one is sent by the next <see cref="Poll"/>.</summary>
     protected void Answered()
     {
-        if (!_wasRepeated) _retryMicros = MinRetryMicros;
+        if (!_wasRepeated)
+            _retryMicros = MinRetryMicros;
         (_unanswered, IsSilent, NextWake) = (null, false, 0);
     }
 }

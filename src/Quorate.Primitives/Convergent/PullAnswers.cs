@@ -35,22 +35,26 @@ internal static class PullAnswers
         w.Int64(state.Version);
         state.Seen.WriteRanges(w, core.Limits.ContextBytes);
         w.Bool(differs);
-        for (int branch = 0; differs && branch < HashTree.Width; branch++) w.UInt64(state.Tree.Branch(branch));
+        for (int branch = 0; differs && branch < HashTree.Width; branch++)
+            w.UInt64(state.Tree.Branch(branch));
         return w;
     }
 
     private static ByteWriter? LeafSums(ConvergentState state, ulong id, ReadOnlySpan<byte> branches)
     {
-        if (branches.Length > HashTree.Width || branches.ContainsAnyExceptInRange((byte)0, (byte)(HashTree.Width - 1))) return null;
+        if (branches.Length > HashTree.Width || branches.ContainsAnyExceptInRange((byte)0, (byte)(HashTree.Width - 1)))
+            return null;
         var w = Begin(GossipMessage.LeafSums, id, state.Replica);
         foreach (byte branch in branches)
-            for (int i = 0; i < HashTree.Width; i++) w.UInt64(state.Tree.Leaf(branch * HashTree.Width + i));
+            for (int i = 0; i < HashTree.Width; i++)
+                w.UInt64(state.Tree.Leaf(branch * HashTree.Width + i));
         return w;
     }
 
     private static ByteWriter? Page(ConvergentCore core, ulong id, ref ByteReader r)
     {
-        if (PageRequest.Read(ref r) is not { } request) return null;
+        if (PageRequest.Read(ref r) is not { } request)
+            return null;
         var w = Begin(GossipMessage.Page, id, core.State.Replica);
         request.Answer(core.State, core.Limits.PageBytes, w);
         return w;

@@ -30,22 +30,30 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     public bool Receive(GossipMessage kind, ref ByteReader r)
     {
         (ulong id, long replica) = (r.UInt64(), r.Int64());
-        if (r.Failed || !IsWaiting || id != _id) return r.Ok;
-        if (kind != _expected && kind != GossipMessage.Absent) return false;
-        if (kind == GossipMessage.Absent) peer.ObserveAbsence();
-        else peer.Observe(replica);
+        if (r.Failed || !IsWaiting || id != _id)
+            return r.Ok;
+        if (kind != _expected && kind != GossipMessage.Absent)
+            return false;
+        if (kind == GossipMessage.Absent)
+            peer.ObserveAbsence();
+        else
+            peer.Observe(replica);
         _foundAbsent = kind == GossipMessage.Absent;
 
         // A peer that restarted during the round no longer has what the context of step 1 covers.
         bool isOtherReplica = _source is { } source && source.Replica != replica;
         Mutants.Swap(Mutant.PullSpansRestart, ref isOtherReplica, false);
-        bool isValid = _foundAbsent || isOtherReplica || kind switch
-        {
-            GossipMessage.Summary => ReadSummary(replica, ref r),
-            GossipMessage.LeafSums => ReadLeafSums(ref r),
-            _ => ReadPage(ref r),
-        };
-        if (_foundAbsent || isOtherReplica || !isValid) Reset();
+        bool isValid =
+            _foundAbsent
+            || isOtherReplica
+            || kind switch
+            {
+                GossipMessage.Summary => ReadSummary(replica, ref r),
+                GossipMessage.LeafSums => ReadLeafSums(ref r),
+                _ => ReadPage(ref r),
+            };
+        if (_foundAbsent || isOtherReplica || !isValid)
+            Reset();
         Answered();
         return isValid;
     }
@@ -57,9 +65,12 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
             _foundAbsent = false;
             return null;
         }
-        if (_source is not { } source) return AskSummary();
-        if (_branches.Count > 0) return AskLeafSums();
-        if (AskPage() is { } request) return request;
+        if (_source is not { } source)
+            return AskSummary();
+        if (_branches.Count > 0)
+            return AskLeafSums();
+        if (AskPage() is { } request)
+            return request;
         State.Seen.TakeOver(source.Seen);
         var confirm = GossipMessage.Confirm.Begin();
         confirm.Int64(State.Replica);
@@ -100,13 +111,16 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     {
         _source = (replica, r.Int64(), CausalContext.ReadRanges(ref r));
 #if MUTANTS
-        if (Mutants.On(Mutant.ContextOvertakesData)) State.Seen.TakeOver(_source.Value.Seen);
+        if (Mutants.On(Mutant.ContextOvertakesData))
+            State.Seen.TakeOver(_source.Value.Seen);
 #endif
-        if (!r.Bool()) return r.Ok;
+        if (!r.Bool())
+            return r.Ok;
 
         // In random order, so that rounds with several peers at once fetch different leaves.
         for (int branch = 0; branch < HashTree.Width; branch++)
-            if (r.UInt64() != State.Tree.Branch(branch)) _branches.Insert((int)_random.Below(_branches.Count + 1), (byte)branch);
+            if (r.UInt64() != State.Tree.Branch(branch))
+                _branches.Insert((int)_random.Below(_branches.Count + 1), (byte)branch);
         return r.Ok;
     }
 
@@ -121,7 +135,8 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
     {
         foreach (byte branch in _branches.Take(BranchesPerRequest))
             for (int leaf = branch * HashTree.Width; leaf < (branch + 1) * HashTree.Width; leaf++)
-                if (r.UInt64() is var sum && sum != State.Tree.Leaf(leaf)) _leaves.Push((leaf, sum));
+                if (r.UInt64() is var sum && sum != State.Tree.Leaf(leaf))
+                    _leaves.Push((leaf, sum));
         _branches.RemoveRange(0, BranchesPerRequest);
         return r.Ok;
     }
@@ -135,13 +150,15 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
         {
             if (next.Sum == State.Tree.Leaf(next.Leaf))
             {
-                if (_page is null) _from = PagePosition.Start;
+                if (_page is null)
+                    _from = PagePosition.Start;
                 continue;
             }
             _askedLeaves.Add(next);
             (_page ??= new PageRequest(_from)).AddLeaf(State, next.Leaf, Core.Limits.PageBytes);
         }
-        if (_page is null) return null;
+        if (_page is null)
+            return null;
         var w = Begin(GossipMessage.AskPage, GossipMessage.Page);
         _page.Write(w);
         return w;
@@ -149,8 +166,10 @@ internal sealed class PullRound(ConvergentCore core, PeerState peer, ulong seed)
 
     private bool ReadPage(ref ByteReader r)
     {
-        if (!_page!.Apply(State, ref r, out int leavesDone, out _from)) return false;
-        for (int i = _askedLeaves.Count - 1; i >= leavesDone; i--) _leaves.Push(_askedLeaves[i]);
+        if (!_page!.Apply(State, ref r, out int leavesDone, out _from))
+            return false;
+        for (int i = _askedLeaves.Count - 1; i >= leavesDone; i--)
+            _leaves.Push(_askedLeaves[i]);
         return true;
     }
 }

@@ -20,20 +20,28 @@ internal readonly ref struct Sibling
         into.Sized(Value);
     }
 
-    public static Sibling Read(scoped ref ByteReader r) => new() { Dot = Dot.Read(ref r), Stamp = r.Int64(), Value = r.Sized() };
+    public static Sibling Read(scoped ref ByteReader r) =>
+        new()
+        {
+            Dot = Dot.Read(ref r),
+            Stamp = r.Int64(),
+            Value = r.Sized(),
+        };
 
     /// <summary>Returns whether these bytes are a sequence of whole siblings.</summary>
     public static bool AreWellFormed(ReadOnlySpan<byte> siblings)
     {
         var r = new ByteReader(siblings);
-        while (!r.AtEnd && r.Ok) Read(ref r);
+        while (!r.AtEnd && r.Ok)
+            Read(ref r);
         return r.Ok;
     }
 
     public static List<Dot> DotsOf(ReadOnlySpan<byte> siblings)
     {
         var dots = new List<Dot>();
-        for (var r = new ByteReader(siblings); !r.AtEnd;) dots.Add(Read(ref r).Dot);
+        for (var r = new ByteReader(siblings); !r.AtEnd; )
+            dots.Add(Read(ref r).Dot);
         return dots;
     }
 }

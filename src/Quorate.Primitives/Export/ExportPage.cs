@@ -16,19 +16,22 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
         answer.Int64(rows.Families?.RecordOf(rows).Code ?? 0);
         var page = new ExportPage(rows, answer, Math.Clamp(max, 1, MaxEntries));
         answer.Int32(0);
-        answer.Sized(rows.Kind switch
-        {
-            PrimitiveKind.List => page.ReadList(cursor),
-            PrimitiveKind.Queue or PrimitiveKind.WorkQueue => page.ReadQueue(cursor),
-            _ => page.ReadRows(cursor),
-        });
+        answer.Sized(
+            rows.Kind switch
+            {
+                PrimitiveKind.List => page.ReadList(cursor),
+                PrimitiveKind.Queue or PrimitiveKind.WorkQueue => page.ReadQueue(cursor),
+                _ => page.ReadRows(cursor),
+            }
+        );
         answer.PatchInt32(page._start, page._count);
         return AnswerCode.Done;
     }
 
     private bool TryAdd(ExportEntry entry)
     {
-        if (_count == max || (_count > 0 && answer.Length - _start + entry.Bytes > rows.StoreLimits.PageBytes)) return false;
+        if (_count == max || (_count > 0 && answer.Length - _start + entry.Bytes > rows.StoreLimits.PageBytes))
+            return false;
         entry.Write(answer);
         _count++;
         return true;
@@ -36,15 +39,20 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
 
     private byte[] ReadRows(ReadOnlySpan<byte> cursor)
     {
-        for (var scan = rows.Scan(cursor); scan.TryNext(out var row);)
+        for (var scan = rows.Scan(cursor); scan.TryNext(out var row); )
         {
-            if (_count == 0) rows.ThrowIfLocked(row);
+            if (_count == 0)
+                rows.ThrowIfLocked(row);
             var entry = new ExportEntry
             {
-                Key = row.Key.ToArray(), Value = rows.Kind == PrimitiveKind.IdGenerator ? LastId(row) : row.Value.ToArray(),
-                TtlMillis = row.TtlMillis, RemainingMillis = rows.RemainingMillisOf(row), IsOwned = row.Owner != 0,
+                Key = row.Key.ToArray(),
+                Value = rows.Kind == PrimitiveKind.IdGenerator ? LastId(row) : row.Value.ToArray(),
+                TtlMillis = row.TtlMillis,
+                RemainingMillis = rows.RemainingMillisOf(row),
+                IsOwned = row.Owner != 0,
             };
-            if (row.IsLocked || !TryAdd(entry)) return entry.Key;
+            if (row.IsLocked || !TryAdd(entry))
+                return entry.Key;
         }
         return [];
     }
@@ -56,11 +64,13 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
     {
         var list = new ListTree(ListHead.Of(rows), rows);
         var r = new ByteReader(cursor);
-        long index = Math.Max(r.Int64(), 0), revision = r.Int64();
+        long index = Math.Max(r.Int64(), 0),
+            revision = r.Int64();
         if (index > 0 && revision != list.Head.Revision)
             throw new FunctionException("The list was changed during its export. Stop its writers, and export it again.");
         for (; index < list.Head.Count; index++)
-            if (!TryAdd(new ExportEntry { Value = list.Get(index).ToArray() })) return [.. Encode(index), .. Encode(list.Head.Revision)];
+            if (!TryAdd(new ExportEntry { Value = list.Get(index).ToArray() }))
+                return [.. Encode(index), .. Encode(list.Head.Revision)];
         return [];
     }
 
@@ -69,11 +79,12 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
     {
         rows.ThrowIfAdding();
         ReadOnlySpan<byte> values = [(byte)QueueRow.Value];
-        for (var scan = rows.Scan(cursor.IsEmpty ? values : cursor); scan.TryNext(values, out var row) && !row.IsLocked;)
+        for (var scan = rows.Scan(cursor.IsEmpty ? values : cursor); scan.TryNext(values, out var row) && !row.IsLocked; )
         {
             long id = System.Buffers.Binary.BinaryPrimitives.ReadInt64BigEndian(row.Key[1..]);
             var item = FindItem(QueuePart.Items, id, row.Value) ?? FindItem(QueuePart.DeadLetters, id, row.Value);
-            if (item is null ? !rows.HasReadBudget : !TryAdd(item)) return row.Key.ToArray();
+            if (item is null ? !rows.HasReadBudget : !TryAdd(item))
+                return row.Key.ToArray();
         }
         return [];
     }
@@ -81,7 +92,8 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
     /// <summary>Returns null if the part lacks the item. A dequeued item is in no part while its consumer still reads it.</summary>
     private ExportEntry? FindItem(QueuePart part, long id, ReadOnlySpan<byte> value)
     {
-        if (!QueueItems.TryGetState(part, id, rows, out var state) && !QueueItems.Has(QueueRow.Ready, part, id, rows)) return null;
+        if (!QueueItems.TryGetState(part, id, rows, out var state) && !QueueItems.Has(QueueRow.Ready, part, id, rows))
+            return null;
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
         QueueKeys.Write(key, QueueRow.Delayed, part, id);
         rows.TryGet(key, out var delay);
@@ -89,8 +101,11 @@ internal sealed class ExportPage(Rows rows, ByteWriter answer, int max)
         rows.TryGet(key[..QueueKeys.ValueBytes], out var error);
         return new ExportEntry
         {
-            Value = value.ToArray(), Error = error.Value.ToArray(), Attempts = Math.Min(state.Attempts, ExportEntry.MaxAttempts),
-            RemainingMillis = rows.RemainingMillisOf(delay), IsDeadLetter = part == QueuePart.DeadLetters,
+            Value = value.ToArray(),
+            Error = error.Value.ToArray(),
+            Attempts = Math.Min(state.Attempts, ExportEntry.MaxAttempts),
+            RemainingMillis = rows.RemainingMillisOf(delay),
+            IsDeadLetter = part == QueuePart.DeadLetters,
         };
     }
 

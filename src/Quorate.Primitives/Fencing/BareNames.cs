@@ -24,7 +24,8 @@ internal sealed class BareNames(FenceMarks marks)
     {
         if (AliasOf(fence, asker) is { } alias)
             return alias.Token == fence.Token && TokenIn(alias.Group!, fence, asker) == fence.Token ? AnswerCode.Done : null;
-        if (byMark is null || OwnGroup() is not { } own) return byMark;
+        if (byMark is null || OwnGroup() is not { } own)
+            return byMark;
         return byMark == AnswerCode.Done && TokenIn(own, fence, asker) <= fence.Token ? byMark : null;
     }
 
@@ -35,12 +36,16 @@ internal sealed class BareNames(FenceMarks marks)
         var alias = AliasOf(fence, asker);
 
         // The alias has replaced a mark, which may have been a later holder's than the floor knows of.
-        if (floor.IsHeldWith(fence.Token)) return alias?.Version > askedAt ? AnswerCode.Busy : null;
+        if (floor.IsHeldWith(fence.Token))
+            return alias?.Version > askedAt ? AnswerCode.Busy : null;
         bool isAdmitted = floor.Admits(fence.Token);
-        if (alias is { } known && (isAdmitted || fence.Token <= known.Token)) return AnswerCode.Fenced;
-        if (floor.IsHeld && !isAdmitted) return null; // it is above the holder's token, and is rejected as never issued
+        if (alias is { } known && (isAdmitted || fence.Token <= known.Token))
+            return AnswerCode.Fenced;
+        if (floor.IsHeld && !isAdmitted)
+            return null; // it is above the holder's token, and is rejected as never issued
         long later = OwnGroup() is { } own ? TokenIn(own, fence, asker) : 0;
-        if (!isAdmitted) later = Math.Max(later, marks.Find(asker, KeyOf(fence))?.Token ?? 0); // a mark of the initial rules
+        if (!isAdmitted)
+            later = Math.Max(later, marks.Find(asker, KeyOf(fence))?.Token ?? 0); // a mark of the initial rules
         return fence.Token < later ? AnswerCode.Fenced : null;
     }
 
@@ -56,7 +61,8 @@ internal sealed class BareNames(FenceMarks marks)
     /// <returns>The confirmed mark of the lock with this name in the group, or 0.</returns>
     private long TokenIn(string group, in FenceMark fence, Rows asker)
     {
-        if (group.Length == 0) return 0;
+        if (group.Length == 0)
+            return 0;
         FenceMarks.BeginKey(_key, fence.Kind);
         FenceName.WriteCanonical(_key, FenceName.In(group, fence.Name));
         return marks.Find(asker, _key.Written) is { IsConfirmed: true } mark ? mark.Token : 0;

@@ -36,8 +36,11 @@ internal readonly record struct EvictedMarks(long HighestToken, long NewestVersi
 /// <param name="own">A view that ignores row locks. This class checks them where they matter.</param>
 internal sealed class FenceMarks(Rows own, RowLocks locks)
 {
-    private const byte Mark = 1, Age = 2, Alias = 3;
-    private const byte Confirmed = 1, Held = 2;
+    private const byte Mark = 1,
+        Age = 2,
+        Alias = 3;
+    private const byte Confirmed = 1,
+        Held = 2;
     private const int AgeBytes = 1 + 8 + 1;
     private readonly ByteWriter _value = new(32);
 
@@ -60,12 +63,16 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
     public void Put(Rows asker, ReadOnlySpan<byte> key, StoredMark mark)
     {
         ThrowIfLocked(asker, key);
-        if (own.TryGet(key, out var old)) DeleteAge(key, old.Version);
-        else EvictIfFull(asker);
+        if (own.TryGet(key, out var old))
+            DeleteAge(key, old.Version);
+        else
+            EvictIfFull(asker);
         _value.Clear();
         _value.Int64(mark.Token);
-        if (mark.IsConfirmed) _value.Byte(mark.WasHeld ? Held : Confirmed);
-        if (mark.Group is not null) _value.Bytes(Encoding.UTF8.GetBytes(mark.Group));
+        if (mark.IsConfirmed)
+            _value.Byte(mark.WasHeld ? Held : Confirmed);
+        if (mark.Group is not null)
+            _value.Bytes(Encoding.UTF8.GetBytes(mark.Group));
         own.Put(key, _value.Written);
         own.Put(AgeOf(key, own.Version, stackalloc byte[AgeBytes]), key);
     }
@@ -73,7 +80,8 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
     public void Remove(Rows asker, ReadOnlySpan<byte> key)
     {
         ThrowIfLocked(asker, key);
-        if (!own.TryGet(key, out var old)) return;
+        if (!own.TryGet(key, out var old))
+            return;
         DeleteAge(key, old.Version);
         own.Delete(key);
         var (evicted, count) = ReadHead(own);
@@ -99,12 +107,14 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
     private void EvictIfFull(Rows asker)
     {
         var (evicted, count) = ReadHead(own);
-        if (count < own.StoreLimits.FenceMarks) count++;
+        if (count < own.StoreLimits.FenceMarks)
+            count++;
         else if (own.TryGetFrom([Age], out var oldest) && own.TryGet(oldest.Value, out var row))
         {
             // A row lock outlives its row, so a locked mark may be evicted. Under the initial rules its transaction still needs it.
             bool isInitial = asker.Level < RulesLevel.V1;
-            if (isInitial) ThrowIfLocked(asker, oldest.Value);
+            if (isInitial)
+                ThrowIfLocked(asker, oldest.Value);
             evicted = new EvictedMarks(Math.Max(evicted.HighestToken, Decode(row).Token), isInitial ? 0 : row.Version);
             Mutants.Swap(Mutant.FenceDroppedUnheard, ref evicted, default);
             own.Delete(oldest.Value);
@@ -115,7 +125,8 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
 
     private static (EvictedMarks Evicted, int Count) ReadHead(Rows rows)
     {
-        if (!rows.TryGet(default, out var head)) return default;
+        if (!rows.TryGet(default, out var head))
+            return default;
         var r = new ByteReader(head.Value);
         long token = r.Int64();
         int count = r.Int32();
@@ -127,7 +138,8 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
         _value.Clear();
         _value.Int64(evicted.HighestToken);
         _value.Int32(count);
-        if (evicted.NewestVersion != 0) _value.Int64(evicted.NewestVersion);
+        if (evicted.NewestVersion != 0)
+            _value.Int64(evicted.NewestVersion);
         own.Put(default, _value.Written);
     }
 
@@ -138,7 +150,9 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
         var rest = row.Value[sizeof(long)..];
         return new(BinaryPrimitives.ReadInt64LittleEndian(row.Value), !rest.IsEmpty)
         {
-            WasHeld = rest is [Held, ..], Group = rest.Length > 1 ? Encoding.UTF8.GetString(rest[1..]) : null, Version = row.Version,
+            WasHeld = rest is [Held, ..],
+            Group = rest.Length > 1 ? Encoding.UTF8.GetString(rest[1..]) : null,
+            Version = row.Version,
         };
     }
 

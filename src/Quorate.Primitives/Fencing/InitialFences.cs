@@ -22,8 +22,10 @@ internal sealed class InitialFences(FenceMarks marks)
 
     public AnswerCode Mark(in FenceMark fence, Rows asker)
     {
-        if (Refuses(fence, asker)) return AnswerCode.Fenced;
-        if (fence.Token >= asker.Version) throw new FunctionException("nobody was granted anything by this token yet");
+        if (Refuses(fence, asker))
+            return AnswerCode.Fenced;
+        if (fence.Token >= asker.Version)
+            throw new FunctionException("nobody was granted anything by this token yet");
         if (marks.Find(asker, KeyOf(fence))?.Token != fence.Token)
             marks.Put(asker, KeyOf(fence), new StoredMark(fence.Token, IsConfirmed: false));
         return AnswerCode.Done;

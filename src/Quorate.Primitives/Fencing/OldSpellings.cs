@@ -10,11 +10,13 @@ namespace Quorate.Primitives.Fencing;
 internal sealed class OldSpellings(FenceMarks marks)
 {
     /// <summary>Bounds on the work and on the size of one log entry. Real programs use one or two spellings.</summary>
-    internal const int MaxSpellings = 16, MaxLookups = 4096;
+    internal const int MaxSpellings = 16,
+        MaxLookups = 4096;
 
     private static readonly byte[] s_default = Encoding.UTF8.GetBytes(GroupRow.DefaultName);
     private readonly ByteWriter _key = new(128);
-    private int _spellings, _lookups;
+    private int _spellings,
+        _lookups;
 
     /// <summary>Removes the marks of a lock that has no confirmed mark.</summary>
     /// <returns>Their highest token; 0 if there are none; <see cref="long.MaxValue"/> if there are too many to visit.</returns>
@@ -31,8 +33,10 @@ internal sealed class OldSpellings(FenceMarks marks)
 
     private long TakeAll(ReadOnlySpan<byte> restOfGroup, ReadOnlySpan<byte> name, Rows asker)
     {
-        if (++_lookups > MaxLookups) return long.MaxValue;
-        if (!marks.HasPrefix(asker, _key.Written)) return 0;
+        if (++_lookups > MaxLookups)
+            return long.MaxValue;
+        if (!marks.HasPrefix(asker, _key.Written))
+            return 0;
         if (restOfGroup.IsEmpty)
         {
             _key.Byte(FenceName.Separator);
@@ -42,9 +46,11 @@ internal sealed class OldSpellings(FenceMarks marks)
         byte letter = restOfGroup[0];
         _key.Byte(letter);
         long highest = TakeAll(restOfGroup[1..], name, asker);
-        if (!char.IsAsciiLetter((char)letter)) return highest;
+        if (!char.IsAsciiLetter((char)letter))
+            return highest;
 #if MUTANTS
-        if (Mutants.On(Mutant.FenceSpellingsUnmerged)) return highest;
+        if (Mutants.On(Mutant.FenceSpellingsUnmerged))
+            return highest;
 #endif
         _key.Length = length;
         _key.Byte((byte)(letter ^ 0x20));
@@ -54,8 +60,10 @@ internal sealed class OldSpellings(FenceMarks marks)
     private long TakeOne(ReadOnlySpan<byte> name, Rows asker)
     {
         _key.Bytes(name);
-        if (marks.Find(asker, _key.Written) is not { } mark) return 0;
-        if (++_spellings > MaxSpellings) return long.MaxValue;
+        if (marks.Find(asker, _key.Written) is not { } mark)
+            return 0;
+        if (++_spellings > MaxSpellings)
+            return long.MaxValue;
         marks.Remove(asker, _key.Written);
         return mark.Token;
     }

@@ -19,7 +19,8 @@ internal sealed class WaitingMarks
 
     public void Add(ReadOnlySpan<byte> key, Rows asker)
     {
-        if (_until.Count == MaxMarks) _until.Clear();
+        if (_until.Count == MaxMarks)
+            _until.Clear();
         _until[Hash64.Of(key, 0)] = asker.ClockMillis + PriorityMillis;
     }
 

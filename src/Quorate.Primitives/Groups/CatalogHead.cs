@@ -23,7 +23,8 @@ internal sealed class CatalogHead
         var r = new ByteReader(value);
         bool isKnown = r.Byte() == Format;
         var head = new CatalogHead { Next = r.Int32(), Groups = r.Int32() };
-        for (int left = r.Count(8); left > 0; left--) head._gone.Add((r.Int32(), r.Int32()));
+        for (int left = r.Count(8); left > 0; left--)
+            head._gone.Add((r.Int32(), r.Int32()));
         return isKnown && r.Ok && r.AtEnd ? head : throw new FunctionException(CatalogRows.NewerRelease);
     }
 
@@ -49,8 +50,10 @@ internal sealed class CatalogHead
     /// <param name="held">An upper bound of the numbers that were issued before a rollback (partitions.md §4.4), or 0.</param>
     public int AllocateNumbers(int count, int held = 0)
     {
-        if (held > Next) Next = held > int.MaxValue - NumberGap ? int.MaxValue : held + NumberGap;
-        if (Next > int.MaxValue - count) throw new FunctionException("the numbers of partitions are used up: no group can begin any more");
+        if (held > Next)
+            Next = held > int.MaxValue - NumberGap ? int.MaxValue : held + NumberGap;
+        if (Next > int.MaxValue - count)
+            throw new FunctionException("the numbers of partitions are used up: no group can begin any more");
         int first = Next;
         Mutants.Swap(Mutant.CatalogueNumberTwice, ref count, count - 1);
         Next += count;
@@ -59,8 +62,10 @@ internal sealed class CatalogHead
 
     public void AddGone(int first, int count)
     {
-        int last = first + count - 1, at = 0;
-        while (at < _gone.Count && _gone[at].Last < first - 1) at++;
+        int last = first + count - 1,
+            at = 0;
+        while (at < _gone.Count && _gone[at].Last < first - 1)
+            at++;
         while (at < _gone.Count && _gone[at].First <= last + 1)
         {
             (first, last) = (Math.Min(first, _gone[at].First), Math.Max(last, _gone[at].Last));
@@ -73,7 +78,8 @@ internal sealed class CatalogHead
     public bool IsGone(int partition)
     {
         bool isGone = false;
-        foreach (var (first, last) in _gone) isGone |= first <= partition && partition <= last;
+        foreach (var (first, last) in _gone)
+            isGone |= first <= partition && partition <= last;
         Mutants.Swap(Mutant.CatalogueMissingIsGone, ref isGone, isGone || partition >= Next);
         return isGone;
     }

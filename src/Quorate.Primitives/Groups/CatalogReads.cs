@@ -10,11 +10,16 @@ internal static class CatalogReads
         if (operation is not (GroupOperation.Read or GroupOperation.Describe))
             throw new FunctionException("this member's release does not know this question about groups");
         string name = arguments.Text();
-        var found = name == GroupRow.AllWithHealth ? rows.GroupChecks!.WithHealth()
-            : name.Length == 0 ? CatalogRows.All(rows) : CatalogRows.Find(rows, name) is { } one ? [one] : [];
-        if (operation == GroupOperation.Read) found = [.. found.Select(group => ForOlderClient(group, name))];
+        var found =
+            name == GroupRow.AllWithHealth ? rows.GroupChecks!.WithHealth()
+            : name.Length == 0 ? CatalogRows.All(rows)
+            : CatalogRows.Find(rows, name) is { } one ? [one]
+            : [];
+        if (operation == GroupOperation.Read)
+            found = [.. found.Select(group => ForOlderClient(group, name))];
         answer.Int32(found.Count);
-        foreach (var group in found) answer.Sized(group.Encode());
+        foreach (var group in found)
+            answer.Sized(group.Encode());
         return AnswerCode.Done;
     }
 

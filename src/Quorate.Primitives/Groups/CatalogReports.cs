@@ -14,24 +14,26 @@ internal sealed class CatalogReports(Rows rows)
     public AnswerCode Apply(GroupOperation operation, ref ByteReader r)
     {
         rows.LiftBudget(); // only members report, and at most once for each partition of a group
-        bool isAccepted = true, isOver = operation == GroupOperation.Over;
+        bool isAccepted = true,
+            isOver = operation == GroupOperation.Over;
         do
         {
             int partition = r.Int32();
             byte member = r.Byte();
             ulong directory = r.UInt64();
             uint epoch = isOver ? r.UInt32() : 0;
-            if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+            if (r.Failed)
+                return AnswerCode.Invalid; // the caller reports it
             isAccepted &= isOver ? Over(partition, member, directory, epoch) : Ready(partition, member, directory);
-        }
-        while (!r.AtEnd && rows.Level >= RulesLevel.V6);
+        } while (!r.AtEnd && rows.Level >= RulesLevel.V6);
         Store();
         return isAccepted ? AnswerCode.Done : AnswerCode.No;
     }
 
     private GroupRow? Find(int partition)
     {
-        if (_group is not null && CatalogRows.IndexOf(_group, partition) >= 0) return _group;
+        if (_group is not null && CatalogRows.IndexOf(_group, partition) >= 0)
+            return _group;
         Store();
         return _group = CatalogRows.Find(rows, partition);
     }
@@ -40,15 +42,19 @@ internal sealed class CatalogReports(Rows rows)
 
     private void Store()
     {
-        if (_isChanged) GroupCatalog.Change(rows, _group!);
+        if (_isChanged)
+            GroupCatalog.Change(rows, _group!);
         _isChanged = false;
     }
 
     private bool Ready(int partition, byte member, ulong directory)
     {
-        if (Find(partition) is not { State: GroupState.Offered or GroupState.Listed } group) return false;
-        if (RecordReport(group, partition, member, directory) is not { } updated) return false;
-        if (ReferenceEquals(updated, group)) return true;
+        if (Find(partition) is not { State: GroupState.Offered or GroupState.Listed } group)
+            return false;
+        if (RecordReport(group, partition, member, directory) is not { } updated)
+            return false;
+        if (ReferenceEquals(updated, group))
+            return true;
         if (group.State == GroupState.Listed)
         {
             Change(ListIfReady(updated, partition));
@@ -64,16 +70,22 @@ internal sealed class CatalogReports(Rows rows)
     {
         if (Find(partition) is not { } group)
         {
-            if (CatalogRows.Head(rows).IsGone(partition)) return true;
+            if (CatalogRows.Head(rows).IsGone(partition))
+                return true;
             throw new FunctionException($"there is no partition {partition}: it cannot be over");
         }
         if (CatalogRows.PartitionOf(group, partition).StateIn(group) != GroupState.Leaving)
             throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
-        if (epoch > GroupCatalog.MaxEpoch) throw new FunctionException($"{epoch} is no epoch");
-        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } updated) return false;
-        uint highest = CatalogRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
-        if (named > highest) CatalogRows.PutEpoch(rows, group.Name, named);
-        if (named > highest || !ReferenceEquals(updated, group)) Change(updated);
+        if (epoch > GroupCatalog.MaxEpoch)
+            throw new FunctionException($"{epoch} is no epoch");
+        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } updated)
+            return false;
+        uint highest = CatalogRows.HighestEpoch(rows, group.Name),
+            named = Math.Max(epoch, group.Epoch);
+        if (named > highest)
+            CatalogRows.PutEpoch(rows, group.Name, named);
+        if (named > highest || !ReferenceEquals(updated, group))
+            Change(updated);
         return true;
     }
 
@@ -86,8 +98,10 @@ internal sealed class CatalogReports(Rows rows)
         var at = CatalogRows.PartitionOf(group, partition);
         bool isNamed = at.Names(new ReplicaId(member), directory);
         Mutants.Swap(Mutant.CatalogueAnyDirectory, ref isNamed, at.Names(new ReplicaId(member)));
-        if (!isNamed) return null;
-        if (at.Reported.Contains(member)) return group;
+        if (!isNamed)
+            return null;
+        if (at.Reported.Contains(member))
+            return group;
         return CatalogRows.Replace(group, partition, at with { Reported = [.. at.Reported, member] });
     }
 
@@ -98,8 +112,10 @@ internal sealed class CatalogReports(Rows rows)
     private static GroupRow? RecordEmptied(GroupRow group, int partition, byte member)
     {
         var at = CatalogRows.PartitionOf(group, partition);
-        if (!group.IsVolatile || !at.Names(new ReplicaId(member))) return null;
-        if (at.HasReportedOver(new ReplicaId(member))) return group;
+        if (!group.IsVolatile || !at.Names(new ReplicaId(member)))
+            return null;
+        if (at.HasReportedOver(new ReplicaId(member)))
+            return group;
         return CatalogRows.Replace(group, partition, at with { Emptied = [.. at.Emptied, member] });
     }
 
@@ -107,7 +123,8 @@ internal sealed class CatalogReports(Rows rows)
     private static GroupRow ListIfReady(GroupRow group, int partition)
     {
         var at = CatalogRows.PartitionOf(group, partition);
-        if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Reported.Contains(m.Id.Value))) return group;
+        if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Reported.Contains(m.Id.Value)))
+            return group;
         return CatalogRows.Replace(group, partition, at with { State = GroupState.Listed });
     }
 }

@@ -18,10 +18,12 @@ internal static class CatalogRows
 {
     public const string NewerRelease = "a newer release wrote the catalogue of groups: upgrade this member";
 
-    private const byte Group = 1, Epoch = 2, Numbers = 3, Views = 4;
+    private const byte Group = 1,
+        Epoch = 2,
+        Numbers = 3,
+        Views = 4;
 
-    public static CatalogHead Head(Rows rows) =>
-        rows.TryGet(default, out var head) ? CatalogHead.Read(head.Value) : new CatalogHead();
+    public static CatalogHead Head(Rows rows) => rows.TryGet(default, out var head) ? CatalogHead.Read(head.Value) : new CatalogHead();
 
     public static void Put(Rows rows, CatalogHead head) => rows.Put(default, head.Encode());
 
@@ -31,20 +33,22 @@ internal static class CatalogRows
     /// <summary>Finds the group to which a partition belongs, in any state.</summary>
     public static GroupRow? Find(Rows rows, int partition)
     {
-        if (partition is <= 0 or int.MaxValue) return null;
-        if (!rows.TryGetBefore(Key(partition + 1), out var offer) || offer.Key is not [Numbers, ..]) return null;
+        if (partition is <= 0 or int.MaxValue)
+            return null;
+        if (!rows.TryGetBefore(Key(partition + 1), out var offer) || offer.Key is not [Numbers, ..])
+            return null;
         return Find(rows, Encoding.UTF8.GetString(offer.Value)) is { } group && IndexOf(group, partition) >= 0 ? group : null;
     }
 
     /// <summary>Finds the group of a partition that is serving.</summary>
     public static GroupRow? FindListed(Rows rows, int partition) =>
-        Find(rows, partition) is { } group && PartitionOf(group, partition).StateIn(group) == GroupState.Listed
-        ? group : null;
+        Find(rows, partition) is { } group && PartitionOf(group, partition).StateIn(group) == GroupState.Listed ? group : null;
 
     public static int IndexOf(GroupRow group, int partition)
     {
         for (int i = 0; i < group.Partitions.Count; i++)
-            if (group.Partitions[i].Number == partition) return i;
+            if (group.Partitions[i].Number == partition)
+                return i;
         return -1;
     }
 
@@ -84,7 +88,8 @@ internal static class CatalogRows
     public static void DeleteViews(Rows rows, GroupRow group)
     {
         foreach (var partition in group.Partitions)
-            if (group.Protocol == GroupRow.PrimaryBackup) rows.Delete(Key(partition.Number, Views));
+            if (group.Protocol == GroupRow.PrimaryBackup)
+                rows.Delete(Key(partition.Number, Views));
     }
 
     /// <summary>Returns the highest epoch that a group of this name can have used, even in a lost cluster, or 0 for none.</summary>
@@ -116,13 +121,15 @@ internal static class CatalogRows
     public static void RemoveOffer(Rows rows, GroupRow group)
     {
         foreach (var partition in group.Partitions)
-            if (rows.TryGet(Key(partition.Number), out _)) rows.Delete(Key(partition.Number));
+            if (rows.TryGet(Key(partition.Number), out _))
+                rows.Delete(Key(partition.Number));
     }
 
     /// <summary>Writes one index row per partition, because their numbers are no longer consecutive.</summary>
     public static void IndexEachPartition(Rows rows, GroupRow group)
     {
-        foreach (var partition in group.Partitions) rows.Put(Key(partition.Number), Encoding.UTF8.GetBytes(group.Name));
+        foreach (var partition in group.Partitions)
+            rows.Put(Key(partition.Number), Encoding.UTF8.GetBytes(group.Name));
     }
 
     private static GroupRow Read(in Row row) =>

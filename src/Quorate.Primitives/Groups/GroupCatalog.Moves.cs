@@ -15,13 +15,16 @@ internal sealed partial class GroupCatalog
         long version = r.Int64();
         var coming = ClusterConfiguration.Decode(r.Sized());
         var going = new ReplicaId(r.Byte());
-        if (r.Failed || coming is not { Members.Length: <= 1 }) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogRows.FindListed(rows, partition) is not { } group || group.Version != version) return AnswerCode.No;
+        if (r.Failed || coming is not { Members.Length: <= 1 })
+            return AnswerCode.Invalid; // the caller reports it
+        if (CatalogRows.FindListed(rows, partition) is not { } group || group.Version != version)
+            return AnswerCode.No;
         var at = CatalogRows.PartitionOf(group, partition);
         bool mayResize = rows.Level >= RulesLevel.V1;
         if (coming.Members is [var newcomer])
         {
-            if (ValidateMove(at, newcomer, going, mayResize) is { } reason) throw new FunctionException(reason);
+            if (ValidateMove(at, newcomer, going, mayResize) is { } reason)
+                throw new FunctionException(reason);
             newcomer = newcomer with { Voter = true, Returning = false };
             BeginMove(rows, group, at with { Incoming = newcomer, Outgoing = at.Present.Find(going), Moves = at.Moves + 1 });
             return AnswerCode.Done;
@@ -62,20 +65,32 @@ internal sealed partial class GroupCatalog
 
     private static AnswerCode Moved(ref ByteReader r, Rows rows)
     {
-        int partition = r.Int32(), move = r.Int32();
+        int partition = r.Int32(),
+            move = r.Int32();
         long index = r.Int64();
         var present = ClusterConfiguration.Decode(r.Sized());
-        if (r.Failed || present is null) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
-        if (group.Protocol == GroupRow.PrimaryBackup) return AnswerCode.No; // its view determines its replicas
+        if (r.Failed || present is null)
+            return AnswerCode.Invalid; // the caller reports it
+        if (CatalogRows.FindListed(rows, partition) is not { } group)
+            return AnswerCode.No;
+        if (group.Protocol == GroupRow.PrimaryBackup)
+            return AnswerCode.No; // its view determines its replicas
         var at = CatalogRows.PartitionOf(group, partition);
         Mutants.Swap(Mutant.MovedOfAnotherMove, ref move, at.Moves);
-        if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsChangedBy(present)) return AnswerCode.No;
-        Change(rows, group, at with
-        {
-            Present = present, PresentAt = index, Incoming = null, Outgoing = null,
-            Left = at.Outgoing is { } gone ? [.. at.Left, (gone.Id, gone.Directory)] : at.Left,
-        });
+        if (move != at.Moves || index <= at.PresentAt || !at.IsSettledBy(present) || !at.IsChangedBy(present))
+            return AnswerCode.No;
+        Change(
+            rows,
+            group,
+            at with
+            {
+                Present = present,
+                PresentAt = index,
+                Incoming = null,
+                Outgoing = null,
+                Left = at.Outgoing is { } gone ? [.. at.Left, (gone.Id, gone.Directory)] : at.Left,
+            }
+        );
         return AnswerCode.Done;
     }
 
@@ -88,12 +103,15 @@ internal sealed partial class GroupCatalog
         int partition = r.Int32();
         var id = new ReplicaId(r.Byte());
         ulong directory = r.UInt64();
-        if (r.Failed || CatalogRows.FindListed(rows, partition) is not { } group) return AnswerCode.No;
+        if (r.Failed || CatalogRows.FindListed(rows, partition) is not { } group)
+            return AnswerCode.No;
         var at = CatalogRows.PartitionOf(group, partition);
         bool isWanted = at.Names(id);
         Mutants.Swap(Mutant.StrayBelievesItself, ref isWanted, false);
-        if (isWanted) return AnswerCode.No;
-        if (!at.HasLeft(id, directory)) Change(rows, group, at with { Left = [.. at.Left, (id, directory)] });
+        if (isWanted)
+            return AnswerCode.No;
+        if (!at.HasLeft(id, directory))
+            Change(rows, group, at with { Left = [.. at.Left, (id, directory)] });
         return AnswerCode.Done;
     }
 
@@ -101,10 +119,12 @@ internal sealed partial class GroupCatalog
     {
         byte member = r.Byte();
         bool drains = r.Bool();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogRows.All(rows))
         {
-            if (group.Drained.Contains(member) == drains) continue;
+            if (group.Drained.Contains(member) == drains)
+                continue;
             var others = group.Drained.Where(m => m != member);
             Change(rows, group with { Drained = [.. drains ? others.Append(member) : others] });
         }
@@ -116,28 +136,34 @@ internal sealed partial class GroupCatalog
         var arguments = r;
         string name = r.Text();
         int replicas = r.Int32();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
         var group = CatalogRows.Find(rows, name);
-        string? reason = rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
+        string? reason =
+            rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
             : group is null ? "there is no such group; \"quorate groups\" lists them"
             : group.Name != name ? $"the group is named \"{group.Name}\": use that spelling" // permissions apply to names as written
             : group.Protocol == GroupRow.Gossip ? "every member holds all of a gossip group"
             : group.State == GroupState.Leaving ? "the group was deleted"
             : group.State != GroupState.Listed ? "the group is still being created: wait for it, or delete it"
             : ValidateGroup(name, group.Protocol, group.PartitionCount, replicas);
-        if (reason is not null) throw new FunctionException($"cannot change the replicas of group \"{name}\": {reason}");
+        if (reason is not null)
+            throw new FunctionException($"cannot change the replicas of group \"{name}\": {reason}");
         if (rows.GroupChecks!.Validate(GroupOperation.SetReplicas, arguments, CatalogRows.All(rows)) is { } full)
             throw new FunctionException(full);
-        if (group!.Replicas != replicas) Change(rows, group with { Replicas = replicas });
+        if (group!.Replicas != replicas)
+            Change(rows, group with { Replicas = replicas });
         return AnswerCode.Done;
     }
 
     private static AnswerCode Balance(ref ByteReader r, Rows rows)
     {
         bool balances = r.Bool();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogRows.All(rows))
-            if (group.Balances != balances) Change(rows, group with { Balances = balances });
+            if (group.Balances != balances)
+                Change(rows, group with { Balances = balances });
         return AnswerCode.Done;
     }
 
@@ -146,10 +172,12 @@ internal sealed partial class GroupCatalog
         string name = r.Text();
         long version = r.Int64();
         string reason = r.Text();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
         if (CatalogRows.Find(rows, name) is not { State: GroupState.Listed or GroupState.Leaving } group || group.Version != version)
             return AnswerCode.No;
-        if (reason != group.Trouble) Change(rows, group with { Trouble = reason });
+        if (reason != group.Trouble)
+            Change(rows, group with { Trouble = reason });
         return AnswerCode.Done;
     }
 

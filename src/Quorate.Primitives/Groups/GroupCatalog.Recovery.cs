@@ -21,36 +21,50 @@ internal sealed partial class GroupCatalog
     {
         string name = r.Text();
         int count = r.Int32();
-        if (name.Length == 0) return RecoverCounters(ref r, rows, count, answer);
-        if (r.Failed || CatalogRows.Find(rows, name) is not { } group) return AnswerCode.No;
+        if (name.Length == 0)
+            return RecoverCounters(ref r, rows, count, answer);
+        if (r.Failed || CatalogRows.Find(rows, name) is not { } group)
+            return AnswerCode.No;
         var kept = new Dictionary<int, (ClusterConfiguration Formed, ulong Term)>();
         for (; count > 0; count--)
         {
             int partition = r.Int32();
-            if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: > 0 } formed) return AnswerCode.Invalid;
+            if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: > 0 } formed)
+                return AnswerCode.Invalid;
             kept.Add(partition, (formed, r.UInt64()));
         }
-        if (r.Failed) return AnswerCode.Invalid;
-        Change(rows, group.State switch
-        {
-            GroupState.Listed =>
-                group with { Trouble = "", Partitions = [.. group.Partitions.Select(p => RecoverPartition(rows, group, p, kept))] },
-            GroupState.Leaving => group with { Partitions = [.. group.Partitions.Select(static p => p.Abandoned)] },
-            _ => group with { Epoch = CatalogRows.HighestEpoch(rows, name) + 1 },
-        });
+        if (r.Failed)
+            return AnswerCode.Invalid;
+        Change(
+            rows,
+            group.State switch
+            {
+                GroupState.Listed => group with
+                {
+                    Trouble = "",
+                    Partitions = [.. group.Partitions.Select(p => RecoverPartition(rows, group, p, kept))],
+                },
+                GroupState.Leaving => group with { Partitions = [.. group.Partitions.Select(static p => p.Abandoned)] },
+                _ => group with { Epoch = CatalogRows.HighestEpoch(rows, name) + 1 },
+            }
+        );
         return AnswerCode.Done;
     }
 
     private static AnswerCode RecoverCounters(ref ByteReader r, Rows rows, int leftOut, ByteWriter answer)
     {
-        uint highest = r.UInt32(), epochs = r.UInt32();
-        if (r.Failed || leftOut < 0) return AnswerCode.Invalid; // the caller reports it
+        uint highest = r.UInt32(),
+            epochs = r.UInt32();
+        if (r.Failed || leftOut < 0)
+            return AnswerCode.Invalid; // the caller reports it
         foreach (var group in CatalogRows.All(rows))
-            foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
+        foreach (var p in group.Partitions)
+            highest = Math.Max(highest, group.LastEpochOf(p));
         highest = Math.Max(highest, CatalogRows.HighestEpochOfAll(rows));
         uint next = highest + epochs;
         Mutants.Swap(Mutant.RecoveredEpochsGoOn, ref next, highest);
-        if (next >= MaxEpoch / 2) throw new FunctionException("the versions of this cluster's groups are used up");
+        if (next >= MaxEpoch / 2)
+            throw new FunctionException("the versions of this cluster's groups are used up");
         var head = CatalogRows.Head(rows);
         head.AllocateNumbers(leftOut);
         CatalogRows.Put(rows, head);
@@ -59,17 +73,25 @@ internal sealed partial class GroupCatalog
         return AnswerCode.Done;
     }
 
-    private GroupPartition RecoverPartition(Rows rows, GroupRow group, GroupPartition at, Dictionary<int, (ClusterConfiguration,
-        ulong)> kept)
+    private GroupPartition RecoverPartition(
+        Rows rows,
+        GroupRow group,
+        GroupPartition at,
+        Dictionary<int, (ClusterConfiguration, ulong)> kept
+    )
     {
-        if (at.State == GroupState.Offered) return at with { Epoch = CatalogRows.HighestEpoch(rows, group.Name) + 1 };
-        if (at.State != GroupState.Listed || !kept.TryGetValue(at.Number, out var copy)) return at.Abandoned;
+        if (at.State == GroupState.Offered)
+            return at with { Epoch = CatalogRows.HighestEpoch(rows, group.Name) + 1 };
+        if (at.State != GroupState.Listed || !kept.TryGetValue(at.Number, out var copy))
+            return at.Abandoned;
         var (formed, term) = copy;
         if (group.Protocol == GroupRow.PrimaryBackup)
             CatalogRows.PutView(rows, at.Number, Views.CreateRecovered(ViewOf(rows, group, at), formed, term));
         return new GroupPartition(at.Number, formed, [])
         {
-            Moves = at.Moves, Epoch = at.Epoch, LastEpoch = group.EpochOf(at) + (uint)term + group.EpochsAhead,
+            Moves = at.Moves,
+            Epoch = at.Epoch,
+            LastEpoch = group.EpochOf(at) + (uint)term + group.EpochsAhead,
         };
     }
 }

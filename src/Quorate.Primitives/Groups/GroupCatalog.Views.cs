@@ -13,10 +13,13 @@ internal sealed partial class GroupCatalog
     {
         int partition = r.Int32();
         var request = r.Sized();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group) return AnswerCode.No;
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
+        if (CatalogRows.FindListed(rows, partition) is not { Protocol: GroupRow.PrimaryBackup } group)
+            return AnswerCode.No;
         var at = CatalogRows.PartitionOf(group, partition);
-        if (Views.Decide(ViewOf(rows, group, at), request) is not { } next) return AnswerCode.No;
+        if (Views.Decide(ViewOf(rows, group, at), request) is not { } next)
+            return AnswerCode.No;
         StoreView(rows, group, at, next);
         return AnswerCode.Done;
     }
@@ -31,13 +34,15 @@ internal sealed partial class GroupCatalog
         string name = r.Text();
         int partition = r.Int32();
         var member = new ReplicaId(r.Byte());
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
         if (CatalogRows.FindListed(rows, partition) is not { } group || group.Name != name)
             throw new FunctionException($"the group \"{name}\" has no partition {partition}: quorate groups names those that wait");
         if (group.Protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{group.Protocol} chooses its leaders by itself: start members until most are there");
         var at = CatalogRows.PartitionOf(group, partition);
-        if (!at.Names(member)) throw new FunctionException($"member {member.Value} does not hold partition {partition}");
+        if (!at.Names(member))
+            throw new FunctionException($"member {member.Value} does not hold partition {partition}");
         if (Views.Promote(ViewOf(rows, group, at), member, out string refusal) is not { } next)
             throw new FunctionException($"partition {partition} is not given to member {member.Value}: {refusal}");
         StoreView(rows, group, at, next);
@@ -52,7 +57,8 @@ internal sealed partial class GroupCatalog
         {
             ulong last = Views.DirectoryOf(view, going.Id);
             var left = at.Left.Append((going.Id, going.Directory));
-            if (last != 0 && last != going.Directory) left = left.Append((going.Id, last));
+            if (last != 0 && last != going.Directory)
+                left = left.Append((going.Id, last));
             next = at with { Present = at.Wanted, Incoming = null, Outgoing = null, Left = [.. left] };
             view = without;
         }
@@ -60,9 +66,12 @@ internal sealed partial class GroupCatalog
             next = at with { Present = at.Wanted, Incoming = null };
         CatalogRows.PutView(rows, at.Number, view);
         next = WithDirectories(next, view);
-        if (!ReferenceEquals(next.Present, at.Present)) next = next with { PresentAt = at.PresentAt + 1 };
-        if (group.Partitions.Contains(next)) CatalogRows.Put(rows, CatalogRows.Head(rows)); // its version signals the change
-        else Change(rows, group, next);
+        if (!ReferenceEquals(next.Present, at.Present))
+            next = next with { PresentAt = at.PresentAt + 1 };
+        if (group.Partitions.Contains(next))
+            CatalogRows.Put(rows, CatalogRows.Head(rows)); // its version signals the change
+        else
+            Change(rows, group, next);
     }
 
     /// <summary>

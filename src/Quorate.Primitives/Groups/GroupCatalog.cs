@@ -16,7 +16,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         ThrowIfElsewhere(rows);
-        if (!rows.HasLeader) throw new FunctionException("partition groups need a cluster that one member leads: raft, multi-paxos or zab");
+        if (!rows.HasLeader)
+            throw new FunctionException("partition groups need a cluster that one member leads: raft, multi-paxos or zab");
         return (GroupOperation)operation switch
         {
             GroupOperation.Create => Create(ref arguments, rows, answer),
@@ -58,37 +59,51 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
     private static AnswerCode Create(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         var arguments = r;
-        if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // the caller reports it
-        string name = wanted.Name, protocol = wanted.Protocol;
+        if (GroupRow.ReadCreate(ref r) is not { } wanted)
+            return AnswerCode.Invalid; // the caller reports it
+        string name = wanted.Name,
+            protocol = wanted.Protocol;
         var head = CatalogRows.Head(rows);
         string? invalid = ValidateGroup(name, protocol, wanted.PartitionCount, wanted.Replicas, rows.Level);
-        if ((invalid ?? ValidateStorage(wanted.Storage)) is { } refusal) throw new FunctionException(refusal);
+        if ((invalid ?? ValidateStorage(wanted.Storage)) is { } refusal)
+            throw new FunctionException(refusal);
         if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
         if (wanted.IsByKey && protocol == GroupRow.Gossip)
             throw new FunctionException("a gossip group has no partitions, so it cannot be partitioned by key");
         if (wanted.IsByKey && rows.Level < RulesLevel.V4)
             throw new FunctionException("partitioning by key needs release 0.2.0 at every member: upgrade all members, and start them");
-        if (CatalogRows.Find(rows, name) is { } other) throw new FunctionException(NameInUse(other));
+        if (CatalogRows.Find(rows, name) is { } other)
+            throw new FunctionException(NameInUse(other));
         if (head.Groups >= GroupRow.MaxGroups)
             throw new FunctionException($"a cluster has at most {GroupRow.MaxGroups} groups: delete one that nobody needs");
         uint highest = CatalogRows.HighestEpoch(rows, name);
         Mutants.Swap(Mutant.CatalogueEpochBack, ref highest, 0u);
-        if (highest >= MaxEpoch) throw new FunctionException($"the versions of groups named \"{name}\" are used up: take another name");
+        if (highest >= MaxEpoch)
+            throw new FunctionException($"the versions of groups named \"{name}\" are used up: take another name");
         head.Groups++;
         CatalogRows.Put(rows, head);
         if (protocol == GroupRow.Gossip)
         {
-            CatalogRows.Put(rows, new GroupRow
-            {
-                Name = name, State = GroupState.Listed, Protocol = protocol, PartitionCount = 0, Replicas = 0, Storage = GroupRow.Memory,
-                Epoch = highest + 1,
-            });
+            CatalogRows.Put(
+                rows,
+                new GroupRow
+                {
+                    Name = name,
+                    State = GroupState.Listed,
+                    Protocol = protocol,
+                    PartitionCount = 0,
+                    Replicas = 0,
+                    Storage = GroupRow.Memory,
+                    Epoch = highest + 1,
+                }
+            );
             answer.Int64(rows.Version);
             return AnswerCode.Done;
         }
         var others = CatalogRows.All(rows);
-        if (rows.GroupChecks!.Validate(GroupOperation.Create, arguments, others) is { } full) throw new FunctionException(full);
+        if (rows.GroupChecks!.Validate(GroupOperation.Create, arguments, others) is { } full)
+            throw new FunctionException(full);
         byte[] drained = [.. others.SelectMany(static g => g.Drained).Distinct()];
         CatalogRows.Put(rows, wanted with { Epoch = highest + 1, Drained = drained });
         answer.Int64(rows.Version);
@@ -107,28 +122,33 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             return $"a group's protocol is one of {string.Join(", ", Protocols)}, and not \"{protocol}\"";
         if (partitions < 1 || partitions > GroupRow.MaxPartitionsAt(level))
             return $"a group has 1 to {GroupRow.MaxPartitionsAt(level)} partitions, and not {partitions}";
-        return replicas is >= 0 and <= GroupRow.MaxReplicas ? null
+        return replicas is >= 0 and <= GroupRow.MaxReplicas
+            ? null
             : $"a partition has 1 to {GroupRow.MaxReplicas} replicas, and not {replicas}; 0 is three, or as many as there are members";
     }
 
-    internal static string? ValidateStorage(string storage) => storage switch
-    {
-        GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory => null,
-        _ => $"a group's storage is \"{GroupRow.Disk}\", \"{GroupRow.Mapped}\" or \"{GroupRow.Memory}\", and not \"{storage}\"",
-    };
+    internal static string? ValidateStorage(string storage) =>
+        storage switch
+        {
+            GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory => null,
+            _ => $"a group's storage is \"{GroupRow.Disk}\", \"{GroupRow.Mapped}\" or \"{GroupRow.Memory}\", and not \"{storage}\"",
+        };
 
-    private static string NameInUse(GroupRow other) => other.State == GroupState.Leaving
-        ? $"the group \"{other.Name}\" was deleted, and its name is being freed: try again in a minute, or take another name"
-        : $"there is a group \"{other.Name}\" already: use it, delete it first, or take another name";
+    private static string NameInUse(GroupRow other) =>
+        other.State == GroupState.Leaving
+            ? $"the group \"{other.Name}\" was deleted, and its name is being freed: try again in a minute, or take another name"
+            : $"there is a group \"{other.Name}\" already: use it, delete it first, or take another name";
 
     private static AnswerCode Delete(ref ByteReader r, Rows rows)
     {
         string name = r.Text();
         bool isForced = !r.AtEnd && r.Bool();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
         if (name.Equals(GroupRow.DefaultName, StringComparison.OrdinalIgnoreCase))
             throw new FunctionException($"\"{GroupRow.DefaultName}\" is the group that every cluster has: it cannot be deleted");
-        if (CatalogRows.Find(rows, name) is not { } group) return AnswerCode.No;
+        if (CatalogRows.Find(rows, name) is not { } group)
+            return AnswerCode.No;
         if (group.Name != name) // permissions apply to names as written
             throw new FunctionException($"the group is named \"{group.Name}\", and not \"{name}\": delete it by that name");
         if (group.Protocol == GroupRow.Gossip)
@@ -139,7 +159,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         }
         if (group.State == GroupState.Leaving)
         {
-            if (isForced && !group.IsForced) Change(rows, group with { IsForced = true });
+            if (isForced && !group.IsForced)
+                Change(rows, group with { IsForced = true });
             return AnswerCode.Done;
         }
         if (group.State == GroupState.Listed)
@@ -148,7 +169,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             KeepEpochs(rows, group);
             Change(rows, group with { State = GroupState.Leaving, IsForced = isForced, Trouble = "", Partitions = [.. unreported] });
         }
-        else Remove(rows, group);
+        else
+            Remove(rows, group);
         return AnswerCode.Done;
     }
 
@@ -164,13 +186,16 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         }
         string reason = planned.Length == 0 ? r.Text() : "";
         int held = r.AtEnd ? 0 : r.Int32();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
+        if (r.Failed)
+            return AnswerCode.Invalid; // the caller reports it
+        if (CatalogRows.Find(rows, name) is not { } group || group.Version != version)
+            return AnswerCode.No;
         if (group.State is not (GroupState.Wanted or GroupState.Offered))
             throw new FunctionException($"the group \"{name}\" has its partitions: only one that has not begun is offered");
         if (planned.Length == 0)
         {
-            if (reason != group.Trouble) Change(rows, group with { Trouble = reason });
+            if (reason != group.Trouble)
+                Change(rows, group with { Trouble = reason });
             return AnswerCode.Done;
         }
         if (planned.Length != group.PartitionCount || planned.Any(p => p.VoterCount == 0))
@@ -190,8 +215,10 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
     {
         string name = r.Text();
         long version = r.Int64();
-        if (r.Failed || CatalogRows.Find(rows, name) is not { } group || group.Version != version) return AnswerCode.No;
-        if (group.State != GroupState.Leaving) throw new FunctionException($"the group \"{name}\" was not deleted: it cannot be forgotten");
+        if (r.Failed || CatalogRows.Find(rows, name) is not { } group || group.Version != version)
+            return AnswerCode.No;
+        if (group.State != GroupState.Leaving)
+            throw new FunctionException($"the group \"{name}\" was not deleted: it cannot be forgotten");
         var living = group.Partitions.FirstOrDefault(p => !HasEnded(rows, group, p));
         Mutants.Swap(Mutant.CatalogueForgetsEarly, ref living, null);
         if (living is not null)
@@ -208,9 +235,11 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             return AnswerCode.No;
         bool isForced = group.IsForced;
         Mutants.Swap(Mutant.AbandonedWithoutForce, ref isForced, true);
-        if (!isForced) throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
+        if (!isForced)
+            throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
         // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
-        uint recorded = CatalogRows.HighestEpoch(rows, group.Name), reserved = group.Partitions.Max(group.LastEpochOf);
+        uint recorded = CatalogRows.HighestEpoch(rows, group.Name),
+            reserved = group.Partitions.Max(group.LastEpochOf);
         if (rows.Level < RulesLevel.V6 || recorded < reserved + UnknownEpochs) // one jump covers all partitions of the group
             CatalogRows.PutEpoch(rows, group.Name, Math.Min(Math.Max(recorded, reserved) + UnknownEpochs, MaxEpoch));
         Change(rows, group, CatalogRows.PartitionOf(group, partition).Abandoned);
@@ -234,9 +263,11 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
 
     private static void RetireNumbers(Rows rows, CatalogHead head, GroupRow group)
     {
-        if (group.Partitions.Count == 0) return;
+        if (group.Partitions.Count == 0)
+            return;
         CatalogRows.RemoveOffer(rows, group);
         CatalogRows.DeleteViews(rows, group);
-        foreach (var partition in group.Partitions) head.AddGone(partition.Number, 1);
+        foreach (var partition in group.Partitions)
+            head.AddGone(partition.Number, 1);
     }
 }

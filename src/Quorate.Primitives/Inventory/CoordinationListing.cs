@@ -24,7 +24,8 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
     public CoordinationPage ListLocks(IReadOnlyList<byte[]> visible)
     {
         var all = store.RowsOf(PrimitiveKind.Inventory, default).Applied;
-        if ((query.IsContended ? all.Sizes!.Contended : all) is not { } table) return _page;
+        if ((query.IsContended ? all.Sizes!.Contended : all) is not { } table)
+            return _page;
         foreach (var rows in Walk(table, visible, static kind => kind <= PrimitiveKind.Election))
         {
             var found = DescribeLock(rows);
@@ -39,7 +40,8 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
     {
         var table = store.RowsOf(PrimitiveKind.Inventory, default).Applied;
         foreach (var rows in Walk(table, visible, static kind => kind is PrimitiveKind.Queue or PrimitiveKind.WorkQueue))
-            if (Matches(Encoding.UTF8.GetString(rows.Name))) _page.Queues.Add(DescribeQueue(rows));
+            if (Matches(Encoding.UTF8.GetString(rows.Name)))
+                _page.Queues.Add(DescribeQueue(rows));
         return _page;
     }
 
@@ -54,8 +56,10 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         long waiters = from.Int64();
         for (var scan = rows.Scan(first); scan.TryNext(out var place); _page.Examined++)
         {
-            if (_page.Requests.Count == query.Max || _page.Examined == MaxRows) return EndAt(WaitQueueKeys.PositionOf(place.Key), waiters);
-            if (!rows.TryGet(place.Value, out var entry)) continue; // its session or its lease has ended
+            if (_page.Requests.Count == query.Max || _page.Examined == MaxRows)
+                return EndAt(WaitQueueKeys.PositionOf(place.Key), waiters);
+            if (!rows.TryGet(place.Value, out var entry))
+                continue; // its session or its lease has ended
             var request = DescribeRequest(entry);
             _page.Requests.Add(request.Token == 0 ? request with { Place = ++waiters } : request);
         }
@@ -67,11 +71,13 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         var rows = store.RowsOf(query.Kind, name);
         _page.Queues.Add(DescribeQueue(rows));
         var from = new ByteReader(query.From);
-        if (query.View == ItemView.Taken) return ListTaken(from.Int64(), from.Int64(), rows);
+        if (query.View == ItemView.Taken)
+            return ListTaken(from.Int64(), from.Int64(), rows);
         var part = query.View == ItemView.Dead ? QueuePart.DeadLetters : QueuePart.Items;
         for (long id = from.Int64(); (id = QueueListing.FindFrom(part, id, rows)) != QueueListing.None; id++, _page.Examined++)
         {
-            if (_page.Items.Count == query.Max) return EndAt(id, 0);
+            if (_page.Items.Count == query.Max)
+                return EndAt(id, 0);
             _page.Items.Add(DescribeItem(part, id, rows));
         }
         return _page;
@@ -84,7 +90,8 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         QueueKeys.WriteTaker(first, session, number);
         for (var scan = rows.Scan(first); scan.TryNext(first.AsSpan(0, 1), out var taker); _page.Examined++)
         {
-            if (_page.Items.Count == query.Max || _page.Examined == MaxRows) return EndAt(taker.Owner, QueueKeys.TakeOf(taker.Key));
+            if (_page.Items.Count == query.Max || _page.Examined == MaxRows)
+                return EndAt(taker.Owner, QueueKeys.TakeOf(taker.Key));
             var value = new ByteReader(taker.Value);
             var taken = TakenItem.Read(ref value);
             if (taken is { Token: not 0, Terms.Part: QueuePart.Items } && QueueItems.TryFind(taken.Id, taken.Token, rows, out _, out _))
@@ -110,8 +117,11 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         {
             foreach (int row in names.FirstRows(new(kind, [], query.From, query.Max), visible))
             {
-                if (_page.Locks.Count + _page.Queues.Count == query.Max || _page.Examined == MaxPrimitives
-                    || _search.Searched >= MaxSearched)
+                if (
+                    _page.Locks.Count + _page.Queues.Count == query.Max
+                    || _page.Examined == MaxPrimitives
+                    || _search.Searched >= MaxSearched
+                )
                 {
                     _page.Next = RowKeys.ScopeOf(table.Key(row))[..^1].ToArray();
                     yield break;
@@ -127,8 +137,12 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
     private static LockRecord DescribeLock(Rows rows)
     {
         var head = rows.TryGet(default, out var row) ? WaitQueueHead.Read(row.Value) : default;
-        var oldest = rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var place) && rows.TryGet(place.Value, out row)
-            && DescribeRequest(row) is { Token: not 0 } holder ? holder : null;
+        var oldest =
+            rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var place)
+            && rows.TryGet(place.Value, out row)
+            && DescribeRequest(row) is { Token: not 0 } holder
+                ? holder
+                : null;
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, head.Successor.Session, head.Successor.Number);
         string successor = head.Successor != default && rows.TryGet(key, out row) ? DescribeRequest(row).Name : "";
@@ -139,8 +153,18 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
     {
         var value = new ByteReader(row.Value);
         var entry = WaiterEntry.Read(ref value);
-        return new(row.Created, Encoding.UTF8.GetString(entry.Description), row.Owner, entry.Token, entry.SinceMillis, entry.Permits,
-            entry.Shared, row.TtlMillis, WaiterEntry.FlagsOf(row.Value), Place: 0);
+        return new(
+            row.Created,
+            Encoding.UTF8.GetString(entry.Description),
+            row.Owner,
+            entry.Token,
+            entry.SinceMillis,
+            entry.Permits,
+            entry.Shared,
+            row.TtlMillis,
+            WaiterEntry.FlagsOf(row.Value),
+            Place: 0
+        );
     }
 
     private static QueueRecord DescribeQueue(Rows rows)
@@ -153,7 +177,14 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
     {
         var item = QueueListing.Describe(part, id, rows);
         long worker = item.Status == ItemStatus.Taken && QueueItems.TryGetState(part, id, rows, out var state) ? state.Session : 0;
-        return new(id, item.Status, item.Attempts, Encoding.UTF8.GetString(item.Error), item.Value.Length,
-            item.Value[..Math.Min(item.Value.Length, ItemRecord.MaxStartBytes)].ToArray(), worker);
+        return new(
+            id,
+            item.Status,
+            item.Attempts,
+            Encoding.UTF8.GetString(item.Error),
+            item.Value.Length,
+            item.Value[..Math.Min(item.Value.Length, ItemRecord.MaxStartBytes)].ToArray(),
+            worker
+        );
     }
 }

@@ -12,8 +12,17 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
     /// <summary>The number of rows of small primitives after which a page ends, which bounds its time.</summary>
     private const int MaxVisitedRows = 16_384;
 
-    private static readonly PrimitiveKind[] s_kinds = [.. Enum.GetValues<PrimitiveKind>().Where(static kind =>
-        kind is (>= PrimitiveKind.Lock and <= PrimitiveKind.Log) or PrimitiveKind.Own or PrimitiveKind.CounterMap or PrimitiveKind.List)];
+    private static readonly PrimitiveKind[] s_kinds =
+    [
+        .. Enum.GetValues<PrimitiveKind>()
+            .Where(static kind =>
+                kind
+                    is (>= PrimitiveKind.Lock and <= PrimitiveKind.Log)
+                        or PrimitiveKind.Own
+                        or PrimitiveKind.CounterMap
+                        or PrimitiveKind.List
+            ),
+    ];
 
     public static IReadOnlyList<PrimitiveKind> Kinds => s_kinds;
 
@@ -32,7 +41,9 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
             return;
         }
         answer.Byte((byte)AnswerCode.Done);
-        int start = answer.Length, count = 0, left = query.Max;
+        int start = answer.Length,
+            count = 0,
+            left = query.Max;
         long visitedLimit = Sizes.VisitedRows + MaxVisitedRows;
         ReadOnlySpan<byte> next = default;
         answer.Int32(0);
@@ -44,7 +55,8 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
                 next = scope[..^1];
                 break;
             }
-            if (TryDescribe(scope, answer)) count++;
+            if (TryDescribe(scope, answer))
+                count++;
         }
         answer.PatchInt32(start, count);
         answer.Sized(next);
@@ -55,7 +67,8 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
     /// </summary>
     public IEnumerable<int> FirstRows(InventoryQuery query, IReadOnlyList<byte[]> readable)
     {
-        byte[][] prefixes = readable.Any(prefix => query.Prefix.AsSpan().StartsWith(prefix)) ? [query.Prefix]
+        byte[][] prefixes = readable.Any(prefix => query.Prefix.AsSpan().StartsWith(prefix))
+            ? [query.Prefix]
             : [.. readable.Where(prefix => prefix.AsSpan().StartsWith(query.Prefix))];
         byte[] from = query.From;
         foreach (var kind in s_kinds.Where(kind => query.Kind == default || kind == query.Kind))
@@ -63,7 +76,8 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
             foreach (byte[] prefix in prefixes)
             {
                 byte[] range = [(byte)kind, .. prefix];
-                if (range.AsSpan().SequenceCompareTo(from) > 0) from = range;
+                if (range.AsSpan().SequenceCompareTo(from) > 0)
+                    from = range;
                 while (table.At(table.Seek(from)) is not 0 and var row && RowKeys.ScopeOf(table.Key(row)).StartsWith(range))
                 {
                     yield return row;
@@ -78,7 +92,8 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
     {
         var (kind, size) = ((PrimitiveKind)scope[0], Sizes.Of(scope));
         long entries = store is null ? size.Rows : CountEntries(store.RowsOf(kind, scope[1..^1]), size.Rows);
-        if (kind == PrimitiveKind.List && entries == 0) return false;
+        if (kind == PrimitiveKind.List && entries == 0)
+            return false;
         answer.Sized(scope[..^1]);
         answer.Int64(entries);
         answer.Int64(size.Bytes);
@@ -87,13 +102,14 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
 
     public static bool Lists(PrimitiveKind kind) => s_kinds.Contains(kind);
 
-    public static long CountEntries(Rows rows, long rowCount) => rows.Kind switch
-    {
-        <= PrimitiveKind.Election => WaitQueueListing.Count(rows),
-        PrimitiveKind.Queue or PrimitiveKind.WorkQueue => QueueItems.HeadOf(QueuePart.Items, rows).Items,
-        PrimitiveKind.Barrier => BarrierPrimitive.ReadHead(rows).Waiting,
-        PrimitiveKind.List => ListHead.Of(rows).Count,
-        PrimitiveKind.Log => rowCount - (rows.TryGet(RecordLog.LastPositionKey, out _) ? 1 : 0),
-        _ => rowCount,
-    };
+    public static long CountEntries(Rows rows, long rowCount) =>
+        rows.Kind switch
+        {
+            <= PrimitiveKind.Election => WaitQueueListing.Count(rows),
+            PrimitiveKind.Queue or PrimitiveKind.WorkQueue => QueueItems.HeadOf(QueuePart.Items, rows).Items,
+            PrimitiveKind.Barrier => BarrierPrimitive.ReadHead(rows).Waiting,
+            PrimitiveKind.List => ListHead.Of(rows).Count,
+            PrimitiveKind.Log => rowCount - (rows.TryGet(RecordLog.LastPositionKey, out _) ? 1 : 0),
+            _ => rowCount,
+        };
 }

@@ -37,8 +37,10 @@ internal sealed class PrimitiveSizes(RowTable table)
     /// <summary>Gets the size of the primitive whose keys have this prefix.</summary>
     public PrimitiveSize Of(ReadOnlySpan<byte> scope)
     {
-        if (RecordOf(scope) is not 0 and var record) return Read(record);
-        long rows = 0, bytes = 0;
+        if (RecordOf(scope) is not 0 and var record)
+            return Read(record);
+        long rows = 0,
+            bytes = 0;
         for (var at = table.Seek(scope); table.At(at) is not 0 and var row && table.Key(row).StartsWith(scope); at = table.Next(at))
             (rows, bytes) = (rows + 1, bytes + table[row].KeyLength + table[row].ValueLength);
         VisitedRows += rows;
@@ -54,9 +56,11 @@ internal sealed class PrimitiveSizes(RowTable table)
     /// <summary>Gives the primitive of a row a record if it has become large. The row may be 0 for none.</summary>
     public void Examine(int row)
     {
-        if (row == 0 || RowKeys.ScopeOf(table.Key(row)) is not { IsEmpty: false } scope || RecordOf(scope) != 0) return;
+        if (row == 0 || RowKeys.ScopeOf(table.Key(row)) is not { IsEmpty: false } scope || RecordOf(scope) != 0)
+            return;
         var size = Of(scope);
-        if (size.Rows >= LargeRows) (_large ??= new RowTable(findsEnds: false)).Add(scope, BytesOf(in size), 0);
+        if (size.Rows >= LargeRows)
+            (_large ??= new RowTable(findsEnds: false)).Add(scope, BytesOf(in size), 0);
     }
 
     /// <summary>Runs one step of releasing the memory of removed records. Returns false if there was nothing to do.</summary>
@@ -73,15 +77,20 @@ internal sealed class PrimitiveSizes(RowTable table)
             var (old, head) = (WaitQueueHead.Read(before), WaitQueueHead.Read(after));
             LocksHeld += Math.Sign(head.Holders) - Math.Sign(old.Holders);
             LockWaiters += head.Waiting - old.Waiting;
-            if (old.Waiting == 0 && head.Waiting != 0) (Contended ??= new RowTable(findsEnds: false)).Add(key, default, 0);
-            else if (old.Waiting != 0 && head.Waiting == 0) Contended!.Remove(Contended.Find(key));
+            if (old.Waiting == 0 && head.Waiting != 0)
+                (Contended ??= new RowTable(findsEnds: false)).Add(key, default, 0);
+            else if (old.Waiting != 0 && head.Waiting == 0)
+                Contended!.Remove(Contended.Find(key));
         }
         int bytes = rows * key.Length + after.Length - before.Length;
-        if (bytes == 0 || Records == 0 || RecordOf(RowKeys.ScopeOf(key)) is not (not 0 and var record)) return;
+        if (bytes == 0 || Records == 0 || RecordOf(RowKeys.ScopeOf(key)) is not (not 0 and var record))
+            return;
         var size = Read(record);
         size = new(size.Rows + rows, size.Bytes + bytes);
-        if (size.Rows < LargeRows / 2) _large!.Remove(record);
-        else _large!.SetValue(record, BytesOf(in size));
+        if (size.Rows < LargeRows / 2)
+            _large!.Remove(record);
+        else
+            _large!.SetValue(record, BytesOf(in size));
     }
 
     private int RecordOf(ReadOnlySpan<byte> scope) => scope.IsEmpty || _large is null ? 0 : _large.Find(scope);

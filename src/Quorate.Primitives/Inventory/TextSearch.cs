@@ -13,7 +13,8 @@ internal sealed class TextSearch(string search)
 
     public bool Matches(string text)
     {
-        if (_upper.Length == 0) return true;
+        if (_upper.Length == 0)
+            return true;
         Searched += text.Length;
         return text.ToUpperInvariant().Contains(_upper, StringComparison.Ordinal);
     }

@@ -22,15 +22,22 @@ internal struct ListHead
     public long LastId;
 
     /// <summary>The id of the root, and the number of levels of nodes. At height 0, the root is the only item.</summary>
-    public long Root, Height;
+    public long Root,
+        Height;
 
     public static ListHead Of(Rows rows)
     {
-        if (!rows.TryGet(default, out var row)) return default;
+        if (!rows.TryGet(default, out var row))
+            return default;
         var r = new ByteReader(row.Value);
         return new ListHead
         {
-            Generation = r.Int64(), Revision = r.Int64(), Count = r.Int64(), LastId = r.Int64(), Root = r.Int64(), Height = r.Int64(),
+            Generation = r.Int64(),
+            Revision = r.Int64(),
+            Count = r.Int64(),
+            LastId = r.Int64(),
+            Root = r.Int64(),
+            Height = r.Int64(),
         };
     }
 
@@ -38,9 +45,12 @@ internal struct ListHead
     {
         ReadOnlySpan<long> fields = [Generation, Revision, Count, LastId, Root, Height];
         Span<byte> value = stackalloc byte[fields.Length * sizeof(long)];
-        for (int i = 0; i < fields.Length; i++) BinaryPrimitives.WriteInt64LittleEndian(value[(i * sizeof(long))..], fields[i]);
-        if (Count == 0) rows.Delete(default);
-        else rows.Put(default, value);
+        for (int i = 0; i < fields.Length; i++)
+            BinaryPrimitives.WriteInt64LittleEndian(value[(i * sizeof(long))..], fields[i]);
+        if (Count == 0)
+            rows.Delete(default);
+        else
+            rows.Put(default, value);
     }
 
     /// <summary>Writes the key of a node or an item, and returns <paramref name="into"/>.</summary>

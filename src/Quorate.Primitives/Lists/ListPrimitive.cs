@@ -12,11 +12,13 @@ internal sealed class ListPrimitive : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if (rows.Level < RulesLevel.V4) return answer.Refuse(RowStore.UnknownKind);
+        if (rows.Level < RulesLevel.V4)
+            return answer.Refuse(RowStore.UnknownKind);
         var mark = FenceMark.Read(ref arguments);
         if ((ListOperation)operation == ListOperation.Mark && mark.Kind != default)
             return rows.TryMark(mark) ? AnswerCode.Done : PrimitiveAnswers.Fenced(ref arguments);
-        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark))
+            return PrimitiveAnswers.Fenced(ref arguments);
         var list = new ListTree(ListHead.Of(rows), rows);
         return (ListOperation)operation switch
         {
@@ -31,11 +33,14 @@ internal sealed class ListPrimitive : IPrimitive
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if (rows.IsFenced(FenceMark.Read(ref arguments))) return PrimitiveAnswers.Fenced(ref arguments);
-        if ((ListOperation)operation is not (ListOperation.Count or ListOperation.Read)) return answer.Refuse("A list has no such read.");
+        if (rows.IsFenced(FenceMark.Read(ref arguments)))
+            return PrimitiveAnswers.Fenced(ref arguments);
+        if ((ListOperation)operation is not (ListOperation.Count or ListOperation.Read))
+            return answer.Refuse("A list has no such read.");
         var list = new ListTree(ListHead.Of(rows), rows);
         answer.Int64(list.Head.Count);
-        if ((ListOperation)operation == ListOperation.Read) ReadPage(list, arguments.Int64(), arguments.Int32(), rows, answer);
+        if ((ListOperation)operation == ListOperation.Read)
+            ReadPage(list, arguments.Int64(), arguments.Int32(), rows, answer);
         return AnswerCode.Done;
     }
 
@@ -64,9 +69,12 @@ internal sealed class ListPrimitive : IPrimitive
 
     private static AnswerCode Insert(ListTree list, long index, ReadOnlySpan<byte> value, Rows rows)
     {
-        if (index < 0 || index > list.Head.Count) return AnswerCode.No;
-        if (list.Head.Count == 0) list.Head.Generation = list.Head.Revision = rows.Version;
-        if (index < list.Head.Count) list.Head.Revision = rows.Version;
+        if (index < 0 || index > list.Head.Count)
+            return AnswerCode.No;
+        if (list.Head.Count == 0)
+            list.Head.Generation = list.Head.Revision = rows.Version;
+        if (index < list.Head.Count)
+            list.Head.Revision = rows.Version;
         list.Insert(index, value);
         list.Head.Store(rows);
         return AnswerCode.Done;
@@ -74,7 +82,8 @@ internal sealed class ListPrimitive : IPrimitive
 
     private static AnswerCode Set(ListTree list, long index, ReadOnlySpan<byte> value, Rows rows)
     {
-        if (!Has(list, index)) return AnswerCode.No;
+        if (!Has(list, index))
+            return AnswerCode.No;
         list.Set(index, value);
         (list.Head with { Revision = rows.Version }).Store(rows);
         return AnswerCode.Done;
@@ -82,7 +91,8 @@ internal sealed class ListPrimitive : IPrimitive
 
     private static AnswerCode Remove(ListTree list, long index, Rows rows)
     {
-        if (!Has(list, index)) return AnswerCode.No;
+        if (!Has(list, index))
+            return AnswerCode.No;
         list.Remove(index);
         (list.Head with { Revision = rows.Version }).Store(rows);
         return AnswerCode.Done;
@@ -91,7 +101,8 @@ internal sealed class ListPrimitive : IPrimitive
     /// <summary>Deletes the head, which empties the list. <see cref="Ended"/> deletes the other rows later.</summary>
     private static AnswerCode Clear(in ListHead head, Rows rows)
     {
-        if (head.Count == 0) return AnswerCode.Done;
+        if (head.Count == 0)
+            return AnswerCode.Done;
         default(ListHead).Store(rows);
         rows.Continue(head.KeyOf(0, stackalloc byte[ListHead.KeyBytes]));
         return AnswerCode.Done;
@@ -100,12 +111,14 @@ internal sealed class ListPrimitive : IPrimitive
     private static void ReadPage(in ListTree list, long index, int max, Rows rows, ByteWriter answer)
     {
         answer.Int64(list.Head.Revision);
-        int start = answer.Length, count = 0;
+        int start = answer.Length,
+            count = 0;
         answer.Int32(0);
         for (; count < Math.Min(max, MaxPageItems) && Has(list, index + count); count++)
         {
             var value = list.Get(index + count);
-            if (count > 0 && answer.Length - start + sizeof(int) + value.Length > rows.StoreLimits.PageBytes) break;
+            if (count > 0 && answer.Length - start + sizeof(int) + value.Length > rows.StoreLimits.PageBytes)
+                break;
             answer.Sized(value);
         }
         answer.PatchInt32(start, count);

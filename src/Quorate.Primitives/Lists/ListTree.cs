@@ -8,7 +8,8 @@ namespace Quorate.Primitives.Lists;
 /// </summary>
 internal struct ListTree(ListHead head, Rows rows)
 {
-    private const int MaxChildren = 32, ChildBytes = 16;
+    private const int MaxChildren = 32,
+        ChildBytes = 16;
 
     public ListHead Head = head;
 
@@ -47,23 +48,27 @@ internal struct ListTree(ListHead head, Rows rows)
     {
         Span<Child> children = stackalloc Child[MaxChildren];
         long id = Head.Root;
-        for (long height = Head.Height; height > 0; height--) id = children[Locate(children[..ReadNode(id, children)], ref index)].Id;
+        for (long height = Head.Height; height > 0; height--)
+            id = children[Locate(children[..ReadNode(id, children)], ref index)].Id;
         return id;
     }
 
     /// <summary>Inserts an item into a subtree. Returns what replaces the subtree, which has a second part if it was split.</summary>
     private (Child First, Child Second) Insert(Child tree, long height, long index, Child item)
     {
-        if (height == 0) return index == 0 ? (item, tree) : (tree, item);
+        if (height == 0)
+            return index == 0 ? (item, tree) : (tree, item);
         Span<Child> children = stackalloc Child[MaxChildren + 1];
-        int count = ReadNode(tree.Id, children), at = Locate(children[..count], ref index);
+        int count = ReadNode(tree.Id, children),
+            at = Locate(children[..count], ref index);
         (children[at], var sibling) = Insert(children[at], height - 1, index, item);
         if (sibling != default)
         {
             children[(at + 1)..count++].CopyTo(children[(at + 2)..]);
             children[at + 1] = sibling;
         }
-        if (count <= MaxChildren) return (WriteNode(tree.Id, children[..count]), default);
+        if (count <= MaxChildren)
+            return (WriteNode(tree.Id, children[..count]), default);
         return (WriteNode(tree.Id, children[..(count / 2)]), WriteNode(++Head.LastId, children[(count / 2)..count]));
     }
 
@@ -73,20 +78,26 @@ internal struct ListTree(ListHead head, Rows rows)
         if (height > 0)
         {
             Span<Child> children = stackalloc Child[MaxChildren];
-            int count = ReadNode(tree.Id, children), at = Locate(children[..count], ref index);
+            int count = ReadNode(tree.Id, children),
+                at = Locate(children[..count], ref index);
             Remove(children[at], height - 1, index);
-            if (children[at].Count > 1) children[at] = children[at] with { Count = children[at].Count - 1 };
-            else children[(at + 1)..count--].CopyTo(children[at..]);
-            if (count > 0) WriteNode(tree.Id, children[..count]);
+            if (children[at].Count > 1)
+                children[at] = children[at] with { Count = children[at].Count - 1 };
+            else
+                children[(at + 1)..count--].CopyTo(children[at..]);
+            if (count > 0)
+                WriteNode(tree.Id, children[..count]);
         }
-        if (tree.Count == 1) Delete(tree.Id);
+        if (tree.Count == 1)
+            Delete(tree.Id);
     }
 
     /// <summary>Finds the child that has an index, or the last child, and makes the index relative to that child.</summary>
     private static int Locate(ReadOnlySpan<Child> children, ref long index)
     {
         int at = 0;
-        while (at < children.Length - 1 && index >= children[at].Count) index -= children[at++].Count;
+        while (at < children.Length - 1 && index >= children[at].Count)
+            index -= children[at++].Count;
         return at;
     }
 
@@ -94,7 +105,8 @@ internal struct ListTree(ListHead head, Rows rows)
     private readonly int ReadNode(long id, Span<Child> into)
     {
         int count = 0;
-        for (var r = new ByteReader(Read(id)); !r.AtEnd;) into[count++] = new Child(r.Int64(), r.Int64());
+        for (var r = new ByteReader(Read(id)); !r.AtEnd; )
+            into[count++] = new Child(r.Int64(), r.Int64());
         return count;
     }
 
@@ -112,8 +124,10 @@ internal struct ListTree(ListHead head, Rows rows)
         return new Child(id, count);
     }
 
-    private readonly ReadOnlySpan<byte> Read(long id) => rows.TryGet(Head.KeyOf(id, stackalloc byte[ListHead.KeyBytes]), out var row)
-        ? row.Value : throw new FunctionException("A row of the list is missing. This is a bug in Quorate; please report it.");
+    private readonly ReadOnlySpan<byte> Read(long id) =>
+        rows.TryGet(Head.KeyOf(id, stackalloc byte[ListHead.KeyBytes]), out var row)
+            ? row.Value
+            : throw new FunctionException("A row of the list is missing. This is a bug in Quorate; please report it.");
 
     private readonly void Write(long id, ReadOnlySpan<byte> value) => rows.Put(Head.KeyOf(id, stackalloc byte[ListHead.KeyBytes]), value);
 

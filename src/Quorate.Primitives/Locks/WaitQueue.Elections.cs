@@ -12,16 +12,21 @@ internal sealed partial class WaitQueue
 
     private static AnswerCode Candidates(Rows rows, ByteWriter answer)
     {
-        int at = answer.Length, count = 0;
+        int at = answer.Length,
+            count = 0;
         answer.Int32(0);
         TryReadHead(rows, out var head);
-        if (TryFindLeader(rows, out var leader)) List(leader, answer, ref count);
-        if (TryFindSuccessor(head, rows, out var successor)) List(successor, answer, ref count);
-        for (var scan = rows.Scan(WaitQueueKeys.FirstPosition); scan.TryNext(out var place);)
+        if (TryFindLeader(rows, out var leader))
+            List(leader, answer, ref count);
+        if (TryFindSuccessor(head, rows, out var successor))
+            List(successor, answer, ref count);
+        for (var scan = rows.Scan(WaitQueueKeys.FirstPosition); scan.TryNext(out var place); )
         {
-            if (!rows.TryGet(place.Value, out var row) || Decode(row.Value).Token != 0 || row.Key.SequenceEqual(successor.Key)) continue;
+            if (!rows.TryGet(place.Value, out var row) || Decode(row.Value).Token != 0 || row.Key.SequenceEqual(successor.Key))
+                continue;
             List(row, answer, ref count);
-            if (answer.Length - at > MaxHoldersBytes) throw new FunctionException("There are too many candidates to list in one response.");
+            if (answer.Length - at > MaxHoldersBytes)
+                throw new FunctionException("There are too many candidates to list in one response.");
         }
         answer.PatchInt32(at, count);
         return AnswerCode.Done;
@@ -38,11 +43,14 @@ internal sealed partial class WaitQueue
     private AnswerCode Transfer(ReadOnlySpan<byte> name, Rows rows)
     {
         bool hasLeader = TryFindLeader(rows, out var leader);
-        if (hasLeader && HasName(leader, name) && (WaiterEntry.FlagsOf(leader.Value) & EntryFlags.Displaced) == 0) return AnswerCode.Done;
-        if (!TryReadHead(rows, out var head) || !TryFindWaiter(head, name, rows, out var row)) return AnswerCode.No;
+        if (hasLeader && HasName(leader, name) && (WaiterEntry.FlagsOf(leader.Value) & EntryFlags.Displaced) == 0)
+            return AnswerCode.Done;
+        if (!TryReadHead(rows, out var head) || !TryFindWaiter(head, name, rows, out var row))
+            return AnswerCode.No;
         var before = head;
         head.Successor = WaitQueueKeys.NameOf(row.Key);
-        if (hasLeader) Displace(leader, rows);
+        if (hasLeader)
+            Displace(leader, rows);
         GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
         return AnswerCode.Done;
@@ -55,7 +63,8 @@ internal sealed partial class WaitQueue
             Displace(leader, rows);
             return AnswerCode.Done;
         }
-        if (!TryReadHead(rows, out var head) || !TryFindWaiter(head, name, rows, out var row)) return AnswerCode.No;
+        if (!TryReadHead(rows, out var head) || !TryFindWaiter(head, name, rows, out var row))
+            return AnswerCode.No;
         var before = head;
         RemoveEntry(ref head, row, rows);
         rows.Delete(row.Key);
@@ -66,7 +75,8 @@ internal sealed partial class WaitQueue
     private void Displace(in Row leader, Rows rows)
     {
         var flags = WaiterEntry.FlagsOf(leader.Value);
-        if ((flags & EntryFlags.Displaced) != 0) return;
+        if ((flags & EntryFlags.Displaced) != 0)
+            return;
         Encode(Decode(leader.Value));
         _entry.Byte((byte)(flags | EntryFlags.Displaced));
         rows.SetValue(leader.Key, _entry.Written);
@@ -77,7 +87,8 @@ internal sealed partial class WaitQueue
     {
         bool waits = TryFindSuccessor(head, rows, out var row);
         head.Successor = default;
-        if (!waits) return;
+        if (!waits)
+            return;
         RemoveEntry(ref head, row, rows);
         rows.Put(WaitQueueKeys.FirstPosition, row.Key);
         Encode(Grant(ref head, Decode(row.Value), rows));
@@ -88,7 +99,8 @@ internal sealed partial class WaitQueue
     private static bool TryFindLeader(Rows rows, out Row row)
     {
         row = default;
-        return rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var first) && rows.TryGet(first.Value, out row)
+        return rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var first)
+            && rows.TryGet(first.Value, out row)
             && Decode(row.Value).Token != 0;
     }
 
@@ -102,9 +114,11 @@ internal sealed partial class WaitQueue
     /// <summary>Finds the waiter with this name that would be elected first.</summary>
     private static bool TryFindWaiter(scoped in WaitQueueHead head, scoped ReadOnlySpan<byte> name, Rows rows, out Row row)
     {
-        if (TryFindSuccessor(head, rows, out row) && HasName(row, name)) return true;
-        for (var scan = rows.Scan(WaitQueueKeys.FirstPosition); scan.TryNext(out var place);)
-            if (rows.TryGet(place.Value, out row) && Decode(row.Value).Token == 0 && HasName(row, name)) return true;
+        if (TryFindSuccessor(head, rows, out row) && HasName(row, name))
+            return true;
+        for (var scan = rows.Scan(WaitQueueKeys.FirstPosition); scan.TryNext(out var place); )
+            if (rows.TryGet(place.Value, out row) && Decode(row.Value).Token == 0 && HasName(row, name))
+                return true;
         return false;
     }
 

@@ -12,10 +12,13 @@ internal sealed partial class WaitQueue
 
     private static AnswerCode Lease(ref ByteReader r, Rows rows)
     {
-        long number = r.Int64(), token = r.Int64(), millis = LeaseOf(ref r);
+        long number = r.Int64(),
+            token = r.Int64(),
+            millis = LeaseOf(ref r);
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, number);
-        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token || IsRevoked(row)) return AnswerCode.No;
+        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token || IsRevoked(row))
+            return AnswerCode.No;
         bool tells = true;
         Mutants.Swap(Mutant.LeaseEndUntold, ref tells, false);
         rows.Put(key, row.Value, owner: 0, tells, millis);
@@ -24,15 +27,18 @@ internal sealed partial class WaitQueue
 
     private static AnswerCode Renew(ref ByteReader r, Rows rows)
     {
-        long token = r.Int64(), millis = LeaseOf(ref r);
-        if (!TryFindLeased(token, rows, out var key, out var row) || IsRevoked(row)) return AnswerCode.No;
+        long token = r.Int64(),
+            millis = LeaseOf(ref r);
+        if (!TryFindLeased(token, rows, out var key, out var row) || IsRevoked(row))
+            return AnswerCode.No;
         rows.SetTtl(key, millis);
         return AnswerCode.Done;
     }
 
     private AnswerCode Return(long token, Rows rows)
     {
-        if (!TryFindLeased(token, rows, out var key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.No;
+        if (!TryFindLeased(token, rows, out var key, out var row) || !TryReadHead(rows, out var head))
+            return AnswerCode.No;
         var before = head;
         RemoveEntry(ref head, row, rows);
         rows.Delete(key);
@@ -46,13 +52,16 @@ internal sealed partial class WaitQueue
     {
         key = default;
         row = default;
-        if (!rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var first)) return false;
+        if (!rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var first))
+            return false;
         key = first.Value;
         return rows.TryGet(key, out row) && row.TtlMillis != 0 && Decode(row.Value).Token == token;
     }
 
     private static bool IsRevoked(in Row row) => (WaiterEntry.FlagsOf(row.Value) & EntryFlags.Revoked) != 0;
 
-    private static long LeaseOf(ref ByteReader r) => r.Int64() is >= 1 and <= MaxLeaseMillis and var millis ? millis
-        : throw new FunctionException($"a lease has 1 to {MaxLeaseMillis} milliseconds");
+    private static long LeaseOf(ref ByteReader r) =>
+        r.Int64() is >= 1 and <= MaxLeaseMillis and var millis
+            ? millis
+            : throw new FunctionException($"a lease has 1 to {MaxLeaseMillis} milliseconds");
 }

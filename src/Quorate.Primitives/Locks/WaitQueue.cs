@@ -24,43 +24,48 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         (WaitQueueOperation)operation switch
-    {
-        WaitQueueOperation.Join => Join(ref arguments, rows, answer),
-        WaitQueueOperation.Leave => Leave(arguments.Int64(), rows),
-        WaitQueueOperation.Share when kind == PrimitiveKind.ReaderWriterLock => Downgrade(arguments.Int64(), rows),
-        WaitQueueOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
-        WaitQueueOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
-        WaitQueueOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
-        WaitQueueOperation.Transfer when CanDisplace(rows) => Transfer(arguments.Sized(), rows),
-        WaitQueueOperation.Evict when CanDisplace(rows) => Evict(arguments.Sized(), rows),
-        _ => answer.Refuse("a line has no such command"),
-    };
+        {
+            WaitQueueOperation.Join => Join(ref arguments, rows, answer),
+            WaitQueueOperation.Leave => Leave(arguments.Int64(), rows),
+            WaitQueueOperation.Share when kind == PrimitiveKind.ReaderWriterLock => Downgrade(arguments.Int64(), rows),
+            WaitQueueOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
+            WaitQueueOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
+            WaitQueueOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
+            WaitQueueOperation.Transfer when CanDisplace(rows) => Transfer(arguments.Sized(), rows),
+            WaitQueueOperation.Evict when CanDisplace(rows) => Evict(arguments.Sized(), rows),
+            _ => answer.Refuse("a line has no such command"),
+        };
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         (WaitQueueOperation)operation switch
-    {
-        WaitQueueOperation.Holders => Holders(rows, answer),
-        WaitQueueOperation.Requests => WaitQueueListing.ReadPage(arguments.Int64(), rows, answer),
-        WaitQueueOperation.Candidates when kind == PrimitiveKind.Election => Candidates(rows, answer),
-        _ => answer.Refuse("a line has no such read"),
-    };
+        {
+            WaitQueueOperation.Holders => Holders(rows, answer),
+            WaitQueueOperation.Requests => WaitQueueListing.ReadPage(arguments.Int64(), rows, answer),
+            WaitQueueOperation.Candidates when kind == PrimitiveKind.Election => Candidates(rows, answer),
+            _ => answer.Refuse("a line has no such read"),
+        };
 
     /// <summary>Removes the entry of an ended session or lease, and continues granting.</summary>
     public void Ended(in Row row, Rows rows)
     {
-        if (!TryReadHead(rows, out var head)) return;
+        if (!TryReadHead(rows, out var head))
+            return;
         var before = head;
-        if (row.Key.Length == WaitQueueKeys.EntryBytes) RemoveEntry(ref head, row, rows);
+        if (row.Key.Length == WaitQueueKeys.EntryBytes)
+            RemoveEntry(ref head, row, rows);
         GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
     }
 
     private AnswerCode Join(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        int permits = r.Int32(), capacity = r.Int32();
-        bool shared = r.Bool(), waits = r.Bool();
+        int permits = r.Int32(),
+            capacity = r.Int32();
+        bool shared = r.Bool(),
+            waits = r.Bool();
         var who = r.Sized();
-        if (Validate(permits, capacity, shared, who) is { } refusal) return answer.Refuse(refusal);
+        if (Validate(permits, capacity, shared, who) is { } refusal)
+            return answer.Refuse(refusal);
         TryReadHead(rows, out var head);
         var before = head;
         head.Capacity = kind == PrimitiveKind.ReaderWriterLock ? ExclusiveWeight : capacity;
@@ -73,12 +78,22 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             WriteHead(before, head, rows);
             return AnswerCode.No;
         }
-        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes], place = stackalloc byte[WaitQueueKeys.PositionBytes];
+        Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes],
+            place = stackalloc byte[WaitQueueKeys.PositionBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, rows.Number);
         WaitQueueKeys.WritePosition(place, rows.Version);
-        var entry = new WaiterEntry { Permits = permits, Shared = shared, Session = rows.Session, Number = rows.Number, Description = who };
-        if (fits) entry = Grant(ref head, entry, rows);
-        else if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
+        var entry = new WaiterEntry
+        {
+            Permits = permits,
+            Shared = shared,
+            Session = rows.Session,
+            Number = rows.Number,
+            Description = who,
+        };
+        if (fits)
+            entry = Grant(ref head, entry, rows);
+        else if (head.Waiting++ == 0)
+            head.FirstWaiting = rows.Version;
         Encode(entry);
         rows.Put(key, _entry.Written, rows.Session, tellsEnd: true);
         rows.Put(place, key);
@@ -92,14 +107,15 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
     {
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, number);
-        if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.NotHeld;
+        if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head))
+            return AnswerCode.NotHeld;
         var before = head;
         RemoveEntry(ref head, row, rows);
         rows.Delete(key);
 #if MUTANTS
         if (!Mutants.On(Mutant.LineGivesUpUnheard) || Decode(row.Value).Token != 0)
 #endif
-        GrantWaiters(ref head, rows);
+            GrantWaiters(ref head, rows);
         WriteHead(before, head, rows);
         return AnswerCode.Done;
     }
@@ -108,12 +124,16 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
     {
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, number);
-        if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head)) return AnswerCode.NotHeld;
+        if (!rows.TryGet(key, out var row) || !TryReadHead(rows, out var head))
+            return AnswerCode.NotHeld;
         var entry = Decode(row.Value);
-        if (entry.Token == 0) return AnswerCode.NotHeld;
-        if (entry.Shared) return AnswerCode.Done;
+        if (entry.Token == 0)
+            return AnswerCode.NotHeld;
+        if (entry.Shared)
+            return AnswerCode.Done;
         var before = head;
-        long writer = WeightOf(entry.Permits, shared: false), reader = WeightOf(entry.Permits, shared: true);
+        long writer = WeightOf(entry.Permits, shared: false),
+            reader = WeightOf(entry.Permits, shared: true);
         Mutants.Swap(Mutant.LineFreeWhileSharing, ref reader, 0);
         Mutants.Swap(Mutant.LineSharedForOneOnly, ref reader, writer);
         head.Held += reader - writer;
@@ -126,9 +146,11 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private static AnswerCode Holders(Rows rows, ByteWriter answer)
     {
-        int at = answer.Length, count = 0;
+        int at = answer.Length,
+            count = 0;
         answer.Int32(0);
-        if (!TryReadHead(rows, out var head)) return AnswerCode.Done;
+        if (!TryReadHead(rows, out var head))
+            return AnswerCode.Done;
         Span<byte> place = stackalloc byte[WaitQueueKeys.PositionBytes];
         WaitQueueKeys.WritePosition(place, 0);
         bool found = rows.TryGetFrom(place, out var next);
@@ -138,7 +160,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             {
                 Decode(entry.Value).Write(answer); // without its flags
                 count++;
-                if (answer.Length - at > MaxHoldersBytes) throw new FunctionException("one answer has no room for all who hold it");
+                if (answer.Length - at > MaxHoldersBytes)
+                    throw new FunctionException("one answer has no room for all who hold it");
             }
             found = rows.TryGetAfter(next.Key, out next);
         }
@@ -149,7 +172,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
     /// <summary>Grants waiters in order for as long as they fit.</summary>
     private void GrantWaiters(ref WaitQueueHead head, Rows rows)
     {
-        if (head.Successor != default && head.Holders == 0) GrantSuccessor(ref head, rows);
+        if (head.Successor != default && head.Holders == 0)
+            GrantSuccessor(ref head, rows);
         Span<byte> from = stackalloc byte[WaitQueueKeys.PositionBytes];
         for (int max = MaxAtOnce; head.Waiting > 0 && head.Held < head.Capacity; max--)
         {
@@ -159,11 +183,13 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
                 return;
             }
             WaitQueueKeys.WritePosition(from, head.FirstWaiting);
-            if (!rows.TryGetFrom(from, out var place)) return;
+            if (!rows.TryGetFrom(from, out var place))
+                return;
             head.FirstWaiting = WaitQueueKeys.PositionOf(place.Key);
 
             // Its session ended. Granting resumes here when the due list reports that.
-            if (!rows.TryGet(place.Value, out var row)) return;
+            if (!rows.TryGet(place.Value, out var row))
+                return;
             var entry = Decode(row.Value);
             long weight = WeightOf(entry.Permits, entry.Shared);
             bool neverFits = weight > head.Capacity;
@@ -176,12 +202,14 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
                 rows.Delete(place.Key);
                 continue;
             }
-            if (weight > head.Capacity - head.Held) return;
+            if (weight > head.Capacity - head.Held)
+                return;
             head.Waiting--;
             head.FirstWaiting++;
             var granted = Grant(ref head, entry, rows);
 #if MUTANTS
-            if (Mutants.On(Mutant.LineTokenOfRequest)) granted = With(granted, row.Created, granted.SinceMillis, granted.Shared);
+            if (Mutants.On(Mutant.LineTokenOfRequest))
+                granted = With(granted, row.Created, granted.SinceMillis, granted.Shared);
 #endif
             Encode(granted);
             rows.SetValue(place.Value, _entry.Written);
@@ -199,7 +227,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
     private void RemoveEntry(ref WaitQueueHead head, in Row row, Rows rows)
     {
         var entry = Decode(row.Value);
-        if (entry.Token == 0) head.Waiting--;
+        if (entry.Token == 0)
+            head.Waiting--;
         else
         {
             head.Holders--;
@@ -212,14 +241,21 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private string? Validate(int permits, int capacity, bool shared, ReadOnlySpan<byte> who)
     {
-        if (who.Length > MaxDescriptionBytes) return $"who asks may have {MaxDescriptionBytes} bytes";
-        if (shared && kind != PrimitiveKind.ReaderWriterLock) return "only a read-write lock can be shared";
-        if (kind != PrimitiveKind.Semaphore) return permits == 1 && capacity == 1 ? null : "only a semaphore has permits";
-        if (permits < 1 || capacity < 1) return "permits are counted from 1";
+        if (who.Length > MaxDescriptionBytes)
+            return $"who asks may have {MaxDescriptionBytes} bytes";
+        if (shared && kind != PrimitiveKind.ReaderWriterLock)
+            return "only a read-write lock can be shared";
+        if (kind != PrimitiveKind.Semaphore)
+            return permits == 1 && capacity == 1 ? null : "only a semaphore has permits";
+        if (permits < 1 || capacity < 1)
+            return "permits are counted from 1";
         return permits <= capacity ? null : $"{permits} permits never fit into {capacity}";
     }
 
-    private long WeightOf(int permits, bool shared) => kind != PrimitiveKind.ReaderWriterLock ? permits : shared ? 1 : ExclusiveWeight;
+    private long WeightOf(int permits, bool shared) =>
+        kind != PrimitiveKind.ReaderWriterLock ? permits
+        : shared ? 1
+        : ExclusiveWeight;
 
     private static bool TryReadHead(Rows rows, out WaitQueueHead head)
     {
@@ -230,7 +266,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private static void WriteHead(in WaitQueueHead before, in WaitQueueHead head, Rows rows)
     {
-        if (head == before) return;
+        if (head == before)
+            return;
         if (head.IsEmpty)
         {
             rows.Delete(default);
@@ -240,11 +277,17 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         rows.SetValue(default, head.Write(value));
     }
 
-    private static WaiterEntry With(scoped in WaiterEntry entry, long token, long sinceMillis, bool shared) => new()
-    {
-        Token = token, Permits = entry.Permits, Shared = shared, Session = entry.Session, Number = entry.Number, SinceMillis = sinceMillis,
-        Description = entry.Description,
-    };
+    private static WaiterEntry With(scoped in WaiterEntry entry, long token, long sinceMillis, bool shared) =>
+        new()
+        {
+            Token = token,
+            Permits = entry.Permits,
+            Shared = shared,
+            Session = entry.Session,
+            Number = entry.Number,
+            SinceMillis = sinceMillis,
+            Description = entry.Description,
+        };
 
     private static WaiterEntry Decode(ReadOnlySpan<byte> value)
     {

@@ -12,7 +12,8 @@ internal static class WaitQueueFloor
         if (rows.TryGetFrom(WaitQueueKeys.FirstPosition, out var first) && rows.TryGet(first.Value, out var row))
         {
             var r = new ByteReader(row.Value);
-            if (WaiterEntry.Read(ref r) is { Token: > 0, Shared: false } holder) return new FenceFloor(holder.Token, IsHeld: true);
+            if (WaiterEntry.Read(ref r) is { Token: > 0, Shared: false } holder)
+                return new FenceFloor(holder.Token, IsHeld: true);
         }
         return new FenceFloor(nextVersion, IsHeld: false);
     }

@@ -18,7 +18,8 @@ internal record struct WaitQueueHead
     public long Held;
 
     /// <summary>The number of holders and of waiters.</summary>
-    public long Holders, Waiting;
+    public long Holders,
+        Waiting;
 
     /// <summary>The version that separates holders, which arrived earlier, from waiters.</summary>
     public long FirstWaiting;
@@ -31,8 +32,15 @@ internal record struct WaitQueueHead
     public static WaitQueueHead Read(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
-        return new WaitQueueHead { Capacity = r.Int64(), Held = r.Int64(), Holders = r.Int64(), Waiting = r.Int64(),
-            FirstWaiting = r.Int64(), Successor = r.AtEnd ? default : (r.Int64(), r.Int64()) };
+        return new WaitQueueHead
+        {
+            Capacity = r.Int64(),
+            Held = r.Int64(),
+            Holders = r.Int64(),
+            Waiting = r.Int64(),
+            FirstWaiting = r.Int64(),
+            Successor = r.AtEnd ? default : (r.Int64(), r.Int64()),
+        };
     }
 
     /// <summary>Encodes the head, and returns the part of the buffer that it takes.</summary>
@@ -43,7 +51,8 @@ internal record struct WaitQueueHead
         BinaryPrimitives.WriteInt64LittleEndian(into[16..], Holders);
         BinaryPrimitives.WriteInt64LittleEndian(into[24..], Waiting);
         BinaryPrimitives.WriteInt64LittleEndian(into[32..], FirstWaiting);
-        if (Successor == default) return into[..CounterBytes];
+        if (Successor == default)
+            return into[..CounterBytes];
         BinaryPrimitives.WriteInt64LittleEndian(into[40..], Successor.Session);
         BinaryPrimitives.WriteInt64LittleEndian(into[48..], Successor.Number);
         return into[..MaxBytes];
@@ -58,7 +67,8 @@ internal static class WaitQueueKeys
 {
     public const int EntryBytes = 1 + 8 + 8;
     public const int PositionBytes = 1 + 8;
-    private const byte Entry = 1, Position = 2;
+    private const byte Entry = 1,
+        Position = 2;
 
     /// <summary>The key of position 0, which precedes all arrivals. Only a <see cref="Wire.EntryFlags.Promoted"/> leader has it.</summary>
     public static ReadOnlySpan<byte> FirstPosition => [Position, 0, 0, 0, 0, 0, 0, 0, 0];

@@ -18,7 +18,9 @@ internal static class WaitQueueListing
     {
         byte[] first = new byte[WaitQueueKeys.PositionBytes];
         WaitQueueKeys.WritePosition(first, Math.Max(from, 0));
-        int start = answer.Length, count = 0, visited = 0;
+        int start = answer.Length,
+            count = 0,
+            visited = 0;
         long next = 0;
         answer.Int32(0);
         for (var scan = rows.Scan(first); scan.TryNext(out var place); visited++)
@@ -29,7 +31,8 @@ internal static class WaitQueueListing
                 next = position;
                 break;
             }
-            if (!rows.TryGet(place.Value, out var entry)) continue; // its session or its lease has ended
+            if (!rows.TryGet(place.Value, out var entry))
+                continue; // its session or its lease has ended
             answer.Int64(position);
             answer.Int64(entry.Owner);
             answer.Sized(entry.Value);

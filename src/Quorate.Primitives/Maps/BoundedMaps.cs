@@ -32,8 +32,9 @@ internal sealed class BoundedMaps(Rows own)
         long appliedSize = applied.Bytes + applied.Rows * (EntryBytes - ScopeBytes);
         long growth = SizeOf(map, key, value) - (map.TryGet(key, out var old) ? SizeOf(map, key, old.Value) : 0);
         bool fits = true;
-        while (appliedSize + (net - appliedNet) + growth > limit && (fits = map.HasBudget)
-            && TryChoose(map, key, ref cursor, out var victim))
+        while (
+            appliedSize + (net - appliedNet) + growth > limit && (fits = map.HasBudget) && TryChoose(map, key, ref cursor, out var victim)
+        )
         {
             net -= SizeOf(map, victim.Key, victim.Value);
             map.Delete(victim.Key);
@@ -48,19 +49,24 @@ internal sealed class BoundedMaps(Rows own)
     /// <summary>Samples the entries after the cursor, wrapping around once. Returns false if there is none but the kept one.</summary>
     private static bool TryChoose(Rows map, scoped ReadOnlySpan<byte> kept, scoped ref ReadOnlySpan<byte> cursor, out Row victim)
     {
-        Row oldest = default, idlest = default;
+        Row oldest = default,
+            idlest = default;
         var start = cursor;
         int count = 0;
         for (int pass = 0; pass < 2; pass++)
         {
-            for (var scan = map.Scan(pass == 0 ? start : default); count < SampleSize && scan.TryNext(out var row);)
+            for (var scan = map.Scan(pass == 0 ? start : default); count < SampleSize && scan.TryNext(out var row); )
             {
                 map.ThrowIfLocked(row);
                 bool isAfter = row.Key.SequenceCompareTo(start) > 0;
-                if (pass == 1 && isAfter) break;
-                if ((pass == 0 && !isAfter) || row.Key.SequenceEqual(kept)) continue;
-                if (count++ == 0 || row.Version < oldest.Version) oldest = row;
-                if (row.TtlMillis != 0 && (idlest.TtlMillis == 0 || LastUseOf(row).CompareTo(LastUseOf(idlest)) < 0)) idlest = row;
+                if (pass == 1 && isAfter)
+                    break;
+                if ((pass == 0 && !isAfter) || row.Key.SequenceEqual(kept))
+                    continue;
+                if (count++ == 0 || row.Version < oldest.Version)
+                    oldest = row;
+                if (row.TtlMillis != 0 && (idlest.TtlMillis == 0 || LastUseOf(row).CompareTo(LastUseOf(idlest)) < 0))
+                    idlest = row;
                 cursor = row.Key;
             }
         }

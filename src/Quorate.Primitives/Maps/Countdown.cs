@@ -14,16 +14,23 @@ internal sealed class Countdown(KeyedData data) : IPrimitive
             return data.Command(operation, ref arguments, rows, answer);
         var mark = FenceMark.Read(ref arguments);
         long count = arguments.Int64();
-        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
-        if (count < 0) return answer.Refuse("a countdown begins at 0 or more");
+        if (rows.IsFenced(mark))
+            return AnswerCode.Fenced;
+        if (count < 0)
+            return answer.Refuse("a countdown begins at 0 or more");
         var before = rows.TryGet(default, out var row) ? CountdownRow.Read(row.Value) : new(count, 0);
-        bool isSignal = (CountdownOperation)operation == CountdownOperation.Signal, isOver = before.Left == 0;
+        bool isSignal = (CountdownOperation)operation == CountdownOperation.Signal,
+            isOver = before.Left == 0;
         Mutants.Swap(Mutant.CountdownPassesZero, ref isOver, false);
-        long left = !isSignal ? count : isOver ? 0 : before.Left - 1, zeroAt = left == 0 && before.Left > 0 ? rows.Version : before.ZeroAt;
+        long left = !isSignal ? count
+            : isOver ? 0
+            : before.Left - 1,
+            zeroAt = left == 0 && before.Left > 0 ? rows.Version : before.ZeroAt;
         Mutants.Swap(Mutant.CountdownForgetsZero, ref zeroAt, 0);
         Span<byte> value = stackalloc byte[CountdownRow.Bytes];
         new CountdownRow(left, zeroAt).Write(value);
-        if (!isSignal || before.Left > 0) rows.Put(default, value);
+        if (!isSignal || before.Left > 0)
+            rows.Put(default, value);
         answer.Int64(left);
         return AnswerCode.Done;
     }

@@ -21,9 +21,11 @@ internal sealed class IdFloor(RowTable applied)
     /// <summary>Returns the floor for the row that a command adds to, or <see cref="long.MinValue"/> if it has none.</summary>
     public long For(Rows rows)
     {
-        if ((PrimitiveKind)rows.Scope[0] != PrimitiveKind.IdGenerator) return long.MinValue;
+        if ((PrimitiveKind)rows.Scope[0] != PrimitiveKind.IdGenerator)
+            return long.MinValue;
         // A leader replicates the sum. Without a leader each member computes it, so all must know this rule.
-        if (!rows.HasLeader && rows.Level < RulesLevel.V1) return long.MinValue;
+        if (!rows.HasLeader && rows.Level < RulesLevel.V1)
+            return long.MinValue;
         uint epoch = Math.Max(FirstEpoch > GroupRow.MinEpochsAhead ? FirstEpoch : 0, RecordedEpoch);
         return epoch == 0 ? long.MinValue : (long)epoch << 32;
     }

@@ -24,19 +24,24 @@ internal sealed class KeyFamilies(Rows own)
     public string? Admit(Rows map, KeyFamily family)
     {
         var recorded = RecordOf(map);
-        if (recorded == family || map.Level < RulesLevel.V3) return null;
+        if (recorded == family || map.Level < RulesLevel.V3)
+            return null;
         if (TryGetFirstKey(map, map.Name, out _))
         {
             // Older clients name no family, older maps have none, and a prepared transaction is always finished.
-            return !family.IsKnown || !recorded.IsKnown || map.IsFinishing ? null
+            return !family.IsKnown || !recorded.IsKnown || map.IsFinishing
+                ? null
                 : $"its keys are of type {recorded}, and this key is of type {family}. Use the same key type, or delete the map first";
         }
-        if (family.IsKnown && !recorded.IsKnown) Sweep(map);
+        if (family.IsKnown && !recorded.IsKnown)
+            Sweep(map);
         BeginRecords(map);
         Span<byte> code = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(code, family.Code);
-        if (family.IsKnown) own.Put(map.Name, code);
-        else own.Delete(map.Name);
+        if (family.IsKnown)
+            own.Put(map.Name, code);
+        else
+            own.Delete(map.Name);
         return null;
     }
 
@@ -46,7 +51,8 @@ internal sealed class KeyFamilies(Rows own)
     /// <summary>Answers <see cref="DataOperation.Family"/>.</summary>
     public void Describe(Rows map, ByteWriter answer)
     {
-        bool hasEntries = TryGetFirstKey(map, map.Name, out var first), isText = Utf8.IsValid(first);
+        bool hasEntries = TryGetFirstKey(map, map.Name, out var first),
+            isText = Utf8.IsValid(first);
         answer.Int64(hasEntries ? RecordOf(map).Code : 0);
         answer.Bool(isText);
     }
@@ -78,11 +84,13 @@ internal sealed class KeyFamilies(Rows own)
         byte[] name = own.TryGet(Cursor, out var cursor) ? cursor.Value.ToArray() : [];
         for (int examined = 0; examined < Swept; examined++)
         {
-            if (!own.TryGetAfter(name, out var next) && !own.TryGetAfter(Cursor, out next)) return;
+            if (!own.TryGetAfter(name, out var next) && !own.TryGetAfter(Cursor, out next))
+                return;
             name = next.Key.ToArray();
             bool isEmpty = !TryGetFirstKey(asker, name, out _);
             BeginRecords(asker);
-            if (isEmpty) own.Delete(name);
+            if (isEmpty)
+                own.Delete(name);
         }
         own.Put(Cursor, name);
     }

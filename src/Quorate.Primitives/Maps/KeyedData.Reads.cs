@@ -11,7 +11,8 @@ internal sealed partial class KeyedData
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
-        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark))
+            return PrimitiveAnswers.Fenced(ref arguments);
         return (DataOperation)operation switch
         {
             DataOperation.Get => Get(arguments.Sized(), rows, answer),
@@ -31,7 +32,8 @@ internal sealed partial class KeyedData
 
     private static AnswerCode Get(ReadOnlySpan<byte> key, Rows rows, ByteWriter answer)
     {
-        if (!rows.TryGet(key, out var row)) return AnswerCode.No;
+        if (!rows.TryGet(key, out var row))
+            return AnswerCode.No;
         answer.Int64(row.Version);
         answer.Sized(row.Value);
         return AnswerCode.Done;
@@ -39,27 +41,35 @@ internal sealed partial class KeyedData
 
     private static AnswerCode ReadPage(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        ReadOnlySpan<byte> first = r.Sized(), until = r.Sized();
-        bool backwards = r.Bool(), values = r.Bool();
-        int max = r.Int32(), start = answer.Length, count = 0;
+        ReadOnlySpan<byte> first = r.Sized(),
+            until = r.Sized();
+        bool backwards = r.Bool(),
+            values = r.Bool();
+        int max = r.Int32(),
+            start = answer.Length,
+            count = 0;
         bool isLimited = r.Remaining == sizeof(int);
         int maxBytes = Math.Min(isLimited ? r.Int32() : int.MaxValue, rows.StoreLimits.PageBytes);
-        if (max < 1) return answer.Refuse("the maximum count of a read must be at least 1");
+        if (max < 1)
+            return answer.Refuse("the maximum count of a read must be at least 1");
         answer.Int32(0);
         var scan = backwards ? rows.ScanBack(until) : rows.Scan(first);
         bool more = false;
         ReadOnlySpan<byte> next = default;
         while (scan.TryNext(out var row) && (backwards ? row.Key.SequenceCompareTo(first) >= 0 : IsBefore(row.Key, until)))
         {
-            if (count == 0) rows.ThrowIfLocked(row);
+            if (count == 0)
+                rows.ThrowIfLocked(row);
             more = row.IsLocked; // the next page waits for it
-            if (more) break;
+            if (more)
+                break;
             var value = values ? row.Value : default;
             int bytes = sizeof(int) + row.Key.Length + sizeof(long) + sizeof(int) + value.Length;
             bool fits = answer.Length - start + bytes < maxBytes; // one more byte says whether there are more
             more = count == max || ((count > 0 || isLimited) && !fits);
             next = row.Key;
-            if (more) break;
+            if (more)
+                break;
             answer.Sized(row.Key);
             answer.Int64(row.Version);
             answer.Sized(value);
@@ -67,21 +77,26 @@ internal sealed partial class KeyedData
         }
         answer.PatchInt32(start, count);
         answer.Bool(more);
-        if (more && count == 0) answer.Sized(next);
+        if (more && count == 0)
+            answer.Sized(next);
         return AnswerCode.Done;
     }
 
     private static AnswerCode Browse(BrowseQuery query, KeyFamilies families, Rows rows, ByteWriter answer)
     {
-        if (!query.IsValid) return answer.Refuse("A limit of the search, or the length of its text, is out of range.");
+        if (!query.IsValid)
+            return answer.Refuse("A limit of the search, or the length of its text, is out of range.");
         families.Describe(rows, answer);
-        int start = answer.Length, count = 0, work = 0;
+        int start = answer.Length,
+            count = 0,
+            work = 0;
         answer.Int32(0);
         ReadOnlySpan<byte> next = default;
         var scan = rows.Scan(query.First);
         while (scan.TryNext(out var row) && IsBefore(row.Key, query.End))
         {
-            if (work == 0) rows.ThrowIfLocked(row);
+            if (work == 0)
+                rows.ThrowIfLocked(row);
             var value = row.Value[..Math.Min(row.Value.Length, query.ValueBytes)];
             bool fits = answer.Length - start + BrowsedRow.FixedBytes + row.Key.Length + value.Length <= rows.StoreLimits.PageBytes;
             if (work > 0 && (row.IsLocked || !fits || count == query.MaxRows || work >= query.Work || !rows.HasReadBudget))
@@ -90,9 +105,17 @@ internal sealed partial class KeyedData
                 break;
             }
             work += BrowseQuery.RowWork + row.Key.Length;
-            if (row.Key.IndexOf(query.Contains) < 0) continue;
-            new BrowsedRow(row.Key.ToArray(), value.ToArray(), row.Value.Length, row.Version, row.TtlMillis, rows.RemainingMillisOf(row),
-                IsOwned: row.Owner != 0).Write(answer);
+            if (row.Key.IndexOf(query.Contains) < 0)
+                continue;
+            new BrowsedRow(
+                row.Key.ToArray(),
+                value.ToArray(),
+                row.Value.Length,
+                row.Version,
+                row.TtlMillis,
+                rows.RemainingMillisOf(row),
+                IsOwned: row.Owner != 0
+            ).Write(answer);
             count++;
         }
         answer.PatchInt32(start, count);
@@ -107,7 +130,8 @@ internal sealed partial class KeyedData
         var scan = rows.Scan(first);
         while (scan.TryNext(out var row) && IsBefore(row.Key, until))
         {
-            if (count == 0) rows.ThrowIfLocked(row);
+            if (count == 0)
+                rows.ThrowIfLocked(row);
             if (count == MaxCounted || row.IsLocked)
             {
                 rest = row.Key;

@@ -20,12 +20,16 @@ internal sealed partial class KeyedData : IPrimitive
         var mark = FenceMark.Read(ref arguments);
         if ((DataOperation)operation == DataOperation.Mark && mark.Kind != default)
             return rows.TryMark(mark) ? AnswerCode.Done : PrimitiveAnswers.Fenced(ref arguments);
-        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark))
+            return PrimitiveAnswers.Fenced(ref arguments);
         return (DataOperation)operation switch
         {
             DataOperation.Change => Change(ref arguments, rows, answer),
-            DataOperation.SetBounded when rows.Level >= RulesLevel.V7 && rows.Kind == PrimitiveKind.Map =>
-                SetBounded(ref arguments, rows, answer),
+            DataOperation.SetBounded when rows.Level >= RulesLevel.V7 && rows.Kind == PrimitiveKind.Map => SetBounded(
+                ref arguments,
+                rows,
+                answer
+            ),
             DataOperation.Mark => answer.Refuse("there is no grant to mark"),
             _ => answer.Refuse("data has no such command"),
         };
@@ -38,28 +42,34 @@ internal sealed partial class KeyedData : IPrimitive
     private static AnswerCode Change(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         int count = r.Int32();
-        if (count < 1) return answer.Refuse("there is nothing to change");
+        if (count < 1)
+            return answer.Refuse("there is nothing to change");
         var changes = r;
         for (int i = 0; i < count && r.Ok; i++)
         {
             var change = DataChange.Read(ref r);
-            if (Validate(change) is { } refusal) return answer.Refuse(refusal);
-            if (change.Condition == DataCondition.Always) continue;
+            if (Validate(change) is { } refusal)
+                return answer.Refuse(refusal);
+            if (change.Condition == DataCondition.Always)
+                continue;
             bool isThere = rows.TryGet(change.Key, out var row);
             bool holds = IsConditionMet(change, isThere, row.Version);
             Mutants.Swap(Mutant.DataCheckPassed, ref holds, holds || change.Action == DataAction.Check);
-            if (holds) continue;
+            if (holds)
+                continue;
             answer.Int32(i);
             answer.Bool(isThere);
             answer.Int64(row.Version);
             answer.Sized(row.Value);
-            while (++i < count && r.Ok) DataChange.Read(ref r);
+            while (++i < count && r.Ok)
+                DataChange.Read(ref r);
             return AnswerCode.No;
         }
         for (int i = 0; i < count && changes.Ok; i++)
         {
             var change = DataChange.Read(ref changes);
-            if (ApplyChange(change, rows, out long number) is { } refusal) return answer.Refuse(refusal);
+            if (ApplyChange(change, rows, out long number) is { } refusal)
+                return answer.Refuse(refusal);
             answer.Int64(number);
         }
         return AnswerCode.Done;
@@ -69,31 +79,41 @@ internal sealed partial class KeyedData : IPrimitive
     {
         int count = r.Int32();
         var change = DataChange.Read(ref r);
-        long limit = r.Int64(), size = BoundedMaps.SizeOf(rows, change.Key, change.Value);
+        long limit = r.Int64(),
+            size = BoundedMaps.SizeOf(rows, change.Key, change.Value);
         if (count != 1 || change is not { Action: DataAction.Set, Condition: DataCondition.Always } || limit < 0)
             return answer.Refuse("A write with a size limit sets one entry without a condition, and its limit is not negative.");
-        if (size > limit) return answer.Refuse($"The entry counts as {size} bytes, but the size limit allows {limit} in its partition.");
-        if ((Validate(change) ?? AdmitKey(change, rows)) is { } refusal) return answer.Refuse(refusal);
-        if (!rows.BoundedMaps.TryMakeSpace(rows, change.Key, change.Value, limit)) return AnswerCode.No;
+        if (size > limit)
+            return answer.Refuse($"The entry counts as {size} bytes, but the size limit allows {limit} in its partition.");
+        if ((Validate(change) ?? AdmitKey(change, rows)) is { } refusal)
+            return answer.Refuse(refusal);
+        if (!rows.BoundedMaps.TryMakeSpace(rows, change.Key, change.Value, limit))
+            return AnswerCode.No;
         Put(change, change.Value, rows);
         return AnswerCode.Done;
     }
 
-    private static bool IsConditionMet(in DataChange change, bool isThere, long version) => change.Condition switch
-    {
-        DataCondition.IsAbsent => !isThere,
-        DataCondition.Exists => isThere,
-        _ => isThere && version == change.Version,
-    };
+    private static bool IsConditionMet(in DataChange change, bool isThere, long version) =>
+        change.Condition switch
+        {
+            DataCondition.IsAbsent => !isThere,
+            DataCondition.Exists => isThere,
+            _ => isThere && version == change.Version,
+        };
 
     private static string? Validate(in DataChange change)
     {
-        if (change.Action is < DataAction.Set or > DataAction.Check) return "the leader's release does not know this change";
-        if (change.Condition > DataCondition.HasVersion) return "the leader's release does not know this condition";
-        if (change.Action == DataAction.RemoveRange && change.Condition != DataCondition.Always) return "a range has no condition";
-        if (change.Action == DataAction.Add && change.Value.Length != sizeof(long)) return "only a number of 8 bytes can be added";
+        if (change.Action is < DataAction.Set or > DataAction.Check)
+            return "the leader's release does not know this change";
+        if (change.Condition > DataCondition.HasVersion)
+            return "the leader's release does not know this condition";
+        if (change.Action == DataAction.RemoveRange && change.Condition != DataCondition.Always)
+            return "a range has no condition";
+        if (change.Action == DataAction.Add && change.Value.Length != sizeof(long))
+            return "only a number of 8 bytes can be added";
         return change.TtlMillis is >= DataChange.KeepTtl and <= MaxTtlMillis
-            ? null : $"a time to live has 1 to {MaxTtlMillis} milliseconds; 0 is for ever";
+            ? null
+            : $"a time to live has 1 to {MaxTtlMillis} milliseconds; 0 is for ever";
     }
 
     /// <summary>Applies one change. Returns the reason for a rejection, or null on success.</summary>
@@ -103,7 +123,8 @@ internal sealed partial class KeyedData : IPrimitive
         switch (change.Action)
         {
             case DataAction.Set:
-                if (AdmitKey(change, rows) is { } other) return other;
+                if (AdmitKey(change, rows) is { } other)
+                    return other;
                 Put(change, change.Value, rows);
                 break;
             case DataAction.Remove:
@@ -116,7 +137,8 @@ internal sealed partial class KeyedData : IPrimitive
                 return (rows.Kind == PrimitiveKind.CounterMap ? AdmitKey(change, rows) : null) ?? Add(change, rows, out number);
             case DataAction.RemoveRange:
                 number = RemoveRange(change, rows);
-                if (number == 0) rows.Families?.ForgetIfEmpty(rows);
+                if (number == 0)
+                    rows.Families?.ForgetIfEmpty(rows);
                 break;
         }
         return null;
@@ -133,25 +155,31 @@ internal sealed partial class KeyedData : IPrimitive
     {
         long owner = change.IsOwned ? rows.Session : 0;
 #if MUTANTS
-        if (Mutants.On(Mutant.DataOwnerKept) && rows.TryGet(change.Key, out var before)) owner = before.Owner;
+        if (Mutants.On(Mutant.DataOwnerKept) && rows.TryGet(change.Key, out var before))
+            owner = before.Owner;
 #endif
         rows.Put(change.Key, value, owner, lifeMillis: TtlOf(change, rows));
     }
 
-    private static long TtlOf(in DataChange change, Rows rows) => change.TtlMillis != DataChange.KeepTtl ? change.TtlMillis
-        : rows.TryGet(change.Key, out var row) ? row.TtlMillis : 0;
+    private static long TtlOf(in DataChange change, Rows rows) =>
+        change.TtlMillis != DataChange.KeepTtl ? change.TtlMillis
+        : rows.TryGet(change.Key, out var row) ? row.TtlMillis
+        : 0;
 
     private static string? Add(in DataChange change, Rows rows, out long number)
     {
         number = 0;
         if (rows.TryGet(change.Key, out var row))
         {
-            if (row.Value.Length != sizeof(long)) return "its value is no number: nothing can be added to it";
+            if (row.Value.Length != sizeof(long))
+                return "its value is no number: nothing can be added to it";
             number = BinaryPrimitives.ReadInt64LittleEndian(row.Value);
         }
         number = Math.Max(number, rows.IdFloor.For(rows));
-        long more = BinaryPrimitives.ReadInt64LittleEndian(change.Value), sum = unchecked(number + more);
-        if (((number ^ sum) & (more ^ sum)) < 0) return $"{number} and {more} come to more than a number of 8 bytes holds";
+        long more = BinaryPrimitives.ReadInt64LittleEndian(change.Value),
+            sum = unchecked(number + more);
+        if (((number ^ sum) & (more ^ sum)) < 0)
+            return $"{number} and {more} come to more than a number of 8 bytes holds";
         number = sum;
         Span<byte> value = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(value, number);
@@ -166,7 +194,8 @@ internal sealed partial class KeyedData : IPrimitive
         bool found = rows.TryGetFrom(change.Key, out var row);
         while (found && IsBefore(row.Key, change.Value) && removed < MaxRemoved && rows.HasBudget)
         {
-            if (row.IsLocked && removed > 0) break; // the next command removes the rest
+            if (row.IsLocked && removed > 0)
+                break; // the next command removes the rest
             rows.Delete(row.Key);
             removed++;
             found = rows.TryGetAfter(row.Key, out row);

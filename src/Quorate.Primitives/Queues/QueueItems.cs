@@ -27,10 +27,14 @@ internal static class QueueItems
         long id = Create(item.Value, rows);
         var head = HeadOf(part, rows);
         head.Items++;
-        if (item.Attempts > 0 || item.RemainingMillis > 0) SetState(part, id, new ItemState { Attempts = item.Attempts }, rows);
-        if (item.Error.Length > 0) SetError(id, item.Error, rows);
-        if (item.RemainingMillis > 0) Delay(part, id, item.RemainingMillis, rows);
-        else MarkReady(ref head, part, id, rows);
+        if (item.Attempts > 0 || item.RemainingMillis > 0)
+            SetState(part, id, new ItemState { Attempts = item.Attempts }, rows);
+        if (item.Error.Length > 0)
+            SetError(id, item.Error, rows);
+        if (item.RemainingMillis > 0)
+            Delay(part, id, item.RemainingMillis, rows);
+        else
+            MarkReady(ref head, part, id, rows);
         SetHead(part, head, rows);
     }
 
@@ -78,7 +82,8 @@ internal static class QueueItems
         QueueKeys.WriteValue(key, id);
         rows.Delete(key);
         QueueKeys.WriteError(key, id);
-        if (rows.Level >= RulesLevel.V4 && rows.TryGet(key, out _)) rows.Delete(key);
+        if (rows.Level >= RulesLevel.V4 && rows.TryGet(key, out _))
+            rows.Delete(key);
     }
 
     /// <summary>Removes up to <paramref name="left"/> items that have a row of this kind.</summary>
@@ -116,7 +121,8 @@ internal static class QueueItems
     public static bool TryFind(long id, long token, Rows rows, out QueuePart part, out ItemState state)
     {
         part = QueuePart.Items;
-        if (!TryGetState(part, id, rows, out state) && !TryGetState(part = QueuePart.DeadLetters, id, rows, out state)) return false;
+        if (!TryGetState(part, id, rows, out state) && !TryGetState(part = QueuePart.DeadLetters, id, rows, out state))
+            return false;
         bool isIts = token > 0 && state.Token == token;
         Mutants.Swap(Mutant.QueueCompletedByAnybody, ref isIts, true);
         return isIts;
@@ -126,7 +132,8 @@ internal static class QueueItems
     public static bool TryFindTaker(long id, long token, Span<byte> key, Rows rows, out Row row)
     {
         row = default;
-        if (!TryFind(id, token, rows, out _, out var state)) return false;
+        if (!TryFind(id, token, rows, out _, out var state))
+            return false;
         QueueKeys.WriteTaker(key, state.Session, state.Number);
         return rows.TryGet(key, out row);
     }
@@ -142,7 +149,8 @@ internal static class QueueItems
 
     public static void SetState(QueuePart part, long id, in ItemState state, Rows rows)
     {
-        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes], value = stackalloc byte[ItemState.Bytes];
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes],
+            value = stackalloc byte[ItemState.Bytes];
         QueueKeys.Write(key, QueueRow.State, part, id);
         state.Write(value);
         rows.SetValue(key, value);
@@ -157,11 +165,15 @@ internal static class QueueItems
 
     public static void SetHead(QueuePart part, in QueueHead head, Rows rows)
     {
-        if (head == HeadOf(part, rows)) return;
-        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes], value = stackalloc byte[QueueHead.Bytes];
+        if (head == HeadOf(part, rows))
+            return;
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes],
+            value = stackalloc byte[QueueHead.Bytes];
         QueueKeys.WriteHead(key, part);
         head.Write(value);
-        if (head.IsEmpty) rows.Delete(key);
-        else rows.SetValue(key, value);
+        if (head.IsEmpty)
+            rows.Delete(key);
+        else
+            rows.SetValue(key, value);
     }
 }

@@ -10,14 +10,17 @@ internal static class QueueListing
 
     public static AnswerCode ReadPage(QueuePart part, long from, Rows rows, ByteWriter answer)
     {
-        if (part == QueuePart.Items) rows.ThrowIfAdding();
-        int start = answer.Length, count = 0;
+        if (part == QueuePart.Items)
+            rows.ThrowIfAdding();
+        int start = answer.Length,
+            count = 0;
         answer.Int32(0);
         long id = FindFrom(part, Math.Max(from, 0), rows);
         for (; id != None && count < MaxItems; id = FindFrom(part, id + 1, rows), count++)
         {
             var item = Describe(part, id, rows);
-            if (count > 0 && answer.Length - start + item.Bytes >= rows.StoreLimits.PageBytes) break;
+            if (count > 0 && answer.Length - start + item.Bytes >= rows.StoreLimits.PageBytes)
+                break;
             item.Write(answer);
         }
         answer.PatchInt32(start, count);
@@ -37,15 +40,25 @@ internal static class QueueListing
 
     public static ListedItem Describe(QueuePart part, long id, Rows rows)
     {
-        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes], taker = stackalloc byte[QueueKeys.TakerBytes];
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes],
+            taker = stackalloc byte[QueueKeys.TakerBytes];
         QueueItems.TryGetState(part, id, rows, out var state);
         QueueKeys.WriteTaker(taker, state.Session, state.Number);
-        var status = QueueItems.Has(QueueRow.Ready, part, id, rows) ? ItemStatus.Ready
-            : rows.TryGet(taker, out _) ? ItemStatus.Taken : ItemStatus.Delayed;
+        var status =
+            QueueItems.Has(QueueRow.Ready, part, id, rows) ? ItemStatus.Ready
+            : rows.TryGet(taker, out _) ? ItemStatus.Taken
+            : ItemStatus.Delayed;
         QueueKeys.WriteValue(key, id);
         rows.TryGet(key, out var value);
         QueueKeys.WriteError(key, id);
         rows.TryGet(key, out var error);
-        return new ListedItem { Id = id, Status = status, Attempts = state.Attempts, Error = error.Value, Value = value.Value };
+        return new ListedItem
+        {
+            Id = id,
+            Status = status,
+            Attempts = state.Attempts,
+            Error = error.Value,
+            Value = value.Value,
+        };
     }
 }

@@ -18,7 +18,8 @@ internal static class QueueOrder
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
         long oldest = QueueItems.TryFind(claim.Id, claim.Token, rows, out _, out _) ? claim.Id : None;
         QueueKeys.Write(key, QueueRow.Ready, QueuePart.Items, head.FirstReady);
-        if (head.Ready > 0 && rows.TryGetFrom(key, out var ready)) oldest = Math.Min(oldest, QueueKeys.NumberOf(ready.Key));
+        if (head.Ready > 0 && rows.TryGetFrom(key, out var ready))
+            oldest = Math.Min(oldest, QueueKeys.NumberOf(ready.Key));
         QueueKeys.Write(key, QueueRow.State, QueuePart.Items, 0);
         bool found = rows.TryGetFrom(key, out var row);
         Mutants.Swap(Mutant.QueueSkipsClaimedItem, ref found, false);
@@ -26,7 +27,8 @@ internal static class QueueOrder
         {
             // A delayed item has no session. That also covers the time in which the end of its delay is on the due list.
             long id = QueueKeys.NumberOf(row.Key);
-            if (ItemState.Read(row.Value).Session != 0 && !QueueItems.Has(QueueRow.Delayed, QueuePart.Items, id, rows)) return id;
+            if (ItemState.Read(row.Value).Session != 0 && !QueueItems.Has(QueueRow.Delayed, QueuePart.Items, id, rows))
+                return id;
             found = rows.TryGetAfter(row.Key, out row);
         }
         return oldest;

@@ -14,13 +14,15 @@ internal record struct QueueHead
     /// <summary>
     /// The number of uncompleted items, and of those available now. In the part for waiting producers: 0, and the queue's capacity.
     /// </summary>
-    public long Items, Ready;
+    public long Items,
+        Ready;
 
     /// <summary>The number of waiting consumers.</summary>
     public long Waiting;
 
     /// <summary>Lower bounds for the id of an available item, and for the arrival version of a waiting consumer.</summary>
-    public long FirstReady, FirstWaiting;
+    public long FirstReady,
+        FirstWaiting;
 
     public readonly bool IsEmpty => Items == 0 && Waiting == 0;
 
@@ -29,7 +31,11 @@ internal record struct QueueHead
         var r = new ByteReader(value);
         return new QueueHead
         {
-            Items = r.Int64(), Ready = r.Int64(), Waiting = r.Int64(), FirstReady = r.Int64(), FirstWaiting = r.Int64(),
+            Items = r.Int64(),
+            Ready = r.Int64(),
+            Waiting = r.Int64(),
+            FirstReady = r.Int64(),
+            FirstWaiting = r.Int64(),
         };
     }
 
@@ -94,7 +100,10 @@ internal enum QueueRow : byte
 /// <summary>Encodes the keys within a queue. Numbers are big-endian, so keys sort in numeric order.</summary>
 internal static class QueueKeys
 {
-    public const int HeadBytes = 2, ValueBytes = 1 + 8, NumberedBytes = 2 + 8, TakerBytes = 1 + 8 + 8;
+    public const int HeadBytes = 2,
+        ValueBytes = 1 + 8,
+        NumberedBytes = 2 + 8,
+        TakerBytes = 1 + 8 + 8;
 
     public static void WriteHead(Span<byte> into, QueuePart part) => (into[0], into[1]) = ((byte)QueueRow.Head, (byte)part);
 

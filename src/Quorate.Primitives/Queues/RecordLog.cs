@@ -20,10 +20,12 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if ((RecordOperation)operation != RecordOperation.Append) return data.Command(operation, ref arguments, rows, answer);
+        if ((RecordOperation)operation != RecordOperation.Append)
+            return data.Command(operation, ref arguments, rows, answer);
         var mark = FenceMark.Read(ref arguments);
         var value = arguments.Sized();
-        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
+        if (rows.IsFenced(mark))
+            return AnswerCode.Fenced;
         answer.Int64(keepsAll ? Append(value, rows) : Publish(value, rows));
         return AnswerCode.Done;
     }
@@ -34,7 +36,8 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
     private long Append(ReadOnlySpan<byte> value, Rows rows)
     {
         long position = NextPosition(LastPositionKey, rows);
-        Span<byte> key = stackalloc byte[1 + NumberBytes], number = stackalloc byte[NumberBytes];
+        Span<byte> key = stackalloc byte[1 + NumberBytes],
+            number = stackalloc byte[NumberBytes];
         key[0] = 1;
         BinaryPrimitives.WriteInt64BigEndian(key[1..], position);
         BinaryPrimitives.WriteInt64LittleEndian(number, position);

@@ -15,19 +15,32 @@ internal sealed partial class WorkQueue
     {
         int capacity = r.Int32();
         var value = r.Sized();
-        if (capacity < 1) return answer.Refuse("a queue has room for 1 item at least");
+        if (capacity < 1)
+            return answer.Refuse("a queue has room for 1 item at least");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, rows.Number);
         var producers = HeadOf(QueuePart.Room, rows);
         bool fits = producers.Waiting == 0;
         Mutants.Swap(Mutant.QueueAdderPassesWhoWaits, ref fits, true);
         fits = fits && HeadOf(QueuePart.Items, rows).Items < capacity;
-        if (fits) AddItem(QueuePart.Items, 0, value, rows);
+        if (fits)
+            AddItem(QueuePart.Items, 0, value, rows);
         else
         {
             producers.Ready = capacity;
             var terms = new TakeTerms(QueuePart.Room, 0, 1, 0);
-            Wait(ref producers, key, new TakenItem { HasValue = true, Value = value, Terms = terms }, fence, rows);
+            Wait(
+                ref producers,
+                key,
+                new TakenItem
+                {
+                    HasValue = true,
+                    Value = value,
+                    Terms = terms,
+                },
+                fence,
+                rows
+            );
             SetHead(QueuePart.Room, producers, rows);
             AdmitProducer(rows); // the capacity may have grown
         }
@@ -40,9 +53,11 @@ internal sealed partial class WorkQueue
     private void AdmitProducer(Rows rows)
     {
         var producers = HeadOf(QueuePart.Room, rows);
-        if (producers.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= producers.Ready) return;
+        if (producers.Waiting == 0 || HeadOf(QueuePart.Items, rows).Items >= producers.Ready)
+            return;
         var turn = TakeFirst(ref producers, QueuePart.Room, rows, out var key, out var row);
-        if (turn == WaiterTurn.SessionEnded) return;
+        if (turn == WaiterTurn.SessionEnded)
+            return;
         SetHead(QueuePart.Room, producers, rows);
         if (turn == WaiterTurn.Served)
         {
@@ -51,7 +66,8 @@ internal sealed partial class WorkQueue
             rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
             AddItem(QueuePart.Items, 0, waited.Value, rows);
         }
-        if (producers.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < producers.Ready) Continue(QueuePart.Room, rows);
+        if (producers.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < producers.Ready)
+            Continue(QueuePart.Room, rows);
     }
 
     /// <summary>Ends the waits of up to <paramref name="left"/> producers as if their items had been added and then removed.</summary>
@@ -62,8 +78,10 @@ internal sealed partial class WorkQueue
         for (; left > 0 && producers.Waiting > 0 && rows.HasBudget; left--)
         {
             var turn = TakeFirst(ref producers, QueuePart.Room, rows, out var key, out var row);
-            if (turn == WaiterTurn.SessionEnded) break;
-            if (turn == WaiterTurn.Served) rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
+            if (turn == WaiterTurn.SessionEnded)
+                break;
+            if (turn == WaiterTurn.Served)
+                rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
         }
         SetHead(QueuePart.Room, producers, rows);
         AdmitProducerLater(rows);
@@ -72,7 +90,8 @@ internal sealed partial class WorkQueue
     /// <summary>Admits a producer in a separate log entry, because a large item may not fit into what remains of this one.</summary>
     private static void AdmitProducerLater(Rows rows)
     {
-        if (HeadOf(QueuePart.Room, rows).Waiting > 0) Continue(QueuePart.Room, rows);
+        if (HeadOf(QueuePart.Room, rows).Waiting > 0)
+            Continue(QueuePart.Room, rows);
     }
 
     private static void Continue(QueuePart part, Rows rows)
@@ -88,17 +107,20 @@ internal sealed partial class WorkQueue
         QueueKeys.Write(_positionKey, QueueRow.Position, part, head.FirstWaiting);
         key = default;
         row = default;
-        if (!rows.TryGetFrom(_positionKey, out var place)) return WaiterTurn.SessionEnded;
+        if (!rows.TryGetFrom(_positionKey, out var place))
+            return WaiterTurn.SessionEnded;
         head.FirstWaiting = QueueKeys.NumberOf(place.Key);
         key = place.Value[..QueueKeys.TakerBytes];
-        if (!rows.TryGet(key, out row)) return WaiterTurn.SessionEnded;
+        if (!rows.TryGet(key, out row))
+            return WaiterTurn.SessionEnded;
         head.Waiting--;
         head.FirstWaiting++;
         var fence = new ByteReader(place.Value[QueueKeys.TakerBytes..]);
         bool passes = fence.AtEnd || rows.StillPasses(FenceMark.Read(ref fence));
         Mutants.Swap(Mutant.QueueWaiterUnfenced, ref passes, true);
         rows.Delete(place.Key);
-        if (passes && rows.Sessions?.IsRevoked(row.Owner) != true) return WaiterTurn.Served;
+        if (passes && rows.Sessions?.IsRevoked(row.Owner) != true)
+            return WaiterTurn.Served;
         rows.Delete(key);
         return WaiterTurn.Fenced;
     }

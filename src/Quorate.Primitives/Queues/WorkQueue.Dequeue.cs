@@ -11,14 +11,18 @@ internal sealed partial class WorkQueue
 
     private AnswerCode Dequeue(long number, long token, Rows rows, ByteWriter answer)
     {
-        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes], key = stackalloc byte[QueueKeys.ValueBytes];
+        Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes],
+            key = stackalloc byte[QueueKeys.ValueBytes];
         QueueKeys.WriteTaker(taker, rows.Session, number);
-        if (token == 0 || !rows.TryGet(taker, out var row)) return AnswerCode.No;
+        if (token == 0 || !rows.TryGet(taker, out var row))
+            return AnswerCode.No;
         var claim = Decode(row.Value);
-        if (claim.Token != token || claim.Terms.Part != QueuePart.Items) return AnswerCode.No;
+        if (claim.Token != token || claim.Terms.Part != QueuePart.Items)
+            return AnswerCode.No;
         var head = HeadOf(QueuePart.Items, rows);
         long id = QueueOrder.FindOldest(head, claim, rows);
-        if (id == QueueOrder.None) return AnswerCode.No;
+        if (id == QueueOrder.None)
+            return AnswerCode.No;
         Detach(ref head, QueuePart.Items, id, rows);
         SetHead(QueuePart.Items, head, rows);
         if (id == claim.Id)
@@ -30,12 +34,21 @@ internal sealed partial class WorkQueue
         }
         answer.Int64(id);
         QueueKeys.WriteValue(key, id);
-        if (rows.TryGet(key, out var value) && value.Value.Length <= MaxAnsweredBytes) answer.Sized(value.Value);
+        if (rows.TryGet(key, out var value) && value.Value.Length <= MaxAnsweredBytes)
+            answer.Sized(value.Value);
         Requeue(claim, hasFailed: false, rows);
 
         // A Complete or Retry with the old token would delete the taker's row, which now refers to another item.
-        if (TryFind(claim.Id, token, rows, out var part, out var state)) SetState(part, claim.Id, state with { Token = 0 }, rows);
-        Encode(new TakenItem { Token = token, Id = id, Terms = claim.Terms with { Part = QueuePart.Dequeued } });
+        if (TryFind(claim.Id, token, rows, out var part, out var state))
+            SetState(part, claim.Id, state with { Token = 0 }, rows);
+        Encode(
+            new TakenItem
+            {
+                Token = token,
+                Id = id,
+                Terms = claim.Terms with { Part = QueuePart.Dequeued },
+            }
+        );
         rows.Put(taker, _taken.Written, rows.Session, tellsEnd: true);
         AdmitProducerLater(rows);
         return AnswerCode.Done;
@@ -44,7 +57,9 @@ internal sealed partial class WorkQueue
     /// <summary>Deletes the value of a dequeued item, or restores the item because its consumer could not read it.</summary>
     private void EndDequeue(long id, bool restores, Rows rows)
     {
-        if (restores) Attach(QueuePart.Items, id, default, QueueLimits.UnreadableDelayMillis, rows);
-        else DeleteDetached(id, rows);
+        if (restores)
+            Attach(QueuePart.Items, id, default, QueueLimits.UnreadableDelayMillis, rows);
+        else
+            DeleteDetached(id, rows);
     }
 }

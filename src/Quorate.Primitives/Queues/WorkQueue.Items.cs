@@ -20,22 +20,27 @@ internal sealed partial class WorkQueue
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
-        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark))
+            return PrimitiveAnswers.Fenced(ref arguments);
         switch ((QueueOperation)operation)
         {
             case QueueOperation.Count:
                 var part = (QueuePart)arguments.Byte();
-                if (part == QueuePart.Items) rows.ThrowIfAdding();
+                if (part == QueuePart.Items)
+                    rows.ThrowIfAdding();
                 answer.Int64(HeadOf(part, rows).Items);
                 return AnswerCode.Done;
             case QueueOperation.Get:
                 Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
                 QueueKeys.WriteValue(key, arguments.Int64());
-                if (!rows.TryGet(key, out var row)) return AnswerCode.No;
+                if (!rows.TryGet(key, out var row))
+                    return AnswerCode.No;
                 answer.Sized(row.Value);
                 return AnswerCode.Done;
-            case QueueOperation.List: return QueueListing.ReadPage((QueuePart)arguments.Byte(), arguments.Int64(), rows, answer);
-            default: return answer.Refuse("a work queue has no such read");
+            case QueueOperation.List:
+                return QueueListing.ReadPage((QueuePart)arguments.Byte(), arguments.Int64(), rows, answer);
+            default:
+                return answer.Refuse("a work queue has no such read");
         }
     }
 
@@ -76,8 +81,10 @@ internal sealed partial class WorkQueue
                 return;
             }
             var turn = TakeFirst(ref head, part, rows, out var key, out var taker);
-            if (turn == WaiterTurn.SessionEnded) return;
-            if (turn == WaiterTurn.Served) AssignItem(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
+            if (turn == WaiterTurn.SessionEnded)
+                return;
+            if (turn == WaiterTurn.Served)
+                AssignItem(ref head, key, taker.Owner, Decode(taker.Value).Terms, rows);
         }
     }
 
@@ -98,11 +105,17 @@ internal sealed partial class WorkQueue
         QueueKeys.WriteValue(key, id);
         rows.TryGet(key[..QueueKeys.ValueBytes], out var value);
         bool isSmall = value.Value.Length <= MaxInlineValueBytes;
-        Encode(new TakenItem
-        {
-            Token = state.Token, Id = id, Attempt = state.Attempts, HasValue = isSmall, Value = isSmall ? value.Value : default,
-            Terms = terms,
-        });
+        Encode(
+            new TakenItem
+            {
+                Token = state.Token,
+                Id = id,
+                Attempt = state.Attempts,
+                HasValue = isSmall,
+                Value = isSmall ? value.Value : default,
+                Terms = terms,
+            }
+        );
         rows.Put(taker, _taken.Written, session, tellsEnd: true, lifeMillis: terms.TtlMillis);
     }
 
@@ -112,17 +125,22 @@ internal sealed partial class WorkQueue
     private void Requeue(scoped in TakenItem taken, bool hasFailed, Rows rows, long delayMillis = -1)
     {
         var part = taken.Terms.Part;
-        if (!TryGetState(part, taken.Id, rows, out var state) || state.Token != taken.Token) return; // it was completed, or removed
+        if (!TryGetState(part, taken.Id, rows, out var state) || state.Token != taken.Token)
+            return; // it was completed, or removed
         Mutants.Swap(Mutant.QueueGivingUpCounts, ref hasFailed, true);
         if (hasFailed && part == QueuePart.Items && state.Attempts >= taken.Terms.MaxAttempts)
         {
             Move(taken, QueuePart.DeadLetters, state.Attempts, 0, rows);
             return;
         }
-        if (!hasFailed) SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
-        if (!hasFailed) delayMillis = 0;
-        else if (delayMillis < 0) delayMillis = BackoffBefore(state.Attempts + 1, taken.Terms.RetryMillis);
-        if (delayMillis > 0 && QueueOrder.IsKept(rows)) SetState(part, taken.Id, state with { Session = 0 }, rows);
+        if (!hasFailed)
+            SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
+        if (!hasFailed)
+            delayMillis = 0;
+        else if (delayMillis < 0)
+            delayMillis = BackoffBefore(state.Attempts + 1, taken.Terms.RetryMillis);
+        if (delayMillis > 0 && QueueOrder.IsKept(rows))
+            SetState(part, taken.Id, state with { Session = 0 }, rows);
         var head = HeadOf(part, rows);
         MakeAvailable(ref head, part, taken.Id, delayMillis, rows);
         SetHead(part, head, rows);
@@ -140,7 +158,8 @@ internal sealed partial class WorkQueue
     private void Move(scoped in TakenItem taken, QueuePart to, int attempts, long delayMillis, Rows rows)
     {
         var from = taken.Terms.Part;
-        if (!TryGetState(from, taken.Id, rows, out var state) || state.Token != taken.Token) return;
+        if (!TryGetState(from, taken.Id, rows, out var state) || state.Token != taken.Token)
+            return;
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
         QueueKeys.Write(key, QueueRow.State, from, taken.Id);
         rows.Delete(key);
@@ -163,7 +182,8 @@ internal sealed partial class WorkQueue
 
     private void EndDelay(QueuePart part, long id, Rows rows)
     {
-        if (!TryGetState(part, id, rows, out _)) return; // it was completed or removed meanwhile
+        if (!TryGetState(part, id, rows, out _))
+            return; // it was completed or removed meanwhile
         var head = HeadOf(part, rows);
         MakeAvailable(ref head, part, id, 0, rows);
         SetHead(part, head, rows);

@@ -25,11 +25,13 @@ internal sealed partial class WorkQueue : IPrimitive
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         // Canceling a wait or returning an item is never fenced.
-        if ((QueueOperation)operation == QueueOperation.Leave) return Leave(arguments.Int64(), arguments.Bool(), rows, answer);
+        if ((QueueOperation)operation == QueueOperation.Leave)
+            return Leave(arguments.Int64(), arguments.Bool(), rows, answer);
         var mark = FenceMark.Read(ref arguments);
         if ((QueueOperation)operation == QueueOperation.Mark && mark.Kind != default)
             return rows.TryMark(mark) ? AnswerCode.Done : PrimitiveAnswers.Fenced(ref arguments);
-        if (rows.IsFenced(mark)) return PrimitiveAnswers.Fenced(ref arguments);
+        if (rows.IsFenced(mark))
+            return PrimitiveAnswers.Fenced(ref arguments);
         return (QueueOperation)operation switch
         {
             QueueOperation.Take => Take(TakeTerms.Read(ref arguments), mark, rows, answer),
@@ -53,10 +55,18 @@ internal sealed partial class WorkQueue : IPrimitive
     {
         switch ((QueueRow)row.Key[0])
         {
-            case QueueRow.Taker: EndTaker(row, rows); break;
-            case QueueRow.Delayed: EndDelay(QueueKeys.PartOf(row.Key), QueueKeys.NumberOf(row.Key), rows); break;
-            case QueueRow.Head when QueueKeys.PartOf(row.Key) == QueuePart.Room: AdmitProducer(rows); break;
-            case QueueRow.Head: AssignItems(QueueKeys.PartOf(row.Key), rows); break;
+            case QueueRow.Taker:
+                EndTaker(row, rows);
+                break;
+            case QueueRow.Delayed:
+                EndDelay(QueueKeys.PartOf(row.Key), QueueKeys.NumberOf(row.Key), rows);
+                break;
+            case QueueRow.Head when QueueKeys.PartOf(row.Key) == QueuePart.Room:
+                AdmitProducer(rows);
+                break;
+            case QueueRow.Head:
+                AssignItems(QueueKeys.PartOf(row.Key), rows);
+                break;
         }
     }
 
@@ -65,8 +75,10 @@ internal sealed partial class WorkQueue : IPrimitive
         var part = (QueuePart)r.Byte();
         long delay = r.Int64();
         var value = r.Sized();
-        if (part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
-        if (delay is < 0 or > MaxMillis) return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
+        if (part > QueuePart.DeadLetters)
+            return answer.Refuse(UnknownPart);
+        if (delay is < 0 or > MaxMillis)
+            return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
         answer.Int64(AddItem(part, delay, value, rows));
         return AnswerCode.Done;
     }
@@ -75,10 +87,12 @@ internal sealed partial class WorkQueue : IPrimitive
     private AnswerCode AddMany(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         int count = r.Count(sizeof(int));
-        if (count > QueueLimits.MaxAdded) return answer.Refuse($"At most {QueueLimits.MaxAdded} items can be added at once.");
+        if (count > QueueLimits.MaxAdded)
+            return answer.Refuse($"At most {QueueLimits.MaxAdded} items can be added at once.");
         var head = HeadOf(QueuePart.Items, rows);
         head.Items += count;
-        for (int i = 0; i < count; i++) MarkReady(ref head, QueuePart.Items, Create(r.Sized(), rows), rows);
+        for (int i = 0; i < count; i++)
+            MarkReady(ref head, QueuePart.Items, Create(r.Sized(), rows), rows);
         AssignItems(ref head, QueuePart.Items, rows);
         SetHead(QueuePart.Items, head, rows);
         return AnswerCode.Done;
@@ -90,7 +104,8 @@ internal sealed partial class WorkQueue : IPrimitive
         long id = Create(value, rows);
         var head = HeadOf(part, rows);
         head.Items++;
-        if (delayMillis > 0) SetState(part, id, default, rows);
+        if (delayMillis > 0)
+            SetState(part, id, default, rows);
         MakeAvailable(ref head, part, id, delayMillis, rows);
         SetHead(part, head, rows);
         return id;
@@ -98,7 +113,8 @@ internal sealed partial class WorkQueue : IPrimitive
 
     private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
     {
-        if (terms.Part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
+        if (terms.Part > QueuePart.DeadLetters)
+            return answer.Refuse(UnknownPart);
         if (terms.MaxAttempts < 1 || terms.TtlMillis is < 0 or > MaxMillis || terms.RetryMillis is < 0 or > MaxMillis)
             return answer.Refuse($"attempts are counted from 1, and times have 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
@@ -107,12 +123,15 @@ internal sealed partial class WorkQueue : IPrimitive
         bool isNext = head.Waiting == 0; // otherwise, earlier consumers go first
         Mutants.Swap(Mutant.QueueTakerPassesWhoWaits, ref isNext, true);
         bool isGiven = isNext && head.Ready > 0;
-        if (isGiven) AssignItem(ref head, key, rows.Session, terms, rows);
-        else Wait(ref head, key, new TakenItem { Terms = terms }, fence, rows);
+        if (isGiven)
+            AssignItem(ref head, key, rows.Session, terms, rows);
+        else
+            Wait(ref head, key, new TakenItem { Terms = terms }, fence, rows);
         SetHead(terms.Part, head, rows);
         answer.Int64(isGiven ? rows.Version : 0);
         answer.Sized(key);
-        if (isGiven) answer.Bytes(_taken.Written[sizeof(long)..]);
+        if (isGiven)
+            answer.Bytes(_taken.Written[sizeof(long)..]);
         return AnswerCode.Done;
     }
 
@@ -120,12 +139,14 @@ internal sealed partial class WorkQueue : IPrimitive
     {
         Span<byte> place = stackalloc byte[QueueKeys.NumberedBytes];
         QueueKeys.Write(place, QueueRow.Position, waits.Terms.Part, rows.Version);
-        if (head.Waiting++ == 0) head.FirstWaiting = rows.Version;
+        if (head.Waiting++ == 0)
+            head.FirstWaiting = rows.Version;
         Encode(waits);
         rows.Put(key, _taken.Written, rows.Session, tellsEnd: true);
         _taken.Clear();
         _taken.Bytes(key);
-        if (fence.Kind != default && rows.Level >= RulesLevel.V2) fence.Write(_taken);
+        if (fence.Kind != default && rows.Level >= RulesLevel.V2)
+            fence.Write(_taken);
         rows.Put(place, _taken.Written);
     }
 
@@ -133,13 +154,18 @@ internal sealed partial class WorkQueue : IPrimitive
     {
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, rows.Session, number);
-        if (!rows.TryGet(key, out var row)) return AnswerCode.NotHeld;
+        if (!rows.TryGet(key, out var row))
+            return AnswerCode.NotHeld;
         rows.Delete(key);
         var taken = Decode(row.Value);
-        if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2) answer.Bool(taken.Token != 0);
-        if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
-        else if (taken.Terms.Part == QueuePart.Dequeued) EndDequeue(taken.Id, restores: hasFailed, rows);
-        else Requeue(taken, hasFailed, rows);
+        if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2)
+            answer.Bool(taken.Token != 0);
+        if (taken.Token == 0)
+            StopWaiting(taken.Terms.Part, row.Created, rows);
+        else if (taken.Terms.Part == QueuePart.Dequeued)
+            EndDequeue(taken.Id, restores: hasFailed, rows);
+        else
+            Requeue(taken, hasFailed, rows);
         return AnswerCode.Done;
     }
 
@@ -148,9 +174,12 @@ internal sealed partial class WorkQueue : IPrimitive
         var taken = Decode(row.Value);
         if (taken.Terms.Part == QueuePart.Items && rows.Level >= RulesLevel.V4 && TryFind(taken.Id, taken.Token, rows, out _, out _))
             SetError(taken.Id, "The worker's session ended, or it held the item for longer than MaxDuration."u8, rows);
-        if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
-        else if (taken.Terms.Part == QueuePart.Dequeued) EndDequeue(taken.Id, restores: false, rows);
-        else Requeue(taken, hasFailed: true, rows);
+        if (taken.Token == 0)
+            StopWaiting(taken.Terms.Part, row.Created, rows);
+        else if (taken.Terms.Part == QueuePart.Dequeued)
+            EndDequeue(taken.Id, restores: false, rows);
+        else
+            Requeue(taken, hasFailed: true, rows);
     }
 
     private void StopWaiting(QueuePart part, long came, Rows rows)
@@ -160,9 +189,11 @@ internal sealed partial class WorkQueue : IPrimitive
         rows.Delete(place);
         var head = HeadOf(part, rows);
         head.Waiting--;
-        if (part != QueuePart.Room) AssignItems(ref head, part, rows);
+        if (part != QueuePart.Room)
+            AssignItems(ref head, part, rows);
         SetHead(part, head, rows);
-        if (part == QueuePart.Room) AdmitProducer(rows);
+        if (part == QueuePart.Room)
+            AdmitProducer(rows);
     }
 
     /// <summary>
@@ -171,7 +202,8 @@ internal sealed partial class WorkQueue : IPrimitive
     /// </summary>
     private AnswerCode Complete(long id, long token, Rows rows)
     {
-        if (!TryFind(id, token, rows, out var part, out var state)) return AnswerCode.No;
+        if (!TryFind(id, token, rows, out var part, out var state))
+            return AnswerCode.No;
         Span<byte> taker = stackalloc byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(taker, state.Session, state.Number);
         rows.Delete(taker);
@@ -184,30 +216,40 @@ internal sealed partial class WorkQueue : IPrimitive
 
     private AnswerCode Retry(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        long id = r.Int64(), token = r.Int64(), delay = r.Int64();
-        if (delay is < 0 or > MaxMillis) return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
+        long id = r.Int64(),
+            token = r.Int64(),
+            delay = r.Int64();
+        if (delay is < 0 or > MaxMillis)
+            return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
-        if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
+        if (!TryFindTaker(id, token, key, rows, out var row))
+            return AnswerCode.No;
         rows.Delete(key);
         var taken = Decode(row.Value);
-        if (taken.Terms.Part == QueuePart.DeadLetters) Move(taken, QueuePart.Items, attempts: 0, delay, rows);
-        else Requeue(taken, hasFailed: true, rows, delay);
+        if (taken.Terms.Part == QueuePart.DeadLetters)
+            Move(taken, QueuePart.Items, attempts: 0, delay, rows);
+        else
+            Requeue(taken, hasFailed: true, rows, delay);
         return AnswerCode.Done;
     }
 
     private static AnswerCode Report(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        long id = r.Int64(), token = r.Int64();
+        long id = r.Int64(),
+            token = r.Int64();
         var error = r.Sized();
-        if (error.Length > QueueLimits.MaxErrorBytes) return answer.Refuse($"An error may have at most {QueueLimits.MaxErrorBytes} bytes.");
-        if (!TryFind(id, token, rows, out _, out _)) return AnswerCode.No;
+        if (error.Length > QueueLimits.MaxErrorBytes)
+            return answer.Refuse($"An error may have at most {QueueLimits.MaxErrorBytes} bytes.");
+        if (!TryFind(id, token, rows, out _, out _))
+            return AnswerCode.No;
         SetError(id, error, rows);
         return AnswerCode.Done;
     }
 
     private AnswerCode RemoveById(QueuePart part, long id, Rows rows)
     {
-        if (!Has(QueueRow.Ready, part, id, rows) && !Has(QueueRow.State, part, id, rows)) return AnswerCode.No;
+        if (!Has(QueueRow.Ready, part, id, rows) && !Has(QueueRow.State, part, id, rows))
+            return AnswerCode.No;
         var head = HeadOf(part, rows);
         Remove(ref head, part, id, rows);
         SetHead(part, head, rows);
@@ -222,7 +264,8 @@ internal sealed partial class WorkQueue : IPrimitive
     private AnswerCode RequeueDeadLetter(long id, Rows rows)
     {
         const QueuePart Dead = QueuePart.DeadLetters;
-        if (!Has(QueueRow.Ready, Dead, id, rows) && !Has(QueueRow.Delayed, Dead, id, rows)) return AnswerCode.No;
+        if (!Has(QueueRow.Ready, Dead, id, rows) && !Has(QueueRow.Delayed, Dead, id, rows))
+            return AnswerCode.No;
         TryGetState(Dead, id, rows, out var state);
         var head = HeadOf(Dead, rows);
         Detach(ref head, Dead, id, rows);
@@ -234,7 +277,8 @@ internal sealed partial class WorkQueue : IPrimitive
     private static AnswerCode Extend(long id, long token, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.TakerBytes];
-        if (!TryFindTaker(id, token, key, rows, out var row)) return AnswerCode.No;
+        if (!TryFindTaker(id, token, key, rows, out var row))
+            return AnswerCode.No;
         rows.SetTtl(key, row.TtlMillis);
         return AnswerCode.Done;
     }
@@ -242,14 +286,17 @@ internal sealed partial class WorkQueue : IPrimitive
     /// <summary>Removes items. Every item has a Ready row or a State row; a delayed item has a state from the start.</summary>
     private AnswerCode Clear(QueuePart part, Rows rows, ByteWriter answer)
     {
-        if (part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
+        if (part > QueuePart.DeadLetters)
+            return answer.Refuse(UnknownPart);
         var head = HeadOf(part, rows);
         int left = MaxCleared;
         RemoveAll(ref head, QueueRow.Ready, part, ref left, rows);
         RemoveAll(ref head, QueueRow.State, part, ref left, rows);
         SetHead(part, head, rows);
-        if (part == QueuePart.Items && QueueOrder.IsKept(rows)) ClearProducers(ref left, rows);
-        else if (left < MaxCleared) AdmitProducer(rows);
+        if (part == QueuePart.Items && QueueOrder.IsKept(rows))
+            ClearProducers(ref left, rows);
+        else if (left < MaxCleared)
+            AdmitProducer(rows);
         answer.Int64(MaxCleared - left);
         return AnswerCode.Done;
     }

@@ -16,7 +16,10 @@ internal sealed class RegisterTable
     private readonly PayloadChunks _chunks = new();
     private readonly ByteWriter _early = new(256);
     private Row[] _rows = new Row[64];
-    private int _used, _live, _next, _end;
+    private int _used,
+        _live,
+        _next,
+        _end;
     private uint _snapshot;
     private bool _frozen;
 
@@ -54,11 +57,13 @@ internal sealed class RegisterTable
         string key = KeyOf(record, out bool erased)
             ?? throw new InvariantException("RecordReadable", $"{record.Length} bytes are not a register record");
         ref int at = ref CollectionsMarshal.GetValueRefOrAddDefault(_index, key, out bool known);
-        if (!known) at = AddRow();
+        if (!known)
+            at = AddRow();
         ref var row = ref _rows[at];
         KeepForSnapshot(at, ref row);
         Forget(ref row);
-        if (erased) return;
+        if (erased)
+            return;
         row.Record = _chunks.Copy(record);
         row.Live = true;
         _live++;
@@ -71,7 +76,8 @@ internal sealed class RegisterTable
     {
         var records = new List<Payload>(_live);
         for (int i = 0; i < _used; i++)
-            if (_rows[i].Live) records.Add(_rows[i].Record);
+            if (_rows[i].Live)
+                records.Add(_rows[i].Record);
         return records;
     }
 
@@ -96,9 +102,11 @@ internal sealed class RegisterTable
         for (; _next < _end && into.Length - begin < bytes; _next++)
         {
             ref var row = ref _rows[_next];
-            if (row.Live && row.Seen != _snapshot) into.Sized(row.Record.Span);
+            if (row.Live && row.Seen != _snapshot)
+                into.Sized(row.Record.Span);
         }
-        if (_next < _end) return false;
+        if (_next < _end)
+            return false;
         _frozen = false;
         return true;
     }
@@ -126,7 +134,8 @@ internal sealed class RegisterTable
         while (r.Ok && r.Remaining > 0)
         {
             var record = r.Sized();
-            if (!r.Ok || KeyOf(record, out _) is null) return false;
+            if (!r.Ok || KeyOf(record, out _) is null)
+                return false;
             Put(record);
         }
         return r.Ok;
@@ -135,14 +144,17 @@ internal sealed class RegisterTable
     // A row that is about to change is written before its change.
     private void KeepForSnapshot(int at, ref Row row)
     {
-        if (!_frozen || at >= _end || at < _next || row.Seen == _snapshot) return;
+        if (!_frozen || at >= _end || at < _next || row.Seen == _snapshot)
+            return;
         row.Seen = _snapshot;
-        if (row.Live) _early.Sized(row.Record.Span);
+        if (row.Live)
+            _early.Sized(row.Record.Span);
     }
 
     private void Forget(ref Row row)
     {
-        if (!row.Live) return;
+        if (!row.Live)
+            return;
         row.Live = false;
         _live--;
         Bytes -= row.Record.Length;
@@ -152,7 +164,8 @@ internal sealed class RegisterTable
 
     private int AddRow()
     {
-        if (_used == _rows.Length) Array.Resize(ref _rows, _used * 2);
+        if (_used == _rows.Length)
+            Array.Resize(ref _rows, _used * 2);
         return _used++;
     }
 

@@ -47,13 +47,16 @@ internal sealed class AnswerIndex
 
     private SessionAnswers Select(long session)
     {
-        if (_current is not null && session == _currentSession) return _current;
+        if (_current is not null && session == _currentSession)
+            return _current;
         if (_current is { All.IsEmpty: true })
         {
             _sessions.Remove(_currentSession);
-            if (_sessions.EnsureCapacity(0) > 8 * _sessions.Count + SmallCapacity) _sessions.TrimExcess();
+            if (_sessions.EnsureCapacity(0) > 8 * _sessions.Count + SmallCapacity)
+                _sessions.TrimExcess();
         }
-        else _current?.Trim();
+        else
+            _current?.Trim();
         _currentSession = session;
         return _current = CollectionsMarshal.GetValueRefOrAddDefault(_sessions, session, out _) ??= new SessionAnswers();
     }
@@ -61,14 +64,19 @@ internal sealed class AnswerIndex
     /// <summary>Counts the responses with a lower number. Numbers compare as they do in keys, without a sign.</summary>
     private static int CountBefore(ReadOnlySpan<KeptAnswer> all, long number)
     {
-        if (all.IsEmpty || (ulong)all[0].Number >= (ulong)number) return 0;
-        if ((ulong)all[^1].Number < (ulong)number) return all.Length;
-        int low = 1, high = all.Length - 1;
+        if (all.IsEmpty || (ulong)all[0].Number >= (ulong)number)
+            return 0;
+        if ((ulong)all[^1].Number < (ulong)number)
+            return all.Length;
+        int low = 1,
+            high = all.Length - 1;
         while (low < high)
         {
             int middle = low + high >> 1;
-            if ((ulong)all[middle].Number < (ulong)number) low = middle + 1;
-            else high = middle;
+            if ((ulong)all[middle].Number < (ulong)number)
+                low = middle + 1;
+            else
+                high = middle;
         }
         return low;
     }
@@ -77,15 +85,18 @@ internal sealed class AnswerIndex
     private sealed class SessionAnswers
     {
         private KeptAnswer[] _items = [];
-        private int _first, _count;
+        private int _first,
+            _count;
 
         public Span<KeptAnswer> All => _items.AsSpan(_first, _count);
 
         public void Add(KeptAnswer answer)
         {
-            if (_first + _count == _items.Length) MoveToStart();
+            if (_first + _count == _items.Length)
+                MoveToStart();
             int at = CountBefore(All, answer.Number);
-            if (at < _count) All[at..].CopyTo(_items.AsSpan(_first + at + 1));
+            if (at < _count)
+                All[at..].CopyTo(_items.AsSpan(_first + at + 1));
             _items[_first + at] = answer;
             _count++;
         }
@@ -94,15 +105,18 @@ internal sealed class AnswerIndex
         {
             var all = All;
             int at = CountBefore(all, answer.Number);
-            while (all[at].Row != answer.Row) at++;
-            if (at > 0) all[..at].CopyTo(all[1..]);
+            while (all[at].Row != answer.Row)
+                at++;
+            if (at > 0)
+                all[..at].CopyTo(all[1..]);
             _count--;
             _first = _count == 0 ? 0 : _first + 1;
         }
 
         public void Trim()
         {
-            if (_items.Length > 8 * _count + 2 * SmallCapacity) MoveTo(new KeptAnswer[2 * _count + SmallCapacity]);
+            if (_items.Length > 8 * _count + 2 * SmallCapacity)
+                MoveTo(new KeptAnswer[2 * _count + SmallCapacity]);
         }
 
         private void MoveToStart() => MoveTo(_count < _first ? _items : new KeptAnswer[2 * _count + 1]);

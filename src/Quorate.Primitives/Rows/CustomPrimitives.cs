@@ -16,25 +16,32 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
-        if ((CustomOperation)operation == CustomOperation.Clear && rows.Level >= RulesLevel.V7) return Clear(mark, rows, answer);
+        if ((CustomOperation)operation == CustomOperation.Clear && rows.Level >= RulesLevel.V7)
+            return Clear(mark, rows, answer);
         byte[] request = arguments.Sized().ToArray();
         var growth = operation == CustomLog.AskWithoutGrowth && rows.Level >= RulesLevel.V6 ? new RowGrowth() : null;
-        if (growth is null && (CustomOperation)operation != CustomOperation.Ask) throw new FunctionException("it can only be asked");
+        if (growth is null && (CustomOperation)operation != CustomOperation.Ask)
+            throw new FunctionException("it can only be asked");
         var (isDiskFull, refusal) = growth is null ? (false, "") : (arguments.Bool(), arguments.Text());
-        if (arguments.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
+        if (arguments.Failed)
+            return AnswerCode.Invalid; // the caller reports it
+        if (rows.IsFenced(mark))
+            return AnswerCode.Fenced;
         string kind = KindOf(rows.Name);
         bool isLed = rows.HasLeader;
         Mutants.Swap(Mutant.OwnRunsEverywhere, ref isLed, true);
-        if (!isLed) throw new FunctionException("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft");
+        if (!isLed)
+            throw new FunctionException("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft");
         if (!functions.TryGetValue(kind, out var function))
         {
             throw new FunctionException(
-                $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive");
+                $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive"
+            );
         }
 
         // A small request can write megabytes, so the requests that were admitted together with this one may have filled the memory.
-        if (growth is null && rows.Level >= RulesLevel.V6 && rows.MemoryRefusal?.Invoke() is { } full) (growth, refusal) = (new(), full);
+        if (growth is null && rows.Level >= RulesLevel.V6 && rows.MemoryRefusal?.Invoke() is { } full)
+            (growth, refusal) = (new(), full);
         byte[] response = Run(kind, function, request, rows, growth);
         rows.Spend(0); // the function may have caught the exception for exceeding its budget
         growth?.AddResponse(response.Length);
@@ -53,7 +60,8 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
 
     private static AnswerCode Clear(in FenceMark mark, Rows rows, ByteWriter answer)
     {
-        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
+        if (rows.IsFenced(mark))
+            return AnswerCode.Fenced;
         answer.Int64(KeyedData.RemoveRange(new DataChange { Action = DataAction.RemoveRange }, rows));
         return AnswerCode.Done;
     }

@@ -57,7 +57,8 @@ internal sealed class Fences
     /// <exception cref="UnconfirmedFenceException">The token must be confirmed first.</exception>
     public bool Refuses(in FenceMark fence, Rows asker)
     {
-        if (asker.Level < RulesLevel.V1 && !(asker.Reads && AnnouncedLevel() >= RulesLevel.V1)) return _initial.Refuses(fence, asker);
+        if (asker.Level < RulesLevel.V1 && !(asker.Reads && AnnouncedLevel() >= RulesLevel.V1))
+            return _initial.Refuses(fence, asker);
         ThrowIfMalformed(fence);
         return CheckToken(fence, asker) is { } code ? code == AnswerCode.Fenced : throw Unconfirmed(fence, asker, isMark: false);
     }
@@ -72,12 +73,15 @@ internal sealed class Fences
     /// <exception cref="UnconfirmedFenceException">The lock is in another partition, which must confirm the token.</exception>
     public AnswerCode Mark(in FenceMark fence, Rows asker)
     {
-        if (asker.Level < RulesLevel.V1) return _initial.Mark(fence, asker);
+        if (asker.Level < RulesLevel.V1)
+            return _initial.Mark(fence, asker);
         ThrowIfMalformed(fence);
         bool isLocal = IsLocal(fence.Name);
         Mutants.Swap(Mutant.FenceJudgedByOtherLog, ref isLocal, true);
-        if (CheckToken(fence, asker) is { } code) return code;
-        if (!isLocal) throw Unconfirmed(fence, asker, isMark: true);
+        if (CheckToken(fence, asker) is { } code)
+            return code;
+        if (!isLocal)
+            throw Unconfirmed(fence, asker, isMark: true);
         var floor = LocalFloor(fence, asker);
         bool mayBeOfGroup = FenceName.IsBare(fence.Name) && !floor.IsHeldWith(fence.Token) && BareNames.OwnGroup() is not null;
         return mayBeOfGroup ? throw Unconfirmed(fence, asker, isMark: true) : Raise(fence, floor, asker.Version, asker);
@@ -92,12 +96,21 @@ internal sealed class Fences
         // Without a trusted leader the sender may be lying. Such a cluster has no groups, so all of its locks are local.
         if (!asker.HasLeader && !(request.Floor == default && IsLocal(fence.Name)))
             throw new FunctionException($"cannot use {FenceName.Describe(fence)} as a fence: this cluster has no partition groups");
-        if (CheckToken(fence, asker) is { } known) return known;
-        if (request.Floor == default) return Raise(fence, LocalFloor(fence, asker), asker.Version, asker);
-        if (request.Group is not { Length: > 0 } group) return Raise(fence, request.Floor, request.AskedAt, asker);
-        var inGroup = new FenceMark { Kind = fence.Kind, Name = FenceName.In(group, fence.Name), Token = fence.Token };
+        if (CheckToken(fence, asker) is { } known)
+            return known;
+        if (request.Floor == default)
+            return Raise(fence, LocalFloor(fence, asker), asker.Version, asker);
+        if (request.Group is not { Length: > 0 } group)
+            return Raise(fence, request.Floor, request.AskedAt, asker);
+        var inGroup = new FenceMark
+        {
+            Kind = fence.Kind,
+            Name = FenceName.In(group, fence.Name),
+            Token = fence.Token,
+        };
         var code = CheckToken(inGroup, asker) ?? Raise(inGroup, request.Floor, request.AskedAt, asker);
-        if (code == AnswerCode.Done) BareNames.SetAlias(fence, group, asker);
+        if (code == AnswerCode.Done)
+            BareNames.SetAlias(fence, group, asker);
         return code;
     }
 
@@ -109,14 +122,16 @@ internal sealed class Fences
     public void Unlock(in FenceMark fence, Rows asker, in TransactionId id)
     {
         _marks.Unlock(asker, _initial.KeyOf(fence), id);
-        if (!KeyOf(fence).SequenceEqual(_initial.KeyOf(fence))) _marks.Unlock(asker, KeyOf(fence), id);
+        if (!KeyOf(fence).SequenceEqual(_initial.KeyOf(fence)))
+            _marks.Unlock(asker, KeyOf(fence), id);
     }
 
     private static void ThrowIfMalformed(in FenceMark fence)
     {
         if (fence.Kind is not (PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Election))
             throw new FunctionException(
-                $"a {PrimitiveAnswers.FrozenName(fence.Kind)} has no fence. Use the fence of a lock, a write lock or an election");
+                $"a {PrimitiveAnswers.FrozenName(fence.Kind)} has no fence. Use the fence of a lock, a write lock or an election"
+            );
         if (fence.Token <= 0 || !RowKeys.IsName(fence.Name) || !FenceName.IsWellFormed(fence.Name))
             throw new FunctionException("the fence is malformed. Use the name and the token of a grant");
     }
@@ -125,9 +140,12 @@ internal sealed class Fences
     private AnswerCode? CheckToken(in FenceMark fence, Rows asker)
     {
         var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
-        AnswerCode? code = !mark.IsConfirmed || fence.Token > mark.Token ? null
-            : fence.Token == mark.Token ? AnswerCode.Done : AnswerCode.Fenced;
-        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty ? code
+        AnswerCode? code =
+            !mark.IsConfirmed || fence.Token > mark.Token ? null
+            : fence.Token == mark.Token ? AnswerCode.Done
+            : AnswerCode.Fenced;
+        return (code is not null && mark.WasHeld) || !FenceName.GroupOf(fence.Name).IsEmpty
+            ? code
             : BareNames.CheckToken(fence, code, asker);
     }
 
@@ -148,7 +166,8 @@ internal sealed class Fences
 
     private void ThrowIfLocked(ReadOnlySpan<byte> key, Rows asker)
     {
-        if (!asker.Reads && _marks.IsLocked(asker, key)) _waiting.Add(key, asker);
+        if (!asker.Reads && _marks.IsLocked(asker, key))
+            _waiting.Add(key, asker);
         _marks.ThrowIfLocked(asker, key);
     }
 
@@ -164,14 +183,18 @@ internal sealed class Fences
         long token = fence.Token;
         var mark = _marks.Find(asker, KeyOf(fence)).GetValueOrDefault();
         bool isMarked = mark.IsConfirmed;
-        if (isMarked && token < mark.Token) return AnswerCode.Fenced;
-        if (FenceName.GroupOf(fence.Name).IsEmpty && BareNames.CheckNewMark(fence, floor, askedAt, asker) is { } refusal) return refusal;
-        if (!floor.Admits(token)) throw new FunctionException(FenceName.NeverIssued(fence));
+        if (isMarked && token < mark.Token)
+            return AnswerCode.Fenced;
+        if (FenceName.GroupOf(fence.Name).IsEmpty && BareNames.CheckNewMark(fence, floor, askedAt, asker) is { } refusal)
+            return refusal;
+        if (!floor.Admits(token))
+            throw new FunctionException(FenceName.NeverIssued(fence));
         ThrowIfLocked(fence, asker);
         _waiting.Remove(KeyOf(fence));
         _waiting.Remove(BareNames.KeyOf(fence));
 #if MUTANTS
-        if (isMarked && Mutants.On(Mutant.FenceNotRaised)) return AnswerCode.Done;
+        if (isMarked && Mutants.On(Mutant.FenceNotRaised))
+            return AnswerCode.Done;
 #endif
         if (!isMarked)
         {
@@ -179,7 +202,8 @@ internal sealed class Fences
             // 4. This request arrives: its floor is too old to stand for the evicted mark.
             var evicted = _marks.Evicted(asker);
             Mutants.Swap(Mutant.FenceFloorOutdated, ref askedAt, long.MaxValue);
-            if (evicted.NewestVersion > askedAt) return AnswerCode.Busy;
+            if (evicted.NewestVersion > askedAt)
+                return AnswerCode.Busy;
 
             // The floor covers every token that an evicted mark can have had, and it caps old marks of made-up tokens.
             bool mayBeLost = evicted.HighestToken != 0 || StartsMarksAtFloor;
@@ -195,7 +219,8 @@ internal sealed class Fences
     {
         FenceMarks.BeginKey(_key, fence.Kind);
 #if MUTANTS
-        if (Mutants.On(Mutant.FenceSpellingKept)) return _initial.KeyOf(fence);
+        if (Mutants.On(Mutant.FenceSpellingKept))
+            return _initial.KeyOf(fence);
 #endif
         FenceName.WriteCanonical(_key, fence.Name);
         return _key.Written;

@@ -22,12 +22,8 @@ internal interface IPrimitive
     /// Handles the earlier end of a row that requested notification, or a call of <see cref="Rows.Continue"/>. The primitive's other rows
     /// do not yet reflect the removal.
     /// </summary>
-    void Ended(in Row row, Rows rows)
-    {
-    }
+    void Ended(in Row row, Rows rows) { }
 
     /// <summary>Releases its scratch buffers that have grown beyond the specified size.</summary>
-    void TrimBuffers(int max)
-    {
-    }
+    void TrimBuffers(int max) { }
 }

@@ -28,27 +28,37 @@ internal sealed class LargeAnswers
     public Func<long>? BytesElsewhere { get; set; }
 
     /// <summary>Determines whether a command must not run yet. A custom primitive is checked first, because it runs only once.</summary>
-    public bool MustWait(in PrimitiveRequest command, long session, RowTable rows) => command.Kind == PrimitiveKind.Own
+    public bool MustWait(in PrimitiveRequest command, long session, RowTable rows) =>
+        command.Kind == PrimitiveKind.Own
         && _bytes + (BytesElsewhere?.Invoke() ?? 0) + UnconfirmedBytes(rows, session, command.Confirmed) >= InFlightBytes;
 
     /// <summary>Counts a command that has run. Returns false if it must be sent again later.</summary>
-    public bool TryAdd(long sequence, in PrimitiveRequest command, long changedBytes, int answerBytes) => TryAdd(sequence,
-        changedBytes == 0 ? answerBytes : command.Kind == PrimitiveKind.Own ? changedBytes + answerBytes - command.Arguments.Length : 0);
+    public bool TryAdd(long sequence, in PrimitiveRequest command, long changedBytes, int answerBytes) =>
+        TryAdd(
+            sequence,
+            changedBytes == 0 ? answerBytes
+                : command.Kind == PrimitiveKind.Own ? changedBytes + answerBytes - command.Arguments.Length
+                : 0
+        );
 
     /// <summary>Sums the large answers that are kept for a session. All of them must fit into the Welcome when it reconnects.</summary>
     private long UnconfirmedBytes(RowTable rows, long session, long confirmed)
     {
-        if (!_hasCounted) return 0;
+        if (!_hasCounted)
+            return 0;
         long bytes = 0;
         foreach (var (_, row) in rows.Answers.From(session, Math.Max(confirmed, 0) + 1))
-            if (rows[row].ValueLength > UncountedBytes) bytes += rows[row].ValueLength;
+            if (rows[row].ValueLength > UncountedBytes)
+                bytes += rows[row].ValueLength;
         return bytes;
     }
 
     private bool TryAdd(long sequence, long bytes)
     {
-        if (bytes <= UncountedBytes) return true;
-        if (_bytes >= InFlightBytes) return false;
+        if (bytes <= UncountedBytes)
+            return true;
+        if (_bytes >= InFlightBytes)
+            return false;
         _inFlight.Enqueue((sequence, bytes));
         (_bytes, _hasCounted) = (_bytes + bytes, true);
         return true;
@@ -57,6 +67,7 @@ internal sealed class LargeAnswers
     /// <summary>Releases the answers up to a sequence number, which were applied.</summary>
     public void Release(long sequence)
     {
-        while (_inFlight.TryPeek(out var first) && first.Sequence <= sequence) _bytes -= _inFlight.Dequeue().Bytes;
+        while (_inFlight.TryPeek(out var first) && first.Sequence <= sequence)
+            _bytes -= _inFlight.Dequeue().Bytes;
     }
 }

@@ -11,12 +11,13 @@ internal static class OfflineRows
     public static (long Entries, long Bytes) Measure(RowStore store)
     {
         var (rows, entries, bytes) = (store.Stored, 0L, 0L);
-        for (byte[] from = [(byte)PrimitiveKind.Lock]; rows.At(rows.Seek(from)) is not 0 and var row;)
+        for (byte[] from = [(byte)PrimitiveKind.Lock]; rows.At(rows.Seek(from)) is not 0 and var row; )
         {
             var scope = RowKeys.ScopeOf(rows.Key(row));
             from = [.. scope[..^1], 1]; // the lowest key after all of its rows
             var (kind, size) = ((PrimitiveKind)scope[0], rows.Sizes!.Of(scope));
-            if (!PrimitiveListing.Lists(kind)) continue;
+            if (!PrimitiveListing.Lists(kind))
+                continue;
             entries += PrimitiveListing.CountEntries(store.RowsOf(kind, scope[1..^1]), size.Rows);
             bytes += size.Bytes;
         }
@@ -28,8 +29,10 @@ internal static class OfflineRows
     {
         var (rows, leases) = (store.Stored, new List<int>());
         for (var at = rows.FirstExpiring; rows.AtExpiring(at) is not 0 and var row; at = rows.NextExpiring(at))
-            if ((PrimitiveKind)rows.Key(row)[0] is >= PrimitiveKind.Lock and <= PrimitiveKind.Election) leases.Add(row);
+            if ((PrimitiveKind)rows.Key(row)[0] is >= PrimitiveKind.Lock and <= PrimitiveKind.Election)
+                leases.Add(row);
         long running = Math.Max(store.WrittenRunning, Reservations.LastMadeAt(rows));
-        foreach (int row in leases) store.RestartTtl(row, running);
+        foreach (int row in leases)
+            store.RestartTtl(row, running);
     }
 }

@@ -21,7 +21,11 @@ internal sealed class PendingRows(RowTable applied)
     private readonly Queue<(long Sequence, long Session)> _ends = new();
     private Touched[] _touched = new Touched[16];
     private (uint Piece, int Length)[] _aside = new (uint, int)[16];
-    private int _touchedCount, _asideCount, _oldest, _newest, _unordered;
+    private int _touchedCount,
+        _asideCount,
+        _oldest,
+        _newest,
+        _unordered;
 
     /// <summary>
     /// The bookkeeping for a row: its last change, its neighbors in that order, and its 1-based index among the current request's changes.
@@ -29,7 +33,9 @@ internal sealed class PendingRows(RowTable applied)
     private struct Side
     {
         public long Sequence;
-        public int Older, Newer, Touched;
+        public int Older,
+            Newer,
+            Touched;
         public bool IsOrdered;
     }
 
@@ -37,7 +43,8 @@ internal sealed class PendingRows(RowTable applied)
     private struct Touched
     {
         public int Row;
-        public bool IsNew, Existed;
+        public bool IsNew,
+            Existed;
         public RowChanges What;
         public StoredRow Before;
     }
@@ -53,7 +60,8 @@ internal sealed class PendingRows(RowTable applied)
         // This visits only rows that were changed since the last call.
         for (int row = _newest; _unordered > 0; row = _sides[row].Older)
         {
-            if (_sides[row].IsOrdered) continue;
+            if (_sides[row].IsOrdered)
+                continue;
             _rows.Order(row);
             _sides[row].IsOrdered = true;
             _unordered--;
@@ -71,7 +79,8 @@ internal sealed class PendingRows(RowTable applied)
     public void CollectOwned(long session, List<int> into)
     {
         for (int row = _oldest; row != 0; row = _sides[row].Newer)
-            if (_rows[row].Owner == session) into.Add(row);
+            if (_rows[row].Owner == session)
+                into.Add(row);
     }
 
     /// <summary>Checks whether a pending or applied row exists once all pending changes are applied.</summary>
@@ -91,8 +100,10 @@ internal sealed class PendingRows(RowTable applied)
     {
         int row = Touch(key);
         ref var r = ref _rows[row];
-        if (Exists(r)) Change(row, value, r.Owner, r.Flags & RowFlags.NotifiesOnEnd, RowChanges.Value, version);
-        else Change(row, value, 0, RowFlags.None, RowChanges.Value, version);
+        if (Exists(r))
+            Change(row, value, r.Owner, r.Flags & RowFlags.NotifiesOnEnd, RowChanges.Value, version);
+        else
+            Change(row, value, 0, RowFlags.None, RowChanges.Value, version);
     }
 
     /// <summary>Sets the expiry of an existing row, and keeps its version.</summary>
@@ -116,10 +127,13 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Keeps a row beyond the end of its session. Apply does the same independently, so nothing is logged.</summary>
     public void Disown(ReadOnlySpan<byte> key, long session)
     {
-        int above = _rows.Find(key), below = above == 0 ? applied.Find(key) : 0;
-        if (above == 0 && below == 0) return;
+        int above = _rows.Find(key),
+            below = above == 0 ? applied.Find(key) : 0;
+        if (above == 0 && below == 0)
+            return;
         ref var last = ref above != 0 ? ref _rows[above] : ref applied[below];
-        if (last.Owner != session || !Exists(last)) return;
+        if (last.Owner != session || !Exists(last))
+            return;
         var value = above != 0 ? _rows.Value(above) : applied.Value(below);
         int row = Touch(key);
         SetAside(_rows[row].Value, _rows[row].ValueLength);
@@ -131,7 +145,8 @@ internal sealed class PendingRows(RowTable applied)
     public void End(long sequence, long session)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.SpaceEndUnforeseen)) return;
+        if (Mutants.On(Mutant.SpaceEndUnforeseen))
+            return;
 #endif
         _ended[session] = sequence;
         _ends.Enqueue((sequence, session));
@@ -140,7 +155,8 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Appends the current request's changes. Keys that begin with <paramref name="scope"/> are written without it.</summary>
     public void Write(ReadOnlySpan<byte> scope, ByteWriter transaction)
     {
-        for (int t = 0; t < _touchedCount; t++) Write(_touched[t], scope, transaction);
+        for (int t = 0; t < _touchedCount; t++)
+            Write(_touched[t], scope, transaction);
     }
 
     /// <summary>Keeps the current request's changes pending until <paramref name="sequence"/> is applied.</summary>
@@ -149,7 +165,8 @@ internal sealed class PendingRows(RowTable applied)
         for (int t = 0; t < _touchedCount; t++)
         {
             ref var touched = ref _touched[t];
-            if (!touched.IsNew) _rows.Free(touched.Before.Value, touched.Before.ValueLength);
+            if (!touched.IsNew)
+                _rows.Free(touched.Before.Value, touched.Before.ValueLength);
             ref var side = ref _sides[touched.Row];
             side.Sequence = sequence;
             side.Touched = 0;
@@ -184,14 +201,17 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Drops the rows whose last change is applied, which are those up to this sequence number.</summary>
     public void Release(long sequence)
     {
-        while (_oldest != 0 && _sides[_oldest].Sequence <= sequence) Drop(_oldest);
-        while (_ends.Count > 0 && _ends.Peek().Sequence <= sequence) _ended.Remove(_ends.Dequeue().Session);
+        while (_oldest != 0 && _sides[_oldest].Sequence <= sequence)
+            Drop(_oldest);
+        while (_ends.Count > 0 && _ends.Peek().Sequence <= sequence)
+            _ended.Remove(_ends.Dequeue().Session);
     }
 
     public void Clear()
     {
         Rollback();
-        while (_oldest != 0) Drop(_oldest);
+        while (_oldest != 0)
+            Drop(_oldest);
         _ended.Clear();
         _ends.Clear();
     }
@@ -201,15 +221,24 @@ internal sealed class PendingRows(RowTable applied)
     {
         int row = _rows.Find(key);
         bool isNew = row == 0;
-        if (isNew) row = Copy(key);
+        if (isNew)
+            row = Copy(key);
         ref var side = ref _sides[row];
         if (side.Touched == 0)
         {
-            if (_touchedCount == _touched.Length) Array.Resize(ref _touched, _touchedCount * 2);
-            _touched[_touchedCount++] = new Touched { Row = row, IsNew = isNew, Existed = Exists(_rows[row]), Before = _rows[row] };
+            if (_touchedCount == _touched.Length)
+                Array.Resize(ref _touched, _touchedCount * 2);
+            _touched[_touchedCount++] = new Touched
+            {
+                Row = row,
+                IsNew = isNew,
+                Existed = Exists(_rows[row]),
+                Before = _rows[row],
+            };
             side.Touched = _touchedCount;
             RequestBytes += key.Length + ChangeBytes;
-            if (!isNew) _rows.SetPiece(row, 0, 0); // the saved state now owns the value
+            if (!isNew)
+                _rows.SetPiece(row, 0, 0); // the saved state now owns the value
         }
         return row;
     }
@@ -217,13 +246,16 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Copies an applied row to the pending rows, without its value, which every change replaces or deletes.</summary>
     private int Copy(ReadOnlySpan<byte> key)
     {
-        if (_unordered == MaxUnordered) InKeyOrder();
-        int below = applied.Find(key), row = _rows.Add(key, default, 0, isOrdered: false);
+        if (_unordered == MaxUnordered)
+            InKeyOrder();
+        int below = applied.Find(key),
+            row = _rows.Add(key, default, 0, isOrdered: false);
         _unordered++;
         _sides.Cover(row);
         _sides[row] = default;
         ref var r = ref _rows[row];
-        if (below == 0) r.Flags |= RowFlags.Deleted;
+        if (below == 0)
+            r.Flags |= RowFlags.Deleted;
         else
         {
             ref var a = ref applied[below];
@@ -255,21 +287,26 @@ internal sealed class PendingRows(RowTable applied)
     {
         ref var row = ref _rows[touched.Row];
         var what = touched.What;
-        bool isGone = (what & RowChanges.Deleted) != 0, isNew = (what & RowChanges.New) != 0;
+        bool isGone = (what & RowChanges.Deleted) != 0,
+            isNew = (what & RowChanges.New) != 0;
         var end = isNew ? default : (touched.Before.ExpiresAt, touched.Before.Ttl);
-        if (!isGone && (row.ExpiresAt, row.Ttl) != end) what |= RowChanges.Expiry;
-        if (what == RowChanges.None || (isGone && !touched.Existed)) return;
+        if (!isGone && (row.ExpiresAt, row.Ttl) != end)
+            what |= RowChanges.Expiry;
+        if (what == RowChanges.None || (isGone && !touched.Existed))
+            return;
         var key = _rows.Key(touched.Row);
         bool within = key.StartsWith(scope);
         into.Byte((byte)(within ? what : what | RowChanges.WholeKey));
         into.Sized(within ? key[scope.Length..] : key);
-        if ((what & RowChanges.Value) != 0) into.Sized(_rows.Value(touched.Row));
+        if ((what & RowChanges.Value) != 0)
+            into.Sized(_rows.Value(touched.Row));
         if ((what & (RowChanges.Owner | RowChanges.New)) != 0)
         {
             into.Int64(row.Owner);
             into.Bool((row.Flags & RowFlags.NotifiesOnEnd) != 0);
         }
-        if ((what & RowChanges.Expiry) == 0) return;
+        if ((what & RowChanges.Expiry) == 0)
+            return;
         into.Int64(row.ExpiresAt);
         into.Int64(row.Ttl);
     }
@@ -277,8 +314,10 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Defers freeing a value, because a function may still hold a span of it.</summary>
     private void SetAside(uint piece, int length)
     {
-        if (length == 0) return;
-        if (_asideCount == _aside.Length) Array.Resize(ref _aside, _asideCount * 2);
+        if (length == 0)
+            return;
+        if (_asideCount == _aside.Length)
+            Array.Resize(ref _aside, _asideCount * 2);
         _aside[_asideCount++] = (piece, length);
     }
 
@@ -294,7 +333,8 @@ internal sealed class PendingRows(RowTable applied)
     private void Drop(int row)
     {
         Unqueue(row);
-        if (!_sides[row].IsOrdered) _unordered--;
+        if (!_sides[row].IsOrdered)
+            _unordered--;
         _rows.Remove(row, _sides[row].IsOrdered);
     }
 
@@ -302,18 +342,24 @@ internal sealed class PendingRows(RowTable applied)
     {
         ref var side = ref _sides[row];
         (side.Older, side.Newer) = (_newest, 0);
-        if (_newest != 0) _sides[_newest].Newer = row;
-        else _oldest = row;
+        if (_newest != 0)
+            _sides[_newest].Newer = row;
+        else
+            _oldest = row;
         _newest = row;
     }
 
     private void Unqueue(int row)
     {
         var (older, newer) = (_sides[row].Older, _sides[row].Newer);
-        if (older != 0) _sides[older].Newer = newer;
-        else _oldest = newer;
-        if (newer != 0) _sides[newer].Older = older;
-        else _newest = older;
+        if (older != 0)
+            _sides[older].Newer = newer;
+        else
+            _oldest = newer;
+        if (newer != 0)
+            _sides[newer].Older = older;
+        else
+            _newest = older;
     }
 }
 

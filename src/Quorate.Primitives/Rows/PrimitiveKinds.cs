@@ -13,8 +13,10 @@ internal static class PrimitiveKinds
 {
     /// <param name="own">The functions of custom primitives, by kind.</param>
     /// <param name="views">The view rules of primary-backup, or null if no group uses that protocol.</param>
-    public static Dictionary<PrimitiveKind, IPrimitive> All(IReadOnlyDictionary<string, CustomFunction>? own = null,
-        IViewRules? views = null)
+    public static Dictionary<PrimitiveKind, IPrimitive> All(
+        IReadOnlyDictionary<string, CustomFunction>? own = null,
+        IViewRules? views = null
+    )
     {
         var data = new KeyedData();
         var work = new WorkQueue();
@@ -44,7 +46,8 @@ internal static class PrimitiveKinds
         };
         all.Add(PrimitiveKind.Transaction, new Transaction(all));
         all.Add(PrimitiveKind.Own, new CustomPrimitives(own ?? new Dictionary<string, CustomFunction>()));
-        foreach (var kind in ExportEntry.Kinds) all[kind] = new Export.ExportablePrimitive(all[kind]);
+        foreach (var kind in ExportEntry.Kinds)
+            all[kind] = new Export.ExportablePrimitive(all[kind]);
         return all;
     }
 }

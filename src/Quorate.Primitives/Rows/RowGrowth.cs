@@ -31,6 +31,7 @@ internal sealed class RowGrowth
     {
         _hasChanges = true;
         rows.Spend(-1); // the lookup does not count toward the function's limit
-        if (rows.TryGet(key, out var row)) NetBytes -= RowBytes + key.Length + row.Value.Length;
+        if (rows.TryGet(key, out var row))
+            NetBytes -= RowBytes + key.Length + row.Value.Length;
     }
 }

@@ -15,8 +15,17 @@ internal static class RowKeys
     /// <summary>Bytes of the longest key below <see cref="Locks"/>: a tag, and the kind, name, zero and key of the locked row.</summary>
     public const int MaxLockKeyBytes = 1 + 1 + PrimitiveRequest.MaxNameBytes + 1 + MaxKeyBytes;
 
-    private const byte Internal = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
-        Family = 17, ItemId = 24;
+    private const byte Internal = 0,
+        Used = 0,
+        Due = 1,
+        Session = 2,
+        Fence = 3,
+        Time = 4,
+        Lock = 5,
+        Reservation = 9,
+        Recovery = 16,
+        Family = 17,
+        ItemId = 24;
 
     /// <summary>Marks the row store as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Internal, Used];
@@ -38,7 +47,8 @@ internal static class RowKeys
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
     public static ReadOnlySpan<byte> Reservations => [Internal, Reservation];
 
-    private const byte CounterMapFamily = 21, BoundedMap = 48;
+    private const byte CounterMapFamily = 21,
+        BoundedMap = 48;
 
     /// <summary>Gets the prefix of the eviction records of maps with a size limit.</summary>
     public static ReadOnlySpan<byte> BoundedMaps => [Internal, BoundedMap];
@@ -88,9 +98,11 @@ internal static class RowKeys
     {
         kind = full.IsEmpty ? default : (PrimitiveKind)full[0];
         name = key = default;
-        if (kind == default) return false;
+        if (kind == default)
+            return false;
         int end = full[1..].IndexOf((byte)0);
-        if (end < 0) return false;
+        if (end < 0)
+            return false;
         name = full.Slice(1, end);
         key = full[(end + 2)..];
         return true;

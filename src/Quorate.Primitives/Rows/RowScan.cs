@@ -11,7 +11,8 @@ internal ref struct RowScan
     private readonly RowTable? _pending;
     private readonly bool _backwards;
     private readonly ReadOnlySpan<byte> _locked;
-    private SortedRows<AllRows>.Cursor _a, _p;
+    private SortedRows<AllRows>.Cursor _a,
+        _p;
 
     /// <param name="pending">The pending rows, or null to see only applied rows.</param>
     /// <param name="key">The full key at which a forward scan begins. A backward scan begins just before it.</param>
@@ -19,11 +20,14 @@ internal ref struct RowScan
     {
         (_rows, _applied, _pending, _backwards) = (rows, applied, pending?.InKeyOrder(), backwards);
         _a = applied.Seek(key);
-        if (_pending is not null) _p = _pending.Seek(key);
+        if (_pending is not null)
+            _p = _pending.Seek(key);
         _locked = rows.Locks is { } locks ? locks.Next(rows, key, backwards) : default;
-        if (!backwards) return;
+        if (!backwards)
+            return;
         _a = applied.Previous(_a);
-        if (_pending is not null) _p = _pending.Previous(_p);
+        if (_pending is not null)
+            _p = _pending.Previous(_p);
     }
 
     public bool TryNext(out Row row) => TryNext(default, out row);
@@ -38,17 +42,28 @@ internal ref struct RowScan
         while (true)
         {
             _rows.Spend(1);
-            int applied = _applied.At(_a), pending = _pending?.At(_p) ?? 0;
-            if (applied == 0 && pending == 0) return EndsAtLock(out row);
-            int order = applied == 0 ? 1 : pending == 0 ? -1 : _applied.Key(applied).SequenceCompareTo(_pending!.Key(pending));
-            if (_backwards && applied != 0 && pending != 0) order = -order;
+            int applied = _applied.At(_a),
+                pending = _pending?.At(_p) ?? 0;
+            if (applied == 0 && pending == 0)
+                return EndsAtLock(out row);
+            int order =
+                applied == 0 ? 1
+                : pending == 0 ? -1
+                : _applied.Key(applied).SequenceCompareTo(_pending!.Key(pending));
+            if (_backwards && applied != 0 && pending != 0)
+                order = -order;
             var (table, found) = order < 0 ? (_applied, applied) : (_pending!, pending);
             var key = table.Key(found);
-            if (!key.StartsWith(_rows.Scope) || IsPastLock(key)) return EndsAtLock(out row);
-            if (!prefix.IsEmpty && !key[_rows.Scope.Length..].StartsWith(prefix)) return false;
-            if (order <= 0) _a = Step(_applied, _a);
-            if (order >= 0) _p = Step(_pending!, _p);
-            if (!_rows.Exists(table[found])) continue;
+            if (!key.StartsWith(_rows.Scope) || IsPastLock(key))
+                return EndsAtLock(out row);
+            if (!prefix.IsEmpty && !key[_rows.Scope.Length..].StartsWith(prefix))
+                return false;
+            if (order <= 0)
+                _a = Step(_applied, _a);
+            if (order >= 0)
+                _p = Step(_pending!, _p);
+            if (!_rows.Exists(table[found]))
+                continue;
             row = _rows.ToRow(table, found);
             return true;
         }

@@ -19,22 +19,32 @@ internal sealed partial class RowStore
     {
         var r = new ByteReader(transaction);
         r.Byte();
-        long version = r.Int64(), number = r.Int64(), confirmed = r.Int64();
+        long version = r.Int64(),
+            number = r.Int64(),
+            confirmed = r.Int64();
         var answer = r.Sized();
         var scope = r.Sized();
-        bool counts = version == context.Zxid, waits = version == PostponedVersion, changes = !r.AtEnd;
+        bool counts = version == context.Zxid,
+            waits = version == PostponedVersion,
+            changes = !r.AtEnd;
         Mutants.Swap(Mutant.SpaceVersionUnchecked, ref counts, true);
-        if (counts && !WasUsed) Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
-        while (counts && !r.AtEnd && r.Ok) ApplyChange(context.Zxid, scope, ref r);
+        if (counts && !WasUsed)
+            Insert(RowKeys.WasUsed, default, context.Zxid, context.Zxid, 0, RowFlags.None);
+        while (counts && !r.AtEnd && r.Ok)
+            ApplyChange(context.Zxid, scope, ref r);
         if (r.Failed)
             throw new InvariantException("Space.Transaction", $"index {context.Index}: {transaction.Length} bytes are not a transaction");
-        if (!counts && !waits) Skip();
+        if (!counts && !waits)
+            Skip();
         else if (counts && context.Session != 0)
             RecordAnswer(context, number, confirmed, changes || IsKeptUnchanged(answer) ? answer : default);
-        if (!context.WantsResult) return;
+        if (!context.WantsResult)
+            return;
         result.Int64(number);
-        if ((counts || waits) && answer.Length > 0) result.Bytes(answer);
-        else result.Byte((byte)(counts ? AnswerCode.Done : AnswerCode.Busy));
+        if ((counts || waits) && answer.Length > 0)
+            result.Bytes(answer);
+        else
+            result.Byte((byte)(counts ? AnswerCode.Done : AnswerCode.Busy));
     }
 
     /// <inheritdoc cref="IIdIssuingMachine.SetFirstEpoch"/>
@@ -46,8 +56,10 @@ internal sealed partial class RowStore
         long version = (long)epoch << 32;
         Span<byte> value = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(value, _view.IdFloor.EpochAfterRecovery(epoch));
-        if (!WasUsed) Insert(RowKeys.WasUsed, default, version, version, 0, RowFlags.None);
-        if (_rows.Find(RowKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
+        if (!WasUsed)
+            Insert(RowKeys.WasUsed, default, version, version, 0, RowFlags.None);
+        if (_rows.Find(RowKeys.RecoveredEpoch) is not 0 and var earlier)
+            Remove(earlier, version);
         Insert(RowKeys.RecoveredEpoch, value, version, version, 0, RowFlags.None);
     }
 
@@ -63,7 +75,8 @@ internal sealed partial class RowStore
     {
         for (; FirstOf(session) is not 0 and var row; max--)
         {
-            if (max <= 0) return false;
+            if (max <= 0)
+                return false;
             bool stays = LockVersionOf(_rows.Key(row)) != 0;
             Mutants.Swap(Mutant.LockedRowEnds, ref stays, false);
             if (stays)
@@ -91,7 +104,8 @@ internal sealed partial class RowStore
     {
         bool tells = (_rows[row].Flags & RowFlags.NotifiesOnEnd) != 0;
         Mutants.Swap(Mutant.SpaceEndUntold, ref tells, false);
-        if (!tells) return;
+        if (!tells)
+            return;
         _due.Clear();
         RowKeys.WriteDue(_due, version, _rows.Key(row));
         Insert(_due.Written, _rows.Value(row), version, _rows[row].Created, 0, RowFlags.None);
@@ -113,22 +127,37 @@ internal sealed partial class RowStore
         long owner = owns ? r.Int64() : 0;
         var marks = owns && r.Bool() ? RowFlags.NotifiesOnEnd : RowFlags.None;
         var end = (what & RowChanges.Expiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
-        if (r.Failed || key.IsEmpty) return;
+        if (r.Failed || key.IsEmpty)
+            return;
         int row = _rows.Find(key);
-        if (row == 0 && (what & RowChanges.New) == 0) Mismatches++;
-        if (row != 0 && (what & RowChanges.Notify) != 0) PutOnDueList(row, version);
-        if (row != 0 && (what & (RowChanges.New | RowChanges.Deleted)) != 0) Remove(row, version);
-        if ((what & RowChanges.Deleted) != 0) return;
-        if (row == 0 || (what & RowChanges.New) != 0) row = Insert(key, value, version, version, owner, marks, end);
-        else Change(row, what, value, version, owner, marks, end);
-        if (IsChange(what)) NotifyWatcher(key, version, isThere: true, _rows.Value(row));
+        if (row == 0 && (what & RowChanges.New) == 0)
+            Mismatches++;
+        if (row != 0 && (what & RowChanges.Notify) != 0)
+            PutOnDueList(row, version);
+        if (row != 0 && (what & (RowChanges.New | RowChanges.Deleted)) != 0)
+            Remove(row, version);
+        if ((what & RowChanges.Deleted) != 0)
+            return;
+        if (row == 0 || (what & RowChanges.New) != 0)
+            row = Insert(key, value, version, version, owner, marks, end);
+        else
+            Change(row, what, value, version, owner, marks, end);
+        if (IsChange(what))
+            NotifyWatcher(key, version, isThere: true, _rows.Value(row));
     }
 
     /// <summary>Checks whether a change gives the row a new version. Renewing a time to live does not.</summary>
     private static bool IsChange(RowChanges what) => (what & (RowChanges.New | RowChanges.Value | RowChanges.Owner)) != 0;
 
     private int Insert(
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long version, long created, long owner, RowFlags marks, RowExpiry end = default)
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> value,
+        long version,
+        long created,
+        long owner,
+        RowFlags marks,
+        RowExpiry end = default
+    )
     {
         _bucketWatcher?.Changing(BucketOf(Hash64.Of(key, 0)));
         int row = _rows.Add(key, value, owner);
@@ -136,24 +165,35 @@ internal sealed partial class RowStore
         ref var r = ref _rows[row];
         (r.Version, r.Created) = (version, created);
         r.Flags |= marks;
-        if (end != default) _rows.SetExpiry(row, end);
+        if (end != default)
+            _rows.SetExpiry(row, end);
         _digest += FingerprintOf(row);
         return row;
     }
 
-    private void Change(int row, RowChanges what, ReadOnlySpan<byte> value, long version, long owner, RowFlags marks,
-        RowExpiry end = default)
+    private void Change(
+        int row,
+        RowChanges what,
+        ReadOnlySpan<byte> value,
+        long version,
+        long owner,
+        RowFlags marks,
+        RowExpiry end = default
+    )
     {
         BeforeChange(row);
         _digest -= FingerprintOf(row);
-        if ((what & RowChanges.Value) != 0) _rows.SetValue(row, value);
+        if ((what & RowChanges.Value) != 0)
+            _rows.SetValue(row, value);
         if ((what & RowChanges.Owner) != 0)
         {
             _rows.SetOwner(row, owner);
             _rows[row].Flags = RowFlags.InUse | marks;
         }
-        if ((what & RowChanges.Expiry) != 0) _rows.SetExpiry(row, end);
-        if (IsChange(what)) _rows[row].Version = version;
+        if ((what & RowChanges.Expiry) != 0)
+            _rows.SetExpiry(row, end);
+        if (IsChange(what))
+            _rows[row].Version = version;
         _digest += FingerprintOf(row);
     }
 
@@ -167,8 +207,19 @@ internal sealed partial class RowStore
 
     private void NotifyWatcher(ReadOnlySpan<byte> full, long version, bool isThere, ReadOnlySpan<byte> value)
     {
-        if (Watcher is null || !RowKeys.TrySplit(full, out var kind, out var name, out var key)) return;
-        Watcher.Changed(new RowChange { Kind = kind, Name = name, Key = key, Version = version, Exists = isThere, Value = value });
+        if (Watcher is null || !RowKeys.TrySplit(full, out var kind, out var name, out var key))
+            return;
+        Watcher.Changed(
+            new RowChange
+            {
+                Kind = kind,
+                Name = name,
+                Key = key,
+                Version = version,
+                Exists = isThere,
+                Value = value,
+            }
+        );
     }
 
     // ---- A session's rows: the number of its last command, and its unconfirmed responses (primitives.md §5)
@@ -177,10 +228,13 @@ internal sealed partial class RowStore
 
     private int FirstOf(long session)
     {
-        if (_rows.FirstOwned(session) is not 0 and var owned) return owned;
+        if (_rows.FirstOwned(session) is not 0 and var owned)
+            return owned;
         Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
         RowKeys.WriteSession(key, session);
-        return _rows.Find(key) is not 0 and var last ? last : _rows.Answers.Of(session) is [var kept, ..] ? kept.Row : 0;
+        return _rows.Find(key) is not 0 and var last ? last
+            : _rows.Answers.Of(session) is [var kept, ..] ? kept.Row
+            : 0;
     }
 
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
@@ -190,16 +244,20 @@ internal sealed partial class RowStore
     {
         for (int left = _rows.CountConfirmed(context.Session, confirmed); left > 0; left--)
             Remove(_rows.Answers.Of(context.Session)[0].Row, context.Zxid);
-        if (number <= 0) return;
+        if (number <= 0)
+            return;
         Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
         RowKeys.WriteAnswer(key, context.Session, number);
         int session = _rows.Find(key[..RowKeys.SessionBytes]);
         Span<byte> last = stackalloc byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(last, number);
-        if (session == 0) Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowFlags.None);
-        else Change(session, RowChanges.Value, last, context.Zxid, 0, RowFlags.None);
+        if (session == 0)
+            Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowFlags.None);
+        else
+            Change(session, RowChanges.Value, last, context.Zxid, 0, RowFlags.None);
         bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated
         Mutants.Swap(Mutant.SpaceAnswerNotKept, ref isKept, false);
-        if (isKept) Insert(key, answer, context.Zxid, context.Zxid, 0, RowFlags.None);
+        if (isKept)
+            Insert(key, answer, context.Zxid, context.Zxid, 0, RowFlags.None);
     }
 }

@@ -19,16 +19,19 @@ internal sealed partial class RowStore
     internal void WriteBucket(int bucket, ByteWriter into)
     {
         var cursor = _rows.SeekBucket(bucket);
-        if (!IsIn(bucket, cursor)) return;
+        if (!IsIn(bucket, cursor))
+            return;
         into.Int32(SliceMark);
-        for (; IsIn(bucket, cursor); cursor = _rows.NextInBuckets(cursor)) Encode(_rows.AtBucket(cursor), into);
+        for (; IsIn(bucket, cursor); cursor = _rows.NextInBuckets(cursor))
+            Encode(_rows.AtBucket(cursor), into);
     }
 
     internal void RestoreBucket(ReadOnlySpan<byte> rows)
     {
         _restoredBuckets = true;
         var r = new ByteReader(rows);
-        while (!_restoreBad && !r.AtEnd) _restoreBad = !RestoreRow(ref r);
+        while (!_restoreBad && !r.AtEnd)
+            _restoreBad = !RestoreRow(ref r);
     }
 
     private bool IsIn(int bucket, SortedRows<RowsByBucket>.Cursor cursor) =>
@@ -40,7 +43,8 @@ internal sealed partial class RowStore
         for (var cursor = _rows.SeekBucket(0); _rows.AtBucket(cursor) is not 0 and var row; cursor = _rows.NextInBuckets(cursor))
         {
             int bucket = BucketOf(_rows[row].Hash);
-            if (bucket != last) _bucketWatcher!.Changing(last = bucket);
+            if (bucket != last)
+                _bucketWatcher!.Changing(last = bucket);
         }
     }
 

@@ -30,7 +30,8 @@ internal sealed partial class RowStore
 
     private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way
     private readonly Queue<(long Sequence, long Session)> _numbered = new();
-    private readonly ByteWriter _answer = new(256), _dueTaken = new(64);
+    private readonly ByteWriter _answer = new(256),
+        _dueTaken = new(64);
 
     public LargeAnswers LargeAnswers { get; } = new();
 
@@ -52,30 +53,37 @@ internal sealed partial class RowStore
         }
         bool isRequest = PrimitiveRequest.TryRead(request, out var command);
         long number = command.Number;
-        if (!isRequest) Refuse(NoRequest);
+        if (!isRequest)
+            Refuse(NoRequest);
         else if (number <= LastTakenOf(context.Session))
         {
             Refuse($"command {number} came behind command {LastTakenOf(context.Session)} of the same session");
             number = 0;
         }
-        else PrepareCommand(context, command);
+        else
+            PrepareCommand(context, command);
         End(context, isRequest ? number : 0, command.Confirmed, default, transaction);
     }
 
     private void PrepareCommand(in PrepareContext context, in PrimitiveRequest command)
     {
         bool mustWait = _view.HasLeader && LargeAnswers.MustWait(command, context.Session, _rows);
-        if (!mustWait) Run(context, command);
+        if (!mustWait)
+            Run(context, command);
         // No transaction locks this row, so the client's member tells it at once to send the command again.
-        if (mustWait || (!_isPostponed && _view.HasLeader
-            && !LargeAnswers.TryAdd(context.Sequence, command, _pending.RequestBytes, _answer.Length)))
+        if (
+            mustWait
+            || (!_isPostponed && _view.HasLeader && !LargeAnswers.TryAdd(context.Sequence, command, _pending.RequestBytes, _answer.Length))
+        )
             Postpone([(byte)AnswerCode.Locked, .. RowKeys.WasUsed]);
-        if (!_isPostponed) RecordNumber(context, command.Number);
+        if (!_isPostponed)
+            RecordNumber(context, command.Number);
     }
 
     private void Run(in PrepareContext context, in PrimitiveRequest command)
     {
-        if (command.Kind == PrimitiveKind.Session) return; // it only confirms, and nothing is kept of it
+        if (command.Kind == PrimitiveKind.Session)
+            return; // it only confirms, and nothing is kept of it
         if (!RowKeys.IsName(command.Name) || !_primitives.TryGetValue(command.Kind, out var primitive))
         {
             Refuse(RowKeys.IsName(command.Name) ? UnknownKind : NoRequest);
@@ -89,8 +97,10 @@ internal sealed partial class RowStore
         {
             var code = primitive.Command(command.Operation, ref arguments, _view, _answer);
             _answer.Array[0] = (byte)code;
-            if (arguments.Failed || (!arguments.AtEnd && code != AnswerCode.Invalid)) Refuse(WrongArguments);
-            else if (code == AnswerCode.Invalid) _pending.Rollback();
+            if (arguments.Failed || (!arguments.AtEnd && code != AnswerCode.Invalid))
+                Refuse(WrongArguments);
+            else if (code == AnswerCode.Invalid)
+                _pending.Rollback();
         }
         catch (FunctionException e)
         {
@@ -127,7 +137,8 @@ internal sealed partial class RowStore
     private void RaiseLevel(RulesLevel level, long version)
     {
         // The first test spares a lookup in the usual case.
-        if (level > Level && level > _view.Level) _pending.SetValue(RowKeys.WasUsed, [(byte)level], version);
+        if (level > Level && level > _view.Level)
+            _pending.SetValue(RowKeys.WasUsed, [(byte)level], version);
     }
 
     /// <summary>Takes back what the request changed and leaves its number free, so that the client can send it again.</summary>
@@ -146,7 +157,7 @@ internal sealed partial class RowStore
 #if MUTANTS
         if (!Mutants.On(Mutant.SpaceRefusedKeepsChanges))
 #endif
-        _pending.Rollback();
+            _pending.Rollback();
         _answer.Clear();
         _answer.Byte((byte)AnswerCode.Invalid);
         _answer.Text(reason);
@@ -155,13 +166,15 @@ internal sealed partial class RowStore
     /// <param name="due">The due list entry to remove. It is removed even if its function failed, or it would repeat forever.</param>
     private void End(in PrepareContext context, long number, long confirmed, ReadOnlySpan<byte> due, ByteWriter transaction)
     {
-        if (due.Length > 0) _pending.Delete(due);
+        if (due.Length > 0)
+            _pending.Delete(due);
         int start = transaction.Length;
         Write(context, number, confirmed, transaction);
         if (transaction.Length - start > context.MaxBytes)
         {
             Refuse(TooLarge);
-            if (due.Length > 0) _pending.Delete(due);
+            if (due.Length > 0)
+                _pending.Delete(due);
             transaction.Length = start;
             Write(context, number, confirmed, transaction);
         }
@@ -198,7 +211,8 @@ internal sealed partial class RowStore
         while (_numbered.Count > 0 && _numbered.Peek().Sequence <= sequence)
         {
             long session = _numbered.Dequeue().Session;
-            if (_numbers.TryGetValue(session, out var last) && last.Sequence <= sequence) _numbers.Remove(session);
+            if (_numbers.TryGetValue(session, out var last) && last.Sequence <= sequence)
+                _numbers.Remove(session);
         }
     }
 
@@ -210,7 +224,8 @@ internal sealed partial class RowStore
         _numbers.Clear();
         _numbered.Clear();
 #if MUTANTS
-        if (Mutants.On(Mutant.SpaceDueKeptAcrossTerms)) return;
+        if (Mutants.On(Mutant.SpaceDueKeptAcrossTerms))
+            return;
 #endif
         _dueTaken.Clear();
     }
@@ -236,7 +251,8 @@ internal sealed partial class RowStore
     /// <summary>Adds up to <paramref name="max"/> requests, each of which notifies a primitive of one row that ended.</summary>
     internal void CollectDue(int max, List<byte[]> requests)
     {
-        if (IsTimeDue(_now.Running)) requests.Add(TimeRequest());
+        if (IsTimeDue(_now.Running))
+            requests.Add(TimeRequest());
         for (var cursor = FirstDue(); max > 0 && _rows.At(cursor) is var row && IsDue(row); cursor = _rows.Next(cursor), max--)
         {
             var w = new ByteWriter(128);
@@ -248,7 +264,8 @@ internal sealed partial class RowStore
 
     private SortedRows<AllRows>.Cursor FirstDue()
     {
-        if (_dueTaken.Length == 0) return _rows.Seek(RowKeys.FirstDue);
+        if (_dueTaken.Length == 0)
+            return _rows.Seek(RowKeys.FirstDue);
         var cursor = _rows.Seek(_dueTaken.Written);
         int row = _rows.At(cursor);
         return row != 0 && _rows.Key(row).SequenceEqual(_dueTaken.Written) ? _rows.Next(cursor) : cursor;
@@ -268,17 +285,28 @@ internal sealed partial class RowStore
             return default;
         }
         int row = r.Ok && RowKeys.IsDue(due) ? _rows.Find(due) : 0;
-        if (row == 0 || _pending.Rows.Find(due) != 0) return default;
+        if (row == 0 || _pending.Rows.Find(due) != 0)
+            return default;
         _dueTaken.Clear();
         _dueTaken.Bytes(due);
         RowKeys.TrySplit(RowKeys.OfDue(due), out var kind, out var name, out var key);
-        if (!_primitives.TryGetValue(kind, out var primitive)) return default; // left for a leader of a newer release
+        if (!_primitives.TryGetValue(kind, out var primitive))
+            return default; // left for a leader of a newer release
         _view.BeginCommand(context, kind, name, 0, TtlStart(context));
         _view.LiftBudget(); // a refusal would drop the work for good
         ref var ended = ref _rows[row];
         try
         {
-            primitive.Ended(new Row { Key = key, Value = _rows.Value(row), Version = ended.Version, Created = ended.Created }, _view);
+            primitive.Ended(
+                new Row
+                {
+                    Key = key,
+                    Value = _rows.Value(row),
+                    Version = ended.Version,
+                    Created = ended.Created,
+                },
+                _view
+            );
         }
         catch (FunctionException e)
         {

@@ -29,19 +29,25 @@ internal sealed partial class RowStore : IEncodedRows
     {
         _bucketWatcher?.Changing(BucketOf(_rows[row].Hash));
 #if MUTANTS
-        if (Mutants.On(Mutant.SpaceRowEncodedLate)) return;
+        if (Mutants.On(Mutant.SpaceRowEncodedLate))
+            return;
 #endif
-        for (int i = 0; i < _frozen.Count; i++) _frozen[i].BeforeChange(row);
+        for (int i = 0; i < _frozen.Count; i++)
+            _frozen[i].BeforeChange(row);
     }
 
     private void CreatedDuringSnapshot(int row)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.SpaceBornRowEncoded)) return;
+        if (Mutants.On(Mutant.SpaceBornRowEncoded))
+            return;
 #endif
-        if (_frozen.Count == 0) return;
-        foreach (var view in _frozen) view.OnCreated(row);
-        if (Transactions.Decisions.IsUnfinishedCommit(_rows.Key(row), _rows.Value(row))) DecisionsWhileFrozen++;
+        if (_frozen.Count == 0)
+            return;
+        foreach (var view in _frozen)
+            view.OnCreated(row);
+        if (Transactions.Decisions.IsUnfinishedCommit(_rows.Key(row), _rows.Value(row)))
+            DecisionsWhileFrozen++;
     }
 
     public void Encode(int row, ByteWriter into)
@@ -53,22 +59,27 @@ internal sealed partial class RowStore : IEncodedRows
         into.Int64(r.Created);
         into.Int64(r.Owner);
         into.Byte((byte)(r.Flags & RowFlags.NotifiesOnEnd | (r.ExpiresAt != 0 ? RowFlags.HasExpiry : RowFlags.None)));
-        if (r.ExpiresAt == 0) return;
+        if (r.ExpiresAt == 0)
+            return;
         into.Int64(r.ExpiresAt);
         into.Int64(r.Ttl);
     }
 
     // ---- Restoring
 
-    private bool _restoreBegun, _restoreBad, _restoredBuckets;
+    private bool _restoreBegun,
+        _restoreBad,
+        _restoredBuckets;
     private ulong _restoreDigest;
     private int _restoreCount;
 
     internal void BeginRestore()
     {
-        while (_frozen.Count > 0) _frozen[^1].Abandon();
+        while (_frozen.Count > 0)
+            _frozen[^1].Abandon();
         ResetPending();
-        if (_bucketWatcher is not null) NotifyBucketWatcher();
+        if (_bucketWatcher is not null)
+            NotifyBucketWatcher();
         _rows.Clear();
         _digest = _restoreDigest = 0;
         _restoreCount = 0;
@@ -85,7 +96,8 @@ internal sealed partial class RowStore : IEncodedRows
             _restoreDigest = r.UInt64();
             _restoreCount = r.Int32();
         }
-        while (!_restoreBad && !r.AtEnd) _restoreBad = !RestoreRow(ref r);
+        while (!_restoreBad && !r.AtEnd)
+            _restoreBad = !RestoreRow(ref r);
         return !_restoreBad && r.Ok;
     }
 
@@ -93,7 +105,8 @@ internal sealed partial class RowStore : IEncodedRows
     internal bool EndRestore()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.LocksUncountedAfterRestart)) _rows.ForgetLocks();
+        if (Mutants.On(Mutant.LocksUncountedAfterRestart))
+            _rows.ForgetLocks();
 #endif
         return !_restoreBad && (_restoredBuckets || (_rows.Count == _restoreCount && _digest == _restoreDigest));
     }
@@ -102,11 +115,15 @@ internal sealed partial class RowStore : IEncodedRows
     {
         var key = r.Sized();
         var value = r.Sized();
-        long version = r.Int64(), created = r.Int64(), owner = r.Int64();
+        long version = r.Int64(),
+            created = r.Int64(),
+            owner = r.Int64();
         var marks = (RowFlags)r.Byte();
         var end = (marks & RowFlags.HasExpiry) != 0 ? new RowExpiry(r.Int64(), r.Int64()) : default;
-        if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes) return false;
-        if ((marks & ~(RowFlags.NotifiesOnEnd | RowFlags.HasExpiry)) != 0 || _rows.Find(key) != 0) return false;
+        if (r.Failed || key.IsEmpty || key.Length > Limits.MaxEntryBytes)
+            return false;
+        if ((marks & ~(RowFlags.NotifiesOnEnd | RowFlags.HasExpiry)) != 0 || _rows.Find(key) != 0)
+            return false;
         Insert(key, value, version, created, owner, marks & RowFlags.NotifiesOnEnd, end);
         return true;
     }

@@ -13,7 +13,8 @@ namespace Quorate.Primitives;
 /// </summary>
 internal sealed partial class RowStore
 {
-    private const long WriteMillis = 30_000, StepMillis = 1_000;
+    private const long WriteMillis = 30_000,
+        StepMillis = 1_000;
 
     /// <summary>
     /// The largest step without a leader. A new time to live is extended by this much, because the logged value may be that old.
@@ -26,7 +27,8 @@ internal sealed partial class RowStore
     private const int EndedBytes = 16;
 
     /// <summary>The layout of the running time row: the time, then each member's id and report since it was written.</summary>
-    private const int TimeBytes = 8, TimeReportBytes = 1 + 8;
+    private const int TimeBytes = 8,
+        TimeReportBytes = 1 + 8;
 
     private (long Running, long Clock) _seen; // the logged value, and the local clock at that time; the clock is 0 after a reset
     private (long Running, long Clock) _asked; // this member's last request
@@ -37,8 +39,8 @@ internal sealed partial class RowStore
 
     internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
 
-    internal long WrittenRunning => _rows.RunningTimeRow is not 0 and var row
-        ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
+    internal long WrittenRunning =>
+        _rows.RunningTimeRow is not 0 and var row ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
 
     /// <summary>
     /// Returns the logged running time plus the time since this member first saw that value. No interval is therefore counted by two
@@ -48,8 +50,10 @@ internal sealed partial class RowStore
     {
         long written = WrittenRunning;
         Mutants.Swap(Mutant.LifeSetBackByLeader, ref written, 0);
-        if (_seen.Clock == 0) _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, Reservations.LastMadeAt(_rows) - written));
-        else if (written != _seen.Running) _seen = (written, BeganAt(written, clockMillis));
+        if (_seen.Clock == 0)
+            _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, Reservations.LastMadeAt(_rows) - written));
+        else if (written != _seen.Running)
+            _seen = (written, BeganAt(written, clockMillis));
         _now = (written + clockMillis - _seen.Clock, clockMillis);
         return _now.Running;
     }
@@ -71,8 +75,10 @@ internal sealed partial class RowStore
     /// </summary>
     private long BeganAt(long written, long clockMillis)
     {
-        if (_asked.Clock == 0) return clockMillis;
-        if (_hasLeader) return written == _asked.Running ? _asked.Clock : clockMillis;
+        if (_asked.Clock == 0)
+            return clockMillis;
+        if (_hasLeader)
+            return written == _asked.Running ? _asked.Clock : clockMillis;
         long counted = _asked.Running + clockMillis - _asked.Clock;
         bool goesOn = written > _askedBefore && written <= counted && counted - _askedBefore <= MaxStepMillis;
         return goesOn ? clockMillis - (counted - written) : clockMillis;
@@ -91,11 +97,15 @@ internal sealed partial class RowStore
     private const long LockedMillis = 50;
 
     private readonly ByteWriter _resumeKey = new(64);
-    private long _endsAgainAt, _resumeEnds;
+    private long _endsAgainAt,
+        _resumeEnds;
 
     private bool IsTimeDue(long running) =>
-        _timeTaken == 0 && running >= _endsAgainAt && _rows.AtExpiring(_rows.FirstExpiring) is not 0 and var first
-        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= (_hasLeader ? WriteMillis : StepMillis)) && MayAsk(running);
+        _timeTaken == 0
+        && running >= _endsAgainAt
+        && _rows.AtExpiring(_rows.FirstExpiring) is not 0 and var first
+        && (_rows[first].ExpiresAt <= running || running - WrittenRunning >= (_hasLeader ? WriteMillis : StepMillis))
+        && MayAsk(running);
 
     /// <summary>
     /// Limits the rate of time requests without a leader. A request may be in flight or have no effect, because batch time pauses while
@@ -120,12 +130,16 @@ internal sealed partial class RowStore
     private void PrepareTime(in PrepareContext context, long asked, long before)
     {
         _hasLeader = context.ClockMillis != 0;
-        long written = WrittenRunning, now = asked;
-        if (!_hasLeader && before != written) now = written;
-        else if (!_hasLeader) now = Math.Clamp(Witnessed(context, asked), written, written + MaxStepMillis);
+        long written = WrittenRunning,
+            now = asked;
+        if (!_hasLeader && before != written)
+            now = written;
+        else if (!_hasLeader)
+            now = Math.Clamp(Witnessed(context, asked), written, written + MaxStepMillis);
         Mutants.Swap(Mutant.LifeByWallClock, ref now, context.TimeMillis);
         _timeTaken = context.Sequence;
-        if (_hasLeader || before == written) WriteTime(context, now); // otherwise, the time since that write is lost
+        if (_hasLeader || before == written)
+            WriteTime(context, now); // otherwise, the time since that write is lost
         ExpireRows(context, now);
     }
 
@@ -139,24 +153,31 @@ internal sealed partial class RowStore
         bool metLock = _resumeEnds != 0;
         var cursor = metLock ? _rows.SeekExpiring(_resumeEnds, _resumeKey.Written) : _rows.FirstExpiring;
         _resumeEnds = 0;
-        for (int max = MaxEnded; _rows.AtExpiring(cursor) is not 0 and var row
-            && _rows[row].ExpiresAt <= now; cursor = _rows.NextExpiring(cursor))
+        for (
+            int max = MaxEnded;
+            _rows.AtExpiring(cursor) is not 0 and var row && _rows[row].ExpiresAt <= now;
+            cursor = _rows.NextExpiring(cursor)
+        )
         {
             if (max-- == 0 || bytes < 0)
             {
-                if (metLock) ResumeAt(row);
+                if (metLock)
+                    ResumeAt(row);
                 return;
             }
-            if (!IsExpired(row, now)) continue;
+            if (!IsExpired(row, now))
+                continue;
             bool stays = _locks.IsHeld(_view, _rows.Key(row));
             Mutants.Swap(Mutant.LockedLifeEnds, ref stays, false);
             metLock |= stays;
-            if (stays) continue;
+            if (stays)
+                continue;
             bytes -= _rows[row].KeyLength + EndedBytes;
             ForgetOutcome(context, row);
             _pending.Delete(_rows.Key(row), isTold: true);
         }
-        if (metLock) _endsAgainAt = now + LockedMillis;
+        if (metLock)
+            _endsAgainAt = now + LockedMillis;
     }
 
     /// <summary>
@@ -167,8 +188,10 @@ internal sealed partial class RowStore
     {
         bool isEnabled = _hasLeader || _view.Level >= RulesLevel.V1;
         Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
-        if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
-        if (kind != PrimitiveKind.Transaction || (_rows[row].Flags & RowFlags.NotifiesOnEnd) == 0) return;
+        if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key))
+            return;
+        if (kind != PrimitiveKind.Transaction || (_rows[row].Flags & RowFlags.NotifiesOnEnd) == 0)
+            return;
         _view.BeginCommand(context, kind, name, 0, 0);
         Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
         _view.BeginCommand(context, default, default, 0, 0);
@@ -206,14 +229,18 @@ internal sealed partial class RowStore
         _timeReports.Clear();
         int witnesses = context.Witnesses;
         Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
-        if (witnesses == 1) return asked;
+        if (witnesses == 1)
+            return asked;
         if (_rows.RunningTimeRow is not 0 and var row)
             for (var stored = _rows.Value(row)[TimeBytes..]; stored.Length >= TimeReportBytes; stored = stored[TimeReportBytes..])
-                if (stored[0] != context.Member) _timeReports.Add((stored[0], BinaryPrimitives.ReadInt64LittleEndian(stored[1..])));
+                if (stored[0] != context.Member)
+                    _timeReports.Add((stored[0], BinaryPrimitives.ReadInt64LittleEndian(stored[1..])));
         _timeReports.Add((context.Member, asked));
-        if (_timeReports.Count < witnesses) return 0;
+        if (_timeReports.Count < witnesses)
+            return 0;
         Span<long> counted = stackalloc long[_timeReports.Count];
-        for (int i = 0; i < counted.Length; i++) counted[i] = _timeReports[i].Running;
+        for (int i = 0; i < counted.Length; i++)
+            counted[i] = _timeReports[i].Running;
         counted.Sort();
         return counted[^witnesses];
     }
@@ -236,6 +263,7 @@ internal sealed partial class RowStore
 
     private void ReleaseTime(long sequence)
     {
-        if (_timeTaken <= sequence) _timeTaken = 0;
+        if (_timeTaken <= sequence)
+            _timeTaken = 0;
     }
 }

@@ -17,7 +17,8 @@ internal sealed partial class RowStore
     private readonly RowLocks _locks;
     private readonly Rows _view;
     private readonly Dictionary<PrimitiveKind, IPrimitive> _primitives;
-    private readonly ByteWriter _key = new(256), _due = new(256);
+    private readonly ByteWriter _key = new(256),
+        _due = new(256);
 
     /// <summary>The member may read through this view in the middle of a function, which uses the other one.</summary>
     private readonly Rows _memberView;
@@ -34,7 +35,8 @@ internal sealed partial class RowStore
         _memberView = new Rows(_rows, _pending, limits, _locks, Fences);
         _view = new Rows(_rows, _pending, limits, _locks, Fences)
         {
-            Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks), GroupChecks = GroupChecks,
+            Reservations = new Reservations(new Rows(_rows, _pending, limits), _locks),
+            GroupChecks = GroupChecks,
             Families = new Maps.KeyFamilies(new Rows(_rows, _pending, limits)),
         };
     }
@@ -44,7 +46,11 @@ internal sealed partial class RowStore
     public Groups.GroupChecks GroupChecks { get; } = new();
 
     /// <inheritdoc cref="Rows.MemoryRefusal"/>
-    public Func<string?>? MemoryRefusal { get => _view.MemoryRefusal; set => _view.MemoryRefusal = value; }
+    public Func<string?>? MemoryRefusal
+    {
+        get => _view.MemoryRefusal;
+        set => _view.MemoryRefusal = value;
+    }
 
     /// <summary>
     /// Gets or sets the observer of row changes, including those of session ends. They arrive in log order, and in key order within a
@@ -73,7 +79,10 @@ internal sealed partial class RowStore
         byte operation = r.Byte();
         int start = answer.Length;
         answer.Byte((byte)AnswerCode.Done);
-        string? refusal = r.Failed || !RowKeys.IsName(name) ? NoRequest : !_primitives.ContainsKey(kind) ? UnknownKind : null;
+        string? refusal =
+            r.Failed || !RowKeys.IsName(name) ? NoRequest
+            : !_primitives.ContainsKey(kind) ? UnknownKind
+            : null;
         try
         {
             if (refusal is null)
@@ -81,7 +90,8 @@ internal sealed partial class RowStore
                 _view.BeginRead(kind, name, since);
                 var code = _primitives[kind].Read(operation, ref r, _view, answer);
                 answer.Array[start] = (byte)code; // the writer may have replaced its array
-                if (r.Failed || !r.AtEnd) refusal = WrongArguments;
+                if (r.Failed || !r.AtEnd)
+                    refusal = WrongArguments;
             }
         }
         catch (FunctionException e)
@@ -101,7 +111,8 @@ internal sealed partial class RowStore
             answer.Bytes(_locks.ConflictKey.Written);
             return;
         }
-        if (refusal is null) return;
+        if (refusal is null)
+            return;
         answer.Length = start;
         answer.Byte((byte)AnswerCode.Invalid);
         answer.Text(refusal);
@@ -121,7 +132,8 @@ internal sealed partial class RowStore
     /// <param name="key">The full key of a locked row, or of a reservation.</param>
     public long LockOf(ReadOnlySpan<byte> key)
     {
-        if (!key.StartsWith(RowKeys.Reservations)) return LockVersionOf(key);
+        if (!key.StartsWith(RowKeys.Reservations))
+            return LockVersionOf(key);
         return _rows.Find(key) is not 0 and var reservation ? _rows[reservation].Created : 0;
     }
 
@@ -131,7 +143,8 @@ internal sealed partial class RowStore
     /// <summary>Collects the undecided transactions that were prepared here at or before the specified version.</summary>
     public void CollectPrepared(long newest, List<TransactionId> into)
     {
-        if (_rows.Locks > 0) _locks.Collect(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), newest, into);
+        if (_rows.Locks > 0)
+            _locks.Collect(RowsOf(PrimitiveKind.Transaction, TransactionLog.Key), newest, into);
     }
 
     /// <summary>Gets a value indicating whether any transaction waits for its decision here.</summary>
@@ -139,7 +152,8 @@ internal sealed partial class RowStore
 
     public bool IsPrepared(in TransactionId id)
     {
-        if (_rows.Locks == 0) return false;
+        if (_rows.Locks == 0)
+            return false;
         _view.BeginRead(PrimitiveKind.Transaction, TransactionLog.Key);
         return _locks.TryGet(_view, id, out _, out _);
     }
@@ -203,7 +217,8 @@ internal sealed partial class RowStore
         ulong h = Hash64.Mix(r.Hash, (ulong)r.Version);
         h = Hash64.Mix(h, (ulong)r.Created);
         h = Hash64.Mix(h, (ulong)r.Owner);
-        if (r.ExpiresAt != 0) h = Hash64.Mix(Hash64.Mix(h, (ulong)r.ExpiresAt), (ulong)r.Ttl);
+        if (r.ExpiresAt != 0)
+            h = Hash64.Mix(Hash64.Mix(h, (ulong)r.ExpiresAt), (ulong)r.Ttl);
         return Hash64.Of(_rows.Value(row), Hash64.Mix(h, (ulong)(r.Flags & RowFlags.NotifiesOnEnd)));
     }
 }

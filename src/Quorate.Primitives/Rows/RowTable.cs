@@ -9,13 +9,16 @@ namespace Quorate.Primitives;
 internal sealed class RowTable : IMeasuredState
 {
     /// <summary>Bytes of a row's slot, of its share of the index and the orders, and of both.</summary>
-    private const int SlotMemory = 64, IndexMemory = 24, RowMemory = SlotMemory + IndexMemory;
+    private const int SlotMemory = 64,
+        IndexMemory = 24,
+        RowMemory = SlotMemory + IndexMemory;
 
     /// <summary>Shrinking begins when the free slots exceed a quarter of the rows by this number.</summary>
     private const int MinFreeSlots = 1_024;
 
     /// <summary>The slots that one step of shrinking releases, and the most rows whose indexes it rebuilds.</summary>
-    private const int SlotsPerStep = 2_048, MaxReindexed = 8_192;
+    private const int SlotsPerStep = 2_048,
+        MaxReindexed = 8_192;
 
     /// <summary>The bytes that a table takes for its first row.</summary>
     private const int FirstBytes = 128 * 1024;
@@ -37,10 +40,12 @@ internal sealed class RowTable : IMeasuredState
     /// <param name="tracksSizes">Whether the table has <see cref="Sizes"/>. It then must not use <see cref="SetPiece"/>.</param>
     public RowTable(bool findsEnds, bool tracksSizes = false)
     {
-        if (tracksSizes) Sizes = new PrimitiveSizes(this);
+        if (tracksSizes)
+            Sizes = new PrimitiveSizes(this);
         _index = new HashIndex<StoredRow>(_rows);
         _order = new SortedRows<AllRows>(_rows, _bytes);
-        if (!findsEnds) return;
+        if (!findsEnds)
+            return;
         _answers = new AnswerIndex();
         _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
         _expiring = new SortedRows<RowsByExpiry>(_rows, _bytes);
@@ -81,15 +86,20 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>One more than the highest number of a row or a free slot.</summary>
     public int Limit => _rows.Limit;
 
-    public MemoryUse Memory => new((long)Count * RowMemory + _bytes.Live,
-        (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held, _coordination);
+    public MemoryUse Memory =>
+        new(
+            (long)Count * RowMemory + _bytes.Live,
+            (long)Limit * SlotMemory + (long)Math.Max(Limit, _indexed) * IndexMemory + _bytes.Held,
+            _coordination
+        );
 
     private int FreeSlots => Limit - 1 - Count;
 
     /// <summary>Runs one step of compaction. Do not call it on a table that uses <see cref="SetValueAside"/>.</summary>
     public bool Compact()
     {
-        if (!_bytes.BeginStep()) return Sizes?.Compact() == true;
+        if (!_bytes.BeginStep())
+            return Sizes?.Compact() == true;
         while (_bytes.NextRow(Limit) is not 0 and var row)
         {
             ref var r = ref _rows[row];
@@ -106,18 +116,22 @@ internal sealed class RowTable : IMeasuredState
     /// <returns><see langword="false"/> if there was nothing to do.</returns>
     public bool Shrink()
     {
-        if (!_isShrinking && FreeSlots <= Count / 4 + MinFreeSlots) return false;
+        if (!_isShrinking && FreeSlots <= Count / 4 + MinFreeSlots)
+            return false;
         _indexed = Math.Max(_indexed, Limit);
-        for (int left = Math.Min(SlotsPerStep, FreeSlots); left > 0; left--) RemoveLastSlot();
+        for (int left = Math.Min(SlotsPerStep, FreeSlots); left > 0; left--)
+            RemoveLastSlot();
         _isShrinking = FreeSlots > 0;
-        if (!_isShrinking && Count <= MaxReindexed && _indexed > 2 * Limit + SlotsPerStep) Reindex();
+        if (!_isShrinking && Count <= MaxReindexed && _indexed > 2 * Limit + SlotsPerStep)
+            Reindex();
         return true;
     }
 
     /// <summary>Releases the memory of an empty table that has grown by more than the specified bytes.</summary>
     public void Trim(int max)
     {
-        if (Count == 0 && _bytes.Reserved + (long)Limit * RowMemory - FirstBytes > max) Clear();
+        if (Count == 0 && _bytes.Reserved + (long)Limit * RowMemory - FirstBytes > max)
+            Clear();
     }
 
     private void RemoveLastSlot()
@@ -132,11 +146,13 @@ internal sealed class RowTable : IMeasuredState
             _rows[to] = r;
             Index(to, Key(to));
         }
-        else if (last == _free) _free = r.Next;
+        else if (last == _free)
+            _free = r.Next;
         else
         {
             _rows[r.Previous].Next = r.Next;
-            if (r.Next != 0) _rows[r.Next].Previous = r.Previous;
+            if (r.Next != 0)
+                _rows[r.Next].Previous = r.Previous;
         }
         _rows.RemoveLast();
     }
@@ -145,38 +161,51 @@ internal sealed class RowTable : IMeasuredState
     private void Reindex()
     {
         ClearIndexes();
-        for (int row = 1; row < Limit; row++) Index(row, Key(row));
+        for (int row = 1; row < Limit; row++)
+            Index(row, Key(row));
     }
 
     private void Index(int row, ReadOnlySpan<byte> key, bool isOrdered = true)
     {
-        if (IsAnswer(key)) _answers!.Add(RowKeys.SessionOf(key), new KeptAnswer(RowKeys.NumberOf(key), row));
+        if (IsAnswer(key))
+            _answers!.Add(RowKeys.SessionOf(key), new KeptAnswer(RowKeys.NumberOf(key), row));
         else
         {
             _index.Add(row);
-            if (isOrdered) _order.Add(row);
-            if (RowKeys.IsWasUsed(key)) WasUsedRow = row;
-            if (RowKeys.IsRunningTime(key)) RunningTimeRow = row;
+            if (isOrdered)
+                _order.Add(row);
+            if (RowKeys.IsWasUsed(key))
+                WasUsedRow = row;
+            if (RowKeys.IsRunningTime(key))
+                RunningTimeRow = row;
         }
         ref var r = ref _rows[row];
-        if (r.Owner != 0) _owned?.Add(row);
-        if (r.ExpiresAt != 0) _expiring?.Add(row);
+        if (r.Owner != 0)
+            _owned?.Add(row);
+        if (r.ExpiresAt != 0)
+            _expiring?.Add(row);
         _buckets?.Add(row);
     }
 
     private void Unindex(int row, ReadOnlySpan<byte> key, bool isOrdered = true)
     {
-        if (IsAnswer(key)) _answers!.Remove(RowKeys.SessionOf(key), new KeptAnswer(RowKeys.NumberOf(key), row));
+        if (IsAnswer(key))
+            _answers!.Remove(RowKeys.SessionOf(key), new KeptAnswer(RowKeys.NumberOf(key), row));
         else
         {
             _index.Remove(row);
-            if (isOrdered) _order.Remove(row);
-            if (row == WasUsedRow) WasUsedRow = 0;
-            if (row == RunningTimeRow) RunningTimeRow = 0;
+            if (isOrdered)
+                _order.Remove(row);
+            if (row == WasUsedRow)
+                WasUsedRow = 0;
+            if (row == RunningTimeRow)
+                RunningTimeRow = 0;
         }
         ref var r = ref _rows[row];
-        if (r.Owner != 0) _owned?.Remove(row);
-        if (r.ExpiresAt != 0) _expiring?.Remove(row);
+        if (r.Owner != 0)
+            _owned?.Remove(row);
+        if (r.ExpiresAt != 0)
+            _expiring?.Remove(row);
         _buckets?.Remove(row);
     }
 
@@ -197,8 +226,12 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the row store itself, and 0 for data.</summary>
     private long CoordinationOf(in StoredRow r, ReadOnlySpan<byte> key)
     {
-        bool coordinates = _owned is not null && (r.Owner != 0
-            || key is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]);
+        bool coordinates =
+            _owned is not null
+            && (
+                r.Owner != 0
+                || key is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]
+            );
         return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
     }
 
@@ -222,14 +255,17 @@ internal sealed class RowTable : IMeasuredState
 
     public int Find(ReadOnlySpan<byte> key)
     {
-        if (Count == 0) return 0;
-        if (IsAnswer(key)) return Answers.Find(RowKeys.SessionOf(key), RowKeys.NumberOf(key));
+        if (Count == 0)
+            return 0;
+        if (IsAnswer(key))
+            return Answers.Find(RowKeys.SessionOf(key), RowKeys.NumberOf(key));
         ulong hash = Hash64.Of(key, 0);
         int probe = 0;
         while (_index.Find(hash, ref probe) is not 0 and var row)
         {
             Prefetch.Bytes(Value(row));
-            if (Key(row).SequenceEqual(key)) return row;
+            if (Key(row).SequenceEqual(key))
+                return row;
         }
         return 0;
     }
@@ -240,7 +276,8 @@ internal sealed class RowTable : IMeasuredState
         int count = 0;
         foreach (var (number, row) in Answers.Of(session))
         {
-            if (number > confirmed) break;
+            if (number > confirmed)
+                break;
             Prefetch.Bytes(Key(row));
             Prefetch.Bytes(Value(row));
             count++;
@@ -286,7 +323,8 @@ internal sealed class RowTable : IMeasuredState
     {
         _buckets = new SortedRows<RowsByBucket>(_rows, _bytes);
         for (int row = 1; row < Limit; row++)
-            if (IsInUse(row)) _buckets.Add(row);
+            if (IsInUse(row))
+                _buckets.Add(row);
     }
 
     public SortedRows<RowsByBucket>.Cursor SeekBucket(int bucket) => _buckets!.Seek(bucket, default);
@@ -300,13 +338,19 @@ internal sealed class RowTable : IMeasuredState
     public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, bool isOrdered = true)
     {
         int row = _free;
-        if (row != 0) _free = _rows[row].Next;
-        else row = _rows.Extend();
+        if (row != 0)
+            _free = _rows[row].Next;
+        else
+            row = _rows.Extend();
         _rows[row] = new StoredRow
         {
-            Hash = Hash64.Of(key, 0), Key = _bytes.Store(key), KeyLength = key.Length,
-            Value = _bytes.Store(value), ValueLength = value.Length,
-            Owner = owner, Flags = RowFlags.InUse,
+            Hash = Hash64.Of(key, 0),
+            Key = _bytes.Store(key),
+            KeyLength = key.Length,
+            Value = _bytes.Store(value),
+            ValueLength = value.Length,
+            Owner = owner,
+            Flags = RowFlags.InUse,
         };
         Index(row, key, isOrdered);
         if (Sizes is not null && !IsAnswer(key))
@@ -317,8 +361,10 @@ internal sealed class RowTable : IMeasuredState
         }
         Count++;
         Changes++;
-        if (RowKeys.IsLock(key)) Locks++;
-        if (RowKeys.IsDue(key)) DueRows++;
+        if (RowKeys.IsLock(key))
+            Locks++;
+        if (RowKeys.IsDue(key))
+            DueRows++;
         Bytes += key.Length + value.Length;
         _coordination += CoordinationOf(_rows[row], key);
         return row;
@@ -331,9 +377,12 @@ internal sealed class RowTable : IMeasuredState
     {
         ref var r = ref _rows[row];
         var key = Key(row);
-        if (RowKeys.IsLock(key)) Locks--;
-        if (RowKeys.IsDue(key)) DueRows--;
-        if (!IsAnswer(key)) Sizes?.OnRemoving(row);
+        if (RowKeys.IsLock(key))
+            Locks--;
+        if (RowKeys.IsDue(key))
+            DueRows--;
+        if (!IsAnswer(key))
+            Sizes?.OnRemoving(row);
         Unindex(row, key, isOrdered);
         Bytes -= r.KeyLength + r.ValueLength;
         _coordination -= CoordinationOf(r, key);
@@ -342,7 +391,8 @@ internal sealed class RowTable : IMeasuredState
         _bytes.Free(r.Key, r.KeyLength);
         _bytes.Free(r.Value, r.ValueLength);
         r = new StoredRow { Next = _free };
-        if (_free != 0) _rows[_free].Previous = row;
+        if (_free != 0)
+            _rows[_free].Previous = row;
         _free = row;
     }
 
@@ -352,7 +402,8 @@ internal sealed class RowTable : IMeasuredState
         Sizes?.OnReplacing(row, value);
         Changes++;
         Bytes += value.Length - r.ValueLength;
-        if (value.Length != r.ValueLength && CoordinationOf(r, Key(row)) > 0) _coordination += value.Length - r.ValueLength;
+        if (value.Length != r.ValueLength && CoordinationOf(r, Key(row)) > 0)
+            _coordination += value.Length - r.ValueLength;
         r.Value = _bytes.Replace(r.Value, r.ValueLength, value);
         r.ValueLength = value.Length;
     }
@@ -373,20 +424,25 @@ internal sealed class RowTable : IMeasuredState
     public void SetOwner(int row, long owner)
     {
         ref var r = ref _rows[row];
-        if (r.Owner == owner) return;
-        if (r.Owner != 0) _owned?.Remove(row);
+        if (r.Owner == owner)
+            return;
+        if (r.Owner != 0)
+            _owned?.Remove(row);
         _coordination -= CoordinationOf(r, Key(row));
         r.Owner = owner;
         _coordination += CoordinationOf(r, Key(row));
-        if (owner != 0) _owned?.Add(row);
+        if (owner != 0)
+            _owned?.Add(row);
     }
 
     public void SetExpiry(int row, RowExpiry end)
     {
         ref var r = ref _rows[row];
-        if (r.ExpiresAt != 0) _expiring?.Remove(row);
+        if (r.ExpiresAt != 0)
+            _expiring?.Remove(row);
         (r.ExpiresAt, r.Ttl) = (end.AtMillis, end.TtlMillis);
-        if (r.ExpiresAt != 0) _expiring?.Add(row);
+        if (r.ExpiresAt != 0)
+            _expiring?.Add(row);
     }
 
     public void Clear()

@@ -15,12 +15,20 @@ internal sealed class Rows
     private readonly PendingRows _pending;
     private readonly Fences? _fences;
     private readonly KeyFamilies? _families;
-    private readonly ByteWriter _key = new(256), _own = new(256);
+    private readonly ByteWriter _key = new(256),
+        _own = new(256);
     private IdFloor? _idFloor;
     private BoundedMaps? _boundedMaps;
-    private int _scope, _remainingBytes, _finishBytes;
-    private long _remainingBudget, _runningMillis, _locksPassed, _locksPassedLast;
-    private bool _reads, _isBudgeted, _finishes;
+    private int _scope,
+        _remainingBytes,
+        _finishBytes;
+    private long _remainingBudget,
+        _runningMillis,
+        _locksPassed,
+        _locksPassedLast;
+    private bool _reads,
+        _isBudgeted,
+        _finishes;
 
     internal Rows(RowTable applied, PendingRows pending, RowStoreLimits limits, RowLocks? locks = null, Fences? fences = null) =>
         (_applied, _pending, StoreLimits, Locks, _fences) = (applied, pending, limits, locks, fences);
@@ -124,7 +132,8 @@ internal sealed class Rows
         Mutants.Swap(Mutant.DataConditionOfApplied, ref foresees, false);
         int found = foresees ? _pending.Rows.Find(full) : 0;
         var table = found != 0 ? _pending.Rows : _applied;
-        if (found == 0) found = _applied.Find(full);
+        if (found == 0)
+            found = _applied.Find(full);
         bool isThere = found != 0 && Exists(table[found]);
         row = isThere ? ToRow(table, found) : default;
         return isThere;
@@ -162,7 +171,8 @@ internal sealed class Rows
     /// <summary>Gets what remains of a row's time to live by the logged running time, which lags. It is 0 if the row has none.</summary>
     public long RemainingMillisOf(in Row row)
     {
-        if (row.TtlMillis == 0) return 0;
+        if (row.TtlMillis == 0)
+            return 0;
         long logged = _applied.RunningTimeRow is not 0 and var time ? new ByteReader(_applied.Value(time)).Int64() : 0;
         return Math.Clamp(row.ExpiresAt - logged, 1, row.TtlMillis);
     }
@@ -174,8 +184,8 @@ internal sealed class Rows
     public void SetTtl(ReadOnlySpan<byte> key, long lifeMillis)
     {
         SpendChange(key, default);
-        if (TryGet(key, out var row) && (lifeMillis != 0 || row.TtlMillis != 0)) _pending.SetExpiry(Changed(key), row.Value,
-            ExpiryOf(lifeMillis));
+        if (TryGet(key, out var row) && (lifeMillis != 0 || row.TtlMillis != 0))
+            _pending.SetExpiry(Changed(key), row.Value, ExpiryOf(lifeMillis));
     }
 
     private RowExpiry ExpiryOf(long lifeMillis) => lifeMillis == 0 ? default : new RowExpiry(_runningMillis + lifeMillis, lifeMillis);
@@ -220,8 +230,10 @@ internal sealed class Rows
     /// Gets whether less than half of the call's budget and of the log entry is used. Bulk operations stop when this is false, and continue
     /// in the next command.
     /// </summary>
-    public bool HasBudget => _finishes ? FinishHasCapacityFor(0)
-        : _remainingBudget > StoreLimits.RowBudget / 2 && _remainingBytes > 0 && _locksPassed <= StoreLimits.RowBudget / 2;
+    public bool HasBudget =>
+        _finishes
+            ? FinishHasCapacityFor(0)
+            : _remainingBudget > StoreLimits.RowBudget / 2 && _remainingBytes > 0 && _locksPassed <= StoreLimits.RowBudget / 2;
 
     /// <summary>Switches the view to another primitive. The call keeps its budget.</summary>
     public void SwitchTo(PrimitiveKind kind, ReadOnlySpan<byte> name)
@@ -241,7 +253,8 @@ internal sealed class Rows
     {
         var level = Level;
         Rollback();
-        if (level > Level) _pending.SetValue(RowKeys.WasUsed, [(byte)level], Version);
+        if (level > Level)
+            _pending.SetValue(RowKeys.WasUsed, [(byte)level], Version);
     }
 
     /// <summary>Begins to finish a prepared transaction. It has no budget, and its rows are locked by itself alone.</summary>
@@ -274,14 +287,16 @@ internal sealed class Rows
     /// <summary>Deletes a row whose session ended while it was locked, once its last lock is released.</summary>
     internal void DeleteIfOrphaned(ReadOnlySpan<byte> key)
     {
-        if (Locks!.IsHeld(this, FullKey(key)) || !TryGet(key, out var row) || row.Owner != StoredRow.Orphaned) return;
+        if (Locks!.IsHeld(this, FullKey(key)) || !TryGet(key, out var row) || row.Owner != StoredRow.Orphaned)
+            return;
         _pending.Delete(FullKey(key), isTold: true);
     }
 
     /// <summary>Postpones the request if the row is locked.</summary>
     internal void ThrowIfLocked(in Row row)
     {
-        if (row.IsLocked) throw Locks!.Conflict(FullKey(row.Key));
+        if (row.IsLocked)
+            throw Locks!.Conflict(FullKey(row.Key));
     }
 
     internal ReadOnlySpan<byte> Scope => _key.Written[.._scope];
@@ -347,9 +362,11 @@ internal sealed class Rows
     public RowScan ScanBack(ReadOnlySpan<byte> until)
     {
         FullKey(until);
-        if (until.IsEmpty) _key.Array[_scope - 1]++; // the zero after the name, so all of its rows come before this key
+        if (until.IsEmpty)
+            _key.Array[_scope - 1]++; // the zero after the name, so all of its rows come before this key
         var scan = new RowScan(this, _applied, _reads ? null : _pending, _key.Written, backwards: true);
-        if (until.IsEmpty) _key.Array[_scope - 1]--;
+        if (until.IsEmpty)
+            _key.Array[_scope - 1]--;
         return scan;
     }
 
@@ -360,8 +377,13 @@ internal sealed class Rows
         ref var row = ref table[found];
         return new Row
         {
-            Key = table.Key(found)[_scope..], Value = table.Value(found), Version = row.Version, Created = row.Created, Owner = row.Owner,
-            TtlMillis = row.Ttl, ExpiresAt = row.ExpiresAt,
+            Key = table.Key(found)[_scope..],
+            Value = table.Value(found),
+            Version = row.Version,
+            Created = row.Created,
+            Owner = row.Owner,
+            TtlMillis = row.Ttl,
+            ExpiresAt = row.ExpiresAt,
         };
     }
 
@@ -408,7 +430,8 @@ internal sealed class Rows
     {
         _pending.Work += cost;
         _remainingBudget -= cost;
-        if (_remainingBudget < 0 && _isBudgeted) throw new FunctionException("it would have to look at too many rows at once");
+        if (_remainingBudget < 0 && _isBudgeted)
+            throw new FunctionException("it would have to look at too many rows at once");
     }
 
     /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
@@ -417,10 +440,12 @@ internal sealed class Rows
 
     private void SpendChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (_reads) throw new FunctionException("a read changes nothing");
+        if (_reads)
+            throw new FunctionException("a read changes nothing");
         if (key.Length > RowKeys.MaxKeyBytes && !IsLegalLock(key))
             throw new FunctionException($"a key may have {RowKeys.MaxKeyBytes} bytes, and this one has {key.Length}");
-        if (value.Length > Limits.MaxEntryBytes) throw new FunctionException("a value is larger than a log entry");
+        if (value.Length > Limits.MaxEntryBytes)
+            throw new FunctionException("a value is larger than a log entry");
         Spend(ChangeCost);
         _pending.Work += value.Length / BytesPerWork;
         _remainingBytes -= key.Length + value.Length + PendingRows.ChangeBytes;

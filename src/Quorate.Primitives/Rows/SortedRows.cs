@@ -15,7 +15,9 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private const int Fanout = 32;
     private const int MaxLevels = 16;
     private readonly Nodes _nodes = new();
-    private int _root, _free, _levels;
+    private int _root,
+        _free,
+        _levels;
 
     /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
     private int _sought;
@@ -26,7 +28,9 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>A leaf holds row numbers. An inner node holds children, and from slot <see cref="Fanout"/> on their first rows.</summary>
     private struct Node
     {
-        public int Count, Next, Previous;
+        public int Count,
+            Next,
+            Previous;
         public Slots Slots;
     }
 
@@ -48,7 +52,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         public int Extend()
         {
             int chunk = ++_last >> ChunkBits;
-            if (chunk == _chunks.Length) Array.Resize(ref _chunks, chunk * 2);
+            if (chunk == _chunks.Length)
+                Array.Resize(ref _chunks, chunk * 2);
             _chunks[chunk] ??= new Node[1 << ChunkBits];
             return _last;
         }
@@ -78,7 +83,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>Returns the previous position. The last row precedes the end, and a position without a row precedes the first.</summary>
     public Cursor Previous(Cursor cursor)
     {
-        if (cursor.Slot > 0) return cursor with { Slot = cursor.Slot - 1 };
+        if (cursor.Slot > 0)
+            return cursor with { Slot = cursor.Slot - 1 };
         int leaf = cursor.Leaf == 0 ? LastLeaf() : _nodes[cursor.Leaf].Previous;
         return leaf == 0 ? default : new Cursor(leaf, _nodes[leaf].Count - 1);
     }
@@ -86,14 +92,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private int LastLeaf()
     {
         int node = _root;
-        for (int level = _levels; level > 1; level--) node = _nodes[node].Slots[_nodes[node].Count - 1];
+        for (int level = _levels; level > 1; level--)
+            node = _nodes[node].Slots[_nodes[node].Count - 1];
         return node;
     }
 
     /// <summary>Returns the position of the first row at or after this group and key.</summary>
     public Cursor Seek(long group, ReadOnlySpan<byte> key)
     {
-        if (_root == 0) return default;
+        if (_root == 0)
+            return default;
         int node = _root;
         for (int level = _levels; level > 1; level--)
         {
@@ -114,14 +122,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     public void Add(int row)
     {
         AddedAtLeafEnd = FirstAfterSplit = 0;
-        if (TryAddAfterLast(row)) return;
+        if (TryAddAfterLast(row))
+            return;
         if (_root == 0)
         {
             _root = AllocateNode();
             _levels = 1;
         }
         int sibling = Add(_root, _levels, row, TGroup.Of(rows[row]), KeyOf(row));
-        if (sibling == 0) return;
+        if (sibling == 0)
+            return;
         int root = AllocateNode();
         ref var node = ref _nodes[root];
         node.Count = 2;
@@ -135,7 +145,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>Removes a row, which must still have the group and key with which it was added.</summary>
     public void Remove(int row)
     {
-        if (TryRemoveFromSought(row)) return;
+        if (TryRemoveFromSought(row))
+            return;
         Remove(_root, _levels, row, TGroup.Of(rows[row]), KeyOf(row));
         while (_levels > 1 && _nodes[_root].Count == 1)
         {
@@ -144,7 +155,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             _root = only;
             _levels--;
         }
-        if (_nodes[_root].Count > 0) return;
+        if (_nodes[_root].Count > 0)
+            return;
         FreeNode(_root);
         _root = _levels = 0;
     }
@@ -159,11 +171,14 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>Adds a row without a search if it follows the last one, as in queues and bulk loads, and its leaf has space.</summary>
     private bool TryAddAfterLast(int row)
     {
-        if (_added.Leaf == 0 || _nodes[_added.Leaf].Count is var count && (count == LeafWidth || _added.Slot >= count)) return false;
+        if (_added.Leaf == 0 || _nodes[_added.Leaf].Count is var count && (count == LeafWidth || _added.Slot >= count))
+            return false;
         long group = TGroup.Of(rows[row]);
         var key = KeyOf(row);
-        if (Compare(At(_added), group, key) >= 0) return false;
-        if (At(Next(_added)) is not 0 and var next && Compare(next, group, key) <= 0) return false;
+        if (Compare(At(_added), group, key) >= 0)
+            return false;
+        if (At(Next(_added)) is not 0 and var next && Compare(next, group, key) <= 0)
+            return false;
         Insert(_added.Leaf, _added.Slot + 1, row, 0, LeafWidth);
         return true;
     }
@@ -171,10 +186,12 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>Removes a row without a search if no other node changes: its leaf keeps its first row, and is not merged.</summary>
     private bool TryRemoveFromSought(int row)
     {
-        if (_sought == 0) return false;
+        if (_sought == 0)
+            return false;
         ref var leaf = ref _nodes[_sought];
         int slot = ((Span<int>)leaf.Slots)[..leaf.Count].IndexOf(row);
-        if (slot <= 0 || leaf.Count - 1 <= LeafWidth / 4) return false;
+        if (slot <= 0 || leaf.Count - 1 <= LeafWidth / 4)
+            return false;
         Close(ref leaf, slot, 0);
         leaf.Count--;
         return true;
@@ -196,12 +213,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     {
         const int MaxInlineBytes = 32;
         int last = Math.Min(left.Length, right.Length) - sizeof(ulong);
-        if ((uint)last > MaxInlineBytes) return left.SequenceCompareTo(right);
+        if ((uint)last > MaxInlineBytes)
+            return left.SequenceCompareTo(right);
         for (int at = 0; ; at = Math.Min(at + sizeof(ulong), last))
         {
-            ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]), b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);
-            if (a != b) return a < b ? -1 : 1;
-            if (at == last) return left.Length - right.Length;
+            ulong a = BinaryPrimitives.ReadUInt64BigEndian(left[at..]),
+                b = BinaryPrimitives.ReadUInt64BigEndian(right[at..]);
+            if (a != b)
+                return a < b ? -1 : 1;
+            if (at == last)
+                return left.Length - right.Length;
         }
     }
 
@@ -209,13 +230,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
     {
         Searches++;
-        int low = 0, high = node.Count;
+        int low = 0,
+            high = node.Count;
         while (low < high)
         {
             int middle = low + high >> 1;
             int order = Compare(node.Slots[from + middle], group, key);
-            if (order < 0 || (order == 0 && orEqual)) low = middle + 1;
-            else high = middle;
+            if (order < 0 || (order == 0 && orEqual))
+                low = middle + 1;
+            else
+                high = middle;
         }
         return low;
     }
@@ -226,9 +250,11 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private int Add(int at, int level, int row, long group, ReadOnlySpan<byte> key)
     {
         ref var node = ref _nodes[at];
-        if (level == 1) return Insert(at, LowerBound(ref node, 0, group, key, orEqual: false), row, 0, LeafWidth);
+        if (level == 1)
+            return Insert(at, LowerBound(ref node, 0, group, key, orEqual: false), row, 0, LeafWidth);
         int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1);
-        int child = node.Slots[i], sibling = Add(child, level - 1, row, group, key);
+        int child = node.Slots[i],
+            sibling = Add(child, level - 1, row, group, key);
         node.Slots[Fanout + i] = FirstBelow(child, level - 1);
         return sibling == 0 ? 0 : Insert(at, i + 1, sibling, FirstBelow(sibling, level - 1), Fanout);
     }
@@ -242,7 +268,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             // Appending at the end keeps the earlier nodes full.
             int stays = slot == width && node.Next == 0 ? width : width / 2;
             sibling = Split(at, stays, width);
-            if (slot > stays || stays == width) (at, slot) = (sibling, slot - stays);
+            if (slot > stays || stays == width)
+                (at, slot) = (sibling, slot - stays);
             node = ref _nodes[at];
         }
         Open(ref node, slot, 0);
@@ -255,8 +282,10 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         else
         {
             _added = new Cursor(at, slot);
-            if (slot == node.Count && node.Next != 0) AddedAtLeafEnd = item;
-            if (sibling != 0) FirstAfterSplit = _nodes[sibling].Slots[0];
+            if (slot == node.Count && node.Next != 0)
+                AddedAtLeafEnd = item;
+            if (sibling != 0)
+                FirstAfterSplit = _nodes[sibling].Slots[0];
         }
         node.Count++;
         return sibling;
@@ -273,13 +302,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         int sibling = AllocateNode();
         ref var node = ref _nodes[at];
         ref var next = ref _nodes[sibling];
-        Span<int> from = node.Slots, to = next.Slots;
+        Span<int> from = node.Slots,
+            to = next.Slots;
         int moves = node.Count - stays;
         from.Slice(stays, moves).CopyTo(to);
-        if (width == Fanout) from.Slice(Fanout + stays, moves).CopyTo(to[Fanout..]);
+        if (width == Fanout)
+            from.Slice(Fanout + stays, moves).CopyTo(to[Fanout..]);
         (node.Count, next.Count) = (stays, moves);
         (next.Previous, next.Next) = (at, node.Next);
-        if (node.Next != 0) _nodes[node.Next].Previous = sibling;
+        if (node.Next != 0)
+            _nodes[node.Next].Previous = sibling;
         node.Next = sibling;
         return sibling;
     }
@@ -295,10 +327,13 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             node.Count--;
             return;
         }
-        int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1), child = node.Slots[i];
+        int i = Math.Max(0, LowerBound(ref node, Fanout, group, key, orEqual: true) - 1),
+            child = node.Slots[i];
         Remove(child, level - 1, row, group, key);
-        if (_nodes[child].Count > 0) node.Slots[Fanout + i] = FirstBelow(child, level - 1);
-        else Drop(ref node, i);
+        if (_nodes[child].Count > 0)
+            node.Slots[Fanout + i] = FirstBelow(child, level - 1);
+        else
+            Drop(ref node, i);
         Merge(ref node, i, level - 1);
     }
 
@@ -306,15 +341,21 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private void Merge(ref Node node, int i, int level)
     {
         int width = level == 1 ? LeafWidth : Fanout;
-        if (i >= node.Count || _nodes[node.Slots[i]].Count > width / 4) return;
-        if (i + 1 == node.Count) i--;
-        if (i < 0) return;
+        if (i >= node.Count || _nodes[node.Slots[i]].Count > width / 4)
+            return;
+        if (i + 1 == node.Count)
+            i--;
+        if (i < 0)
+            return;
         ref var left = ref _nodes[node.Slots[i]];
         ref var right = ref _nodes[node.Slots[i + 1]];
-        if (left.Count + right.Count > width * 3 / 4) return;
-        Span<int> to = left.Slots, from = right.Slots;
+        if (left.Count + right.Count > width * 3 / 4)
+            return;
+        Span<int> to = left.Slots,
+            from = right.Slots;
         from[..right.Count].CopyTo(to[left.Count..]);
-        if (width == Fanout) from.Slice(Fanout, right.Count).CopyTo(to[(Fanout + left.Count)..]);
+        if (width == Fanout)
+            from.Slice(Fanout, right.Count).CopyTo(to[(Fanout + left.Count)..]);
         left.Count += right.Count;
         Drop(ref node, i + 1);
     }
@@ -327,8 +368,10 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         Close(ref node, i, Fanout);
         node.Count--;
         ref var gone = ref _nodes[child];
-        if (gone.Previous != 0) _nodes[gone.Previous].Next = gone.Next;
-        if (gone.Next != 0) _nodes[gone.Next].Previous = gone.Previous;
+        if (gone.Previous != 0)
+            _nodes[gone.Previous].Next = gone.Next;
+        if (gone.Next != 0)
+            _nodes[gone.Next].Previous = gone.Previous;
         FreeNode(child);
     }
 
@@ -341,7 +384,8 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private int AllocateNode()
     {
         int node = _free;
-        if (node == 0) return _nodes.Extend();
+        if (node == 0)
+            return _nodes.Extend();
         _free = _nodes[node].Next;
         _nodes[node] = default;
         return node;
@@ -349,8 +393,10 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
 
     private void FreeNode(int node)
     {
-        if (node == _sought) _sought = 0;
-        if (node == _added.Leaf) _added = default;
+        if (node == _sought)
+            _sought = 0;
+        if (node == _added.Leaf)
+            _added = default;
         _nodes[node] = new Node { Next = _free };
         _free = node;
     }

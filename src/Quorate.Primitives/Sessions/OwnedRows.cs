@@ -13,8 +13,10 @@ internal readonly struct OwnedRows(RowTable rows, long session)
     {
         for (var cursor = rows.SeekOwned(session); rows.AtOwned(cursor) is not 0 and var row; cursor = rows.NextOwned(cursor))
         {
-            if (rows[row].Owner != session) break;
-            if (RowKeys.TrySplit(rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
+            if (rows[row].Owner != session)
+                break;
+            if (RowKeys.TrySplit(rows.Key(row), out var kind, out var name, out _) && match(kind, name))
+                return true;
         }
         return false;
     }
@@ -24,14 +26,15 @@ internal readonly struct OwnedRows(RowTable rows, long session)
     {
         var items = new List<ResourceRecord>();
         var cursor = rows.SeekOwned(session, from);
-        for (int bytes = 0; rows.AtOwned(cursor) is not 0 and var row && rows[row].Owner == session;)
+        for (int bytes = 0; rows.AtOwned(cursor) is not 0 and var row && rows[row].Owner == session; )
         {
             if (!RowKeys.TrySplit(rows.Key(row), out var kind, out var name, out var key) || kind == PrimitiveKind.Transaction)
             {
                 cursor = rows.SeekOwned(session, [(byte)(kind + 1)]);
                 continue;
             }
-            if (items.Count == max || bytes > SessionLimits.PageBytes) return new(items, rows.Key(row).ToArray());
+            if (items.Count == max || bytes > SessionLimits.PageBytes)
+                return new(items, rows.Key(row).ToArray());
             items.Add(Describe(kind, Encoding.UTF8.GetString(name), key, new ByteReader(rows.Value(row))));
             bytes += rows[row].KeyLength;
             cursor = rows.NextOwned(cursor);

@@ -16,7 +16,8 @@ internal sealed class Revocations : IPrimitive
     public static long RevokedBy(ReadOnlySpan<byte> transaction, long zxid)
     {
         var r = new ByteReader(transaction);
-        if (r.Byte() != RowStore.TransactionMark || r.Int64() != zxid) return 0;
+        if (r.Byte() != RowStore.TransactionMark || r.Int64() != zxid)
+            return 0;
         r.Bytes(2 * sizeof(long)); // the number and the confirmation
         var answer = r.Sized();
         bool revokes = answer is { Length: AnswerBytes } and [(byte)AnswerCode.Done, ..] && r.Sized() is [(byte)PrimitiveKind.Sessions, 0];
@@ -25,15 +26,19 @@ internal sealed class Revocations : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if (rows.Level < RulesLevel.V7) return answer.Refuse(RowStore.UnknownKind);
-        if (operation == (byte)SessionOperation.Break) return Break(ref arguments, rows, answer);
+        if (rows.Level < RulesLevel.V7)
+            return answer.Refuse(RowStore.UnknownKind);
+        if (operation == (byte)SessionOperation.Break)
+            return Break(ref arguments, rows, answer);
         return operation == (byte)SessionOperation.End && SessionId.TryParse(Encoding.UTF8.GetString(rows.Name), out var id)
-            ? Revoke(id.Number, rows, answer) : answer.Refuse("The operation or the session id is invalid.");
+            ? Revoke(id.Number, rows, answer)
+            : answer.Refuse("The operation or the session id is invalid.");
     }
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if (operation != (byte)SessionOperation.Holders) return answer.Refuse("The operation is invalid.");
+        if (operation != (byte)SessionOperation.Holders)
+            return answer.Refuse("The operation is invalid.");
         SwitchToLock(arguments.Byte(), rows);
         foreach (var holder in FindHolders(arguments.Int64(), arguments.Int64(), rows))
         {
@@ -47,28 +52,40 @@ internal sealed class Revocations : IPrimitive
     private static AnswerCode Break(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         SwitchToLock(r.Byte(), rows);
-        long token = r.Int64(), session = r.Int64();
-        if (token <= 0) return answer.Refuse("Breaking a lock requires the token of its holder.");
+        long token = r.Int64(),
+            session = r.Int64();
+        if (token <= 0)
+            return answer.Refuse("Breaking a lock requires the token of its holder.");
         var holders = FindHolders(token, session, rows);
-        if (holders is not [var first, ..]) return AnswerCode.No;
-        if (session == 0 && holders.Count > 1) return answer.Refuse("Several holders have this token. Specify the session too.");
-        if (first.Owner != 0) return Revoke(first.Owner, rows, answer);
+        if (holders is not [var first, ..])
+            return AnswerCode.No;
+        if (session == 0 && holders.Count > 1)
+            return answer.Refuse("Several holders have this token. Specify the session too.");
+        if (first.Owner != 0)
+            return Revoke(first.Owner, rows, answer);
 
         rows.TryGet(first.Key, out var leased);
         answer.Int64(0);
         answer.Int32((int)leased.TtlMillis);
-        if (WaiterEntry.FlagsOf(leased.Value) == EntryFlags.None) rows.SetValue(first.Key, [.. leased.Value, (byte)EntryFlags.Revoked]);
+        if (WaiterEntry.FlagsOf(leased.Value) == EntryFlags.None)
+            rows.SetValue(first.Key, [.. leased.Value, (byte)EntryFlags.Revoked]);
         return AnswerCode.Done;
     }
 
     private static AnswerCode Revoke(long session, Rows rows, ByteWriter answer)
     {
-        if (rows.Sessions?.FindTarget(session, rows.Session) is not { } target) return AnswerCode.No;
+        if (rows.Sessions?.FindTarget(session, rows.Session) is not { } target)
+            return AnswerCode.No;
         if (!target.IsPermitted)
         {
-            return answer.Refuse(target.Member == 0 ? "This session belongs to no member, so no member may end it."
-                : string.Create(CultureInfo.InvariantCulture,
-                    $"With PBFT, only a session's own member may end it. Send the request to member {target.Member}."));
+            return answer.Refuse(
+                target.Member == 0
+                    ? "This session belongs to no member, so no member may end it."
+                    : string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"With PBFT, only a session's own member may end it. Send the request to member {target.Member}."
+                    )
+            );
         }
         rows.SwitchTo(PrimitiveKind.Sessions, default); // the scope by which RevokedBy recognizes the transaction
         answer.Int64(session);
@@ -88,14 +105,18 @@ internal sealed class Revocations : IPrimitive
     {
         var holders = new List<HolderRow>();
         byte[] from = session == 0 ? WaitQueueKeys.FirstPosition.ToArray() : new byte[WaitQueueKeys.EntryBytes];
-        if (session != 0) WaitQueueKeys.WriteEntry(from, session, 0);
-        for (var scan = rows.Scan(from); holders.Count < SessionLimits.Holders && scan.TryNext(out var row);)
+        if (session != 0)
+            WaitQueueKeys.WriteEntry(from, session, 0);
+        for (var scan = rows.Scan(from); holders.Count < SessionLimits.Holders && scan.TryNext(out var row); )
         {
-            if (session == 0 && !rows.TryGet(row.Value, out row)) continue; // its session has ended
-            if (session != 0 && !row.Key.StartsWith(from.AsSpan(0, 1 + sizeof(long)))) break;
+            if (session == 0 && !rows.TryGet(row.Value, out row))
+                continue; // its session has ended
+            if (session != 0 && !row.Key.StartsWith(from.AsSpan(0, 1 + sizeof(long))))
+                break;
             var r = new ByteReader(row.Value);
             var entry = WaiterEntry.Read(ref r);
-            if (entry.Token == 0 && session == 0) break; // only waiters follow
+            if (entry.Token == 0 && session == 0)
+                break; // only waiters follow
             if (entry.Token != 0 && (token == 0 || entry.Token == token))
                 holders.Add(new(row.Key.ToArray(), entry.Token, row.Owner, entry.Description.ToArray()));
         }

@@ -27,9 +27,11 @@ internal sealed class SessionResources(PartitionStateMachine machine)
 
     public ResourcePage List(long session, ReadOnlySpan<byte> cursor)
     {
-        if (cursor is [0, ..]) return ListNodes(session, new ByteReader(cursor[1..]));
+        if (cursor is [0, ..])
+            return ListNodes(session, new ByteReader(cursor[1..]));
         var rows = machine.Store.OwnedBy(session).List(cursor, SessionLimits.ResourcesPerPage);
-        if (rows.Next.Length > 0 || machine.Tree.FirstEphemeral(session) == 0) return rows;
+        if (rows.Next.Length > 0 || machine.Tree.FirstEphemeral(session) == 0)
+            return rows;
         return rows.Items.Count > 0 ? rows with { Next = [0] } : ListNodes(session, default);
     }
 
@@ -43,9 +45,12 @@ internal sealed class SessionResources(PartitionStateMachine machine)
         for (int node = tree.FirstEphemeral(session); node != 0; node = tree.NextEphemeral(node), visited++)
         {
             var order = new UInt128((ulong)tree.Czxid(node), tree.PathHashOf(node));
-            if (order < from) continue;
-            if (oldest.Count <= SessionLimits.ResourcesPerPage) oldest.Enqueue(node, ~order);
-            else oldest.EnqueueDequeue(node, ~order);
+            if (order < from)
+                continue;
+            if (oldest.Count <= SessionLimits.ResourcesPerPage)
+                oldest.Enqueue(node, ~order);
+            else
+                oldest.EnqueueDequeue(node, ~order);
         }
         var items = new List<ResourceRecord>();
         var next = new ByteWriter(32);

@@ -13,12 +13,15 @@ namespace Quorate.Primitives.Transactions;
 /// </summary>
 internal static class Deciders
 {
-    private const byte Decider = 2, Current = 4;
+    private const byte Decider = 2,
+        Current = 4;
     private const int KeyBytes = 1 + 8;
 
     /// <summary>Gets the decider of the session that sent the command.</summary>
-    public static long Of(Rows rows) => rows.TryGet(RowKeys.Tagged(stackalloc byte[KeyBytes], Current, rows.Session), out var row)
-        ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : rows.Session;
+    public static long Of(Rows rows) =>
+        rows.TryGet(RowKeys.Tagged(stackalloc byte[KeyBytes], Current, rows.Session), out var row)
+            ? BinaryPrimitives.ReadInt64LittleEndian(row.Value)
+            : rows.Session;
 
     /// <summary>Registers the decider of the session that sent the command, and returns it.</summary>
     public static long Register(Rows rows)
@@ -45,11 +48,13 @@ internal static class Deciders
     /// <summary>Retires a decider. The next one is a negated version, which no session and no other decider has as its id.</summary>
     public static void Retire(Rows rows, long decider, long session)
     {
-        Span<byte> key = stackalloc byte[KeyBytes], next = stackalloc byte[sizeof(long)];
+        Span<byte> key = stackalloc byte[KeyBytes],
+            next = stackalloc byte[sizeof(long)];
         rows.Delete(RowKeys.Tagged(key, Decider, decider));
         BinaryPrimitives.WriteInt64LittleEndian(next, -rows.Version);
 #if MUTANTS
-        if (Mutants.On(Mutant.RetiredDeciderReturns)) return;
+        if (Mutants.On(Mutant.RetiredDeciderReturns))
+            return;
 #endif
         rows.Put(RowKeys.Tagged(key, Current, session), next, session);
     }

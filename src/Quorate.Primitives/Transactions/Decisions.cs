@@ -34,7 +34,8 @@ internal sealed class Decisions(TransactionParts parts)
         Forgotten = 3,
     }
 
-    private const byte Decision = 1, LastForgotten = 3;
+    private const byte Decision = 1,
+        LastForgotten = 3;
 
     private readonly ByteWriter _value = new(64);
     private readonly List<int> _partitions = [];
@@ -58,13 +59,15 @@ internal sealed class Decisions(TransactionParts parts)
         bool isGone = checks && !partitions.IsEmpty && IsAnyGone(partitions, rows);
         _value.Bytes(partitions);
 #if MUTANTS
-        if (Mutants.On(Mutant.DecisionNamesFirstOnly)) _value.Length = Math.Min(_value.Length, 1 + sizeof(int));
+        if (Mutants.On(Mutant.DecisionNamesFirstOnly))
+            _value.Length = Math.Min(_value.Length, 1 + sizeof(int));
 #endif
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
         rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         long decider = Deciders.Of(rows);
-        bool isAnswered = rows.TryGet(key, out _), isOthers = id.Session != decider;
+        bool isAnswered = rows.TryGet(key, out _),
+            isOthers = id.Session != decider;
         Mutants.Swap(Mutant.DecidedAfterNever, ref isAnswered, false);
         Mutants.Swap(Mutant.DecidedByAnybody, ref isOthers, false);
         bool isOver = isAnswered || isOthers || isGone;
@@ -76,9 +79,11 @@ internal sealed class Decisions(TransactionParts parts)
             return answer.FailPart(-1, AnswerCode.No);
         }
         var code = parts.Run(ref r, rows, answer);
-        if (code != AnswerCode.Done || r.Failed) return code;
+        if (code != AnswerCode.Done || r.Failed)
+            return code;
         rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
-        if (_value.Length > 1 || isAsked) Keep(rows, key, _value.Written);
+        if (_value.Length > 1 || isAsked)
+            Keep(rows, key, _value.Written);
         return code;
     }
 
@@ -91,7 +96,8 @@ internal sealed class Decisions(TransactionParts parts)
         if (partitions.Length > MaxPartitions * sizeof(int))
             throw new FunctionException($"a transaction spans at most {MaxPartitions} partitions, not {partitions.Length / sizeof(int)}");
         _partitions.Clear();
-        for (var r = new ByteReader(partitions); !r.AtEnd;) _partitions.Add(r.Int32());
+        for (var r = new ByteReader(partitions); !r.AtEnd; )
+            _partitions.Add(r.Int32());
         _partitions.Sort();
         rows.SwitchTo(PrimitiveKind.Groups, GroupRow.CatalogKey);
         GroupRow? group = null;
@@ -100,9 +106,12 @@ internal sealed class Decisions(TransactionParts parts)
             int partition = _partitions[i];
             if (i > 0 && partition == _partitions[i - 1])
                 throw new FunctionException($"cannot decide the transaction: it names partition {partition} twice");
-            if (group is null || CatalogRows.IndexOf(group, partition) < 0) group = CatalogRows.Find(rows, partition);
-            if (group is not null) continue;
-            if (CatalogRows.Head(rows).IsGone(partition)) return true;
+            if (group is null || CatalogRows.IndexOf(group, partition) < 0)
+                group = CatalogRows.Find(rows, partition);
+            if (group is not null)
+                continue;
+            if (CatalogRows.Head(rows).IsGone(partition))
+                return true;
             throw new FunctionException($"cannot decide the transaction: no group has partition {partition}");
         }
         return false;
@@ -117,11 +126,14 @@ internal sealed class Decisions(TransactionParts parts)
         {
             var id = TransactionId.Read(ref r);
             WriteKey(key, id);
-            if (id.Session != decider || !rows.TryGet(key, out var row)) continue;
+            if (id.Session != decider || !rows.TryGet(key, out var row))
+                continue;
             bool isAsked = row.Value[0] == (byte)StoredOutcome.CommittedAndQueried;
             Mutants.Swap(Mutant.AskedOutcomeDropped, ref isAsked, false);
-            if (isAsked) Keep(rows, key, row.Value[..1]);
-            else rows.Delete(key);
+            if (isAsked)
+                Keep(rows, key, row.Value[..1]);
+            else
+                rows.Delete(key);
         }
         return AnswerCode.Done;
     }
@@ -139,7 +151,8 @@ internal sealed class Decisions(TransactionParts parts)
     /// <summary>Records that a decision has expired.</summary>
     public static void Forget(in Row row, Rows rows)
     {
-        if (row.Key[0] != Decision) return;
+        if (row.Key[0] != Decision)
+            return;
         if (!rows.TryGet([LastForgotten], out var last) || BinaryPrimitives.ReadInt64LittleEndian(last.Value) < row.Created)
             rows.Put([LastForgotten], BitConverter.GetBytes(row.Created));
     }
@@ -157,7 +170,8 @@ internal sealed class Decisions(TransactionParts parts)
         WriteKey(key, id);
         if (rows.TryGet(key, out var row))
         {
-            if (IsCommitted(row.Value)) return AnswerCode.Done;
+            if (IsCommitted(row.Value))
+                return AnswerCode.Done;
             bool wasForgotten = row.Value.Length > sizeof(long) && BinaryPrimitives.ReadInt64LittleEndian(row.Value[1..]) > since;
             answer.Bool(wasForgotten || row.Value[0] == (byte)StoredOutcome.Forgotten);
             return AnswerCode.No;
@@ -169,7 +183,7 @@ internal sealed class Decisions(TransactionParts parts)
 #if MUTANTS
         if (!Mutants.On(Mutant.NeverSaidUnwritten))
 #endif
-        Abort(id, AbortRecord(isForgotten, lastForgotten, rows.Level), rows);
+            Abort(id, AbortRecord(isForgotten, lastForgotten, rows.Level), rows);
         return AnswerCode.No;
     }
 
@@ -179,21 +193,25 @@ internal sealed class Decisions(TransactionParts parts)
     /// </summary>
     private static byte[] AbortRecord(bool isForgotten, long? lastForgotten, RulesLevel level)
     {
-        if (isForgotten) return [(byte)StoredOutcome.Forgotten];
-        if (lastForgotten is not { } version || level < RulesLevel.V1) return [(byte)StoredOutcome.Aborted];
+        if (isForgotten)
+            return [(byte)StoredOutcome.Forgotten];
+        if (lastForgotten is not { } version || level < RulesLevel.V1)
+            return [(byte)StoredOutcome.Aborted];
         return [(byte)StoredOutcome.Aborted, .. BitConverter.GetBytes(version)];
     }
 
     /// <summary>Ensures that an undecided transaction is never decided: by a record, or by retiring a decider that has too many.</summary>
     private static void Abort(in TransactionId id, byte[] record, Rows rows)
     {
-        if (!Deciders.TryGet(rows, id.Session, out long session, out var aborts)) return;
+        if (!Deciders.TryGet(rows, id.Session, out long session, out var aborts))
+            return;
         Span<byte> key = stackalloc byte[IdBytes];
         if (aborts.Length < rows.StoreLimits.AbortsPerSession * sizeof(long))
         {
             WriteKey(key, id);
             rows.Put(key, record, session);
-            if (rows.Level < RulesLevel.V1) return;
+            if (rows.Level < RulesLevel.V1)
+                return;
             var more = new ByteWriter(aborts.Length + sizeof(long));
             more.Bytes(aborts);
             more.Int64(id.Number);
@@ -201,7 +219,7 @@ internal sealed class Decisions(TransactionParts parts)
             return;
         }
         rows.LiftBudget();
-        for (var r = new ByteReader(aborts); !r.AtEnd;)
+        for (var r = new ByteReader(aborts); !r.AtEnd; )
         {
             WriteKey(key, id with { Number = r.Int64() });
             rows.Delete(key);
@@ -216,21 +234,25 @@ internal sealed class Decisions(TransactionParts parts)
         rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         Span<byte> key = stackalloc byte[IdBytes];
         WriteKey(key, id);
-        if (!rows.TryGet(key, out var row) || !IsCommitted(row.Value)) return AnswerCode.Done;
+        if (!rows.TryGet(key, out var row) || !IsCommitted(row.Value))
+            return AnswerCode.Done;
         var existing = row.Value.Length > 1 + sizeof(int) ? ExistingUnlessListed(partition, rows) : null;
         var left = new ByteWriter(row.Value.Length);
         left.Byte(row.Value[0]);
         for (var rest = row.Value[1..]; rest.Length >= sizeof(int); rest = rest[sizeof(int)..])
         {
             int other = BinaryPrimitives.ReadInt32LittleEndian(rest);
-            if (other != partition && existing?.Remove(other) != false) left.Int32(other);
+            if (other != partition && existing?.Remove(other) != false)
+                left.Int32(other);
         }
         bool isKept = left.Length != row.Value.Length;
 #if MUTANTS
-        if (Mutants.On(Mutant.DecisionForgotten) && left.Length == 1) rows.Delete(key);
+        if (Mutants.On(Mutant.DecisionForgotten) && left.Length == 1)
+            rows.Delete(key);
         isKept &= !Mutants.On(Mutant.DecisionForgotten) || left.Length > 1;
 #endif
-        if (isKept) Keep(rows, key, left.Written);
+        if (isKept)
+            Keep(rows, key, left.Written);
         return AnswerCode.Done;
     }
 
@@ -240,9 +262,11 @@ internal sealed class Decisions(TransactionParts parts)
     /// </summary>
     private static HashSet<int>? ExistingUnlessListed(int partition, Rows rows)
     {
-        if (!rows.HasLeader && rows.Level < RulesLevel.V1) return null;
+        if (!rows.HasLeader && rows.Level < RulesLevel.V1)
+            return null;
         rows.SwitchTo(PrimitiveKind.Groups, GroupRow.CatalogKey);
-        HashSet<int>? existing = CatalogRows.Find(rows, partition) is not null ? null
+        HashSet<int>? existing = CatalogRows.Find(rows, partition) is not null
+            ? null
             : [.. CatalogRows.All(rows).SelectMany(static group => group.Partitions).Select(static p => p.Number)];
         rows.SwitchTo(PrimitiveKind.Transaction, TransactionLog.Key);
         return existing;
@@ -253,7 +277,9 @@ internal sealed class Decisions(TransactionParts parts)
 
     /// <summary>Determines whether a row, given by its full key, commits a transaction that other partitions must finish.</summary>
     public static bool IsUnfinishedCommit(ReadOnlySpan<byte> fullKey, ReadOnlySpan<byte> value) =>
-        RowKeys.TrySplit(fullKey, out var kind, out _, out var key) && kind == PrimitiveKind.Transaction && key is [Decision, ..]
+        RowKeys.TrySplit(fullKey, out var kind, out _, out var key)
+        && kind == PrimitiveKind.Transaction
+        && key is [Decision, ..]
         && !UnfinishedIn(value).IsEmpty;
 
     private static bool IsCommitted(ReadOnlySpan<byte> value) =>

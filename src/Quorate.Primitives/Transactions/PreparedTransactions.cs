@@ -13,18 +13,23 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 
     public AnswerCode Prepare(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        if (!rows.HasLeader) throw new FunctionException("a cluster without a leader has no transactions that span partitions");
+        if (!rows.HasLeader)
+            throw new FunctionException("a cluster without a leader has no transactions that span partitions");
         var id = TransactionId.Read(ref r);
-        bool waits = r.Bool(), locksQueues = rows.Level >= RulesLevel.V1; // an older leader would never release such a lock
+        bool waits = r.Bool(),
+            locksQueues = rows.Level >= RulesLevel.V1; // an older leader would never release such a lock
         var rest = r;
         var bytes = rest.Bytes(rest.Remaining);
         if (bytes.Length > MaxBytes)
             throw new FunctionException($"a transaction over several partitions has at most {MaxBytes} bytes in each, not {bytes.Length}");
-        if (rows.Locks!.TryGet(rows, id, out _, out _)) throw new FunctionException($"the transaction {id} is prepared already");
+        if (rows.Locks!.TryGet(rows, id, out _, out _))
+            throw new FunctionException($"the transaction {id} is prepared already");
         var code = parts.Run(ref r, rows, answer, waits);
-        if (code != AnswerCode.Done || r.Failed) return code;
+        if (code != AnswerCode.Done || r.Failed)
+            return code;
         rows.RollbackKeepingLevel();
-        if (FindHeldPart(bytes, rows, waits) is >= 0 and var held) return answer.FailPart(held, AnswerCode.Busy);
+        if (FindHeldPart(bytes, rows, waits) is >= 0 and var held)
+            return answer.FailPart(held, AnswerCode.Busy);
         Mutants.Swap(Mutant.QueueItemUnlocked, ref locksQueues, false);
         LockAll(bytes, id, rows, locksQueues);
         rows.Locks.Prepare(rows, id, bytes);
@@ -39,14 +44,17 @@ internal sealed class PreparedTransactions(TransactionParts parts)
     {
         var id = TransactionId.Read(ref r);
         bool happens = r.Bool();
-        if (!rows.Locks!.TryGet(rows, id, out long session, out var bytes)) return AnswerCode.Done;
+        if (!rows.Locks!.TryGet(rows, id, out long session, out var bytes))
+            return AnswerCode.Done;
         bool may = isMember || session == rows.Session;
         Mutants.Swap(Mutant.FinishedByAnybody, ref may, true);
-        if (!may) return AnswerCode.No;
+        if (!may)
+            return AnswerCode.No;
         var progress = rows.Locks.ProgressOf(rows, id) ?? new FinishProgress(happens, 0);
         var steps = new Steps(progress.Steps, maySplit: rows.Level >= RulesLevel.V1); // an older leader would repeat the first steps
         rows.BeginFinish();
-        if (progress.IsCommitted) WriteAll(bytes, rows, ref steps);
+        if (progress.IsCommitted)
+            WriteAll(bytes, rows, ref steps);
         UnlockAll(bytes, id, rows, ref steps);
         if (steps.IsEntryFull)
         {
@@ -56,7 +64,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
 #if MUTANTS
         if (!Mutants.On(Mutant.FinishedTwice))
 #endif
-        rows.Locks.Forget(rows, id);
+            rows.Locks.Forget(rows, id);
         return AnswerCode.Done;
     }
 
@@ -74,8 +82,10 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             var r = new ByteReader(part.Arguments);
             bool yields = rows.IsMarkWaiting(FenceMark.Read(ref r));
             Mutants.Swap(Mutant.FenceMarkStarved, ref yields, false);
-            if (yields) return i;
-            if (TransactionParts.IsItem(part)) continue;
+            if (yields)
+                return i;
+            if (TransactionParts.IsItem(part))
+                continue;
             rows.SwitchTo(part.Kind, part.Name);
             try
             {
@@ -104,11 +114,14 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             var mark = FenceMark.Read(ref r);
             bool isFenced = mark.Kind != default;
             Mutants.Swap(Mutant.FenceUnlocked, ref isFenced, false);
-            if (isFenced) rows.LockFence(mark, id);
+            if (isFenced)
+                rows.LockFence(mark, id);
             rows.SwitchTo(part.Kind, part.Name);
             if (!TransactionParts.IsItem(part))
-                for (int changes = r.Int32(); changes > 0; changes--) Lock(part, DataChange.Read(ref r), id, rows);
-            else if (locksQueues) rows.Locks!.TakeAdding(rows, id);
+                for (int changes = r.Int32(); changes > 0; changes--)
+                    Lock(part, DataChange.Read(ref r), id, rows);
+            else if (locksQueues)
+                rows.Locks!.TakeAdding(rows, id);
         }
     }
 
@@ -116,9 +129,11 @@ internal sealed class PreparedTransactions(TransactionParts parts)
     {
         if (change.Action == DataAction.RemoveRange || change.IsOwned)
             throw TransactionParts.Refusal(part, "a transaction that spans partitions changes rows one by one, and owns none");
-        bool alone = change.Action != DataAction.Check, locks = true;
+        bool alone = change.Action != DataAction.Check,
+            locks = true;
         Mutants.Swap(Mutant.ReadRowsUnlocked, ref locks, alone);
-        if (locks) rows.Lock(change.Key, alone, id);
+        if (locks)
+            rows.Lock(change.Key, alone, id);
     }
 
     private void WriteAll(ReadOnlySpan<byte> bytes, Rows rows, ref Steps steps)
@@ -131,13 +146,15 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             FenceMark.Read(ref r);
             if (TransactionParts.IsItem(part))
             {
-                if (steps.TryTake(rows, r.Remaining)) parts.AddItem(part, r.Bytes(r.Remaining), rows);
+                if (steps.TryTake(rows, r.Remaining))
+                    parts.AddItem(part, r.Bytes(r.Remaining), rows);
                 continue;
             }
             for (int changes = r.Int32(); changes > 0; changes--)
             {
                 var change = DataChange.Read(ref r);
-                if (change.Action != DataAction.Check && steps.TryTake(rows, change.Value.Length)) parts.Write(part, change, rows);
+                if (change.Action != DataAction.Check && steps.TryTake(rows, change.Value.Length))
+                    parts.Write(part, change, rows);
             }
         }
     }
@@ -151,17 +168,20 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             var part = TransactionPart.Read(ref all);
             var r = new ByteReader(part.Arguments);
             var mark = FenceMark.Read(ref r);
-            if (mark.Kind != default && steps.TryTake(rows, 0)) rows.UnlockFence(mark, id);
+            if (mark.Kind != default && steps.TryTake(rows, 0))
+                rows.UnlockFence(mark, id);
             rows.SwitchTo(part.Kind, part.Name);
             if (TransactionParts.IsItem(part))
             {
-                if (steps.TryTake(rows, 0)) rows.Locks!.ReleaseAdding(rows, id);
+                if (steps.TryTake(rows, 0))
+                    rows.Locks!.ReleaseAdding(rows, id);
                 continue;
             }
             for (int changes = r.Int32(); changes > 0; changes--)
             {
                 var key = DataChange.Read(ref r).Key;
-                if (!steps.TryTake(rows, 0)) continue;
+                if (!steps.TryTake(rows, 0))
+                    continue;
                 rows.Unlock(key, id);
                 rows.DeleteIfOrphaned(key);
             }

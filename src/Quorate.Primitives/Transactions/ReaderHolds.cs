@@ -24,9 +24,11 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     public const long TicketMillis = 4_000;
 
     /// <summary>The limit for all prepared transactions, the same for all decisions, and the least that one counts.</summary>
-    public const int MaxBytes = 1 << 20, MinBytes = 256;
+    public const int MaxBytes = 1 << 20,
+        MinBytes = 256;
 
-    private const byte Prepared = 3, Decided = 4;
+    private const byte Prepared = 3,
+        Decided = 4;
     private const int KeyBytes = 1 + 16;
     private const long PreparedMillis = 60_000;
 
@@ -40,20 +42,28 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     {
         if (operation == TransactionOperation.Decide)
         {
-            return BytesOf(Decided, rows) < MaxBytes ? true : throw new FunctionException(
-                "cannot decide the transaction: too many outcomes are kept for users without write permission. Try again in ten minutes");
+            return BytesOf(Decided, rows) < MaxBytes
+                ? true
+                : throw new FunctionException(
+                    "cannot decide the transaction: too many outcomes are kept for users without write permission. Try again in ten minutes"
+                );
         }
         var parts = TransactionPart.FirstOf(new PrimitiveRequest { Operation = (byte)operation, Arguments = arguments });
         var end = parts;
-        for (int left = end.Int32(); left > 0 && end.Ok; left--) TransactionPart.Read(ref end);
+        for (int left = end.Int32(); left > 0 && end.Ok; left--)
+            TransactionPart.Read(ref end);
         long ticket = end.AtEnd ? Reservations.NoTicket : end.Int64();
-        if (end.Failed) return true; // the command reads the same fields, and is refused
+        if (end.Failed)
+            return true; // the command reads the same fields, and is refused
         long oldest = Reservations.FirstTicketAt(rows.TimeMillis - TicketMillis);
         Mutants.Swap(Mutant.ReaderKeepsTicket, ref oldest, 0);
         if (operation == TransactionOperation.Reserve)
         {
-            return ticket == 0 || ticket >= oldest ? true : throw new FunctionException(
-                $"cannot reserve rows: without write permission on them, a ticket is valid for {TicketMillis} ms. Continue without one");
+            return ticket == 0 || ticket >= oldest
+                ? true
+                : throw new FunctionException(
+                    $"cannot reserve rows: without write permission on them, a ticket is valid for {TicketMillis} ms. Continue without one"
+                );
         }
         bool isReserved = rows.Reservations!.IsAnyReserved(parts, Math.Max(ticket, oldest), rows);
         Mutants.Swap(Mutant.ReaderPassesReservation, ref isReserved, false);
@@ -64,9 +74,10 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     /// <summary>Counts a reader's command that was done.</summary>
     public void Add(TransactionOperation operation, ReadOnlySpan<byte> arguments, Rows rows)
     {
-        if (operation == TransactionOperation.Reserve) return;
-        var (what, life) = operation == TransactionOperation.Prepare ? (Prepared, PreparedMillis)
-            : (Decided, rows.StoreLimits.OutcomeMillis);
+        if (operation == TransactionOperation.Reserve)
+            return;
+        var (what, life) =
+            operation == TransactionOperation.Prepare ? (Prepared, PreparedMillis) : (Decided, rows.StoreLimits.OutcomeMillis);
         var r = new ByteReader(arguments);
         Span<byte> bytes = stackalloc byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(bytes, Math.Max(arguments.Length, MinBytes));
@@ -79,7 +90,8 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     {
         var key = Key(stackalloc byte[KeyBytes], Prepared, TransactionId.Read(ref arguments));
         own.BeginInternal(rows, RowKeys.Reservations);
-        if (!own.TryGet(key, out _)) return;
+        if (!own.TryGet(key, out _))
+            return;
         own.Delete(key);
         _finishedAt = rows.ClockMillis;
     }
@@ -87,15 +99,19 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     /// <summary>Stops counting the decisions that a Settle with these arguments has deleted. Those that remain are renewed.</summary>
     public void OnSettled(ByteReader arguments, Rows rows)
     {
-        Span<byte> key = stackalloc byte[KeyBytes], decision = stackalloc byte[Decisions.IdBytes];
+        Span<byte> key = stackalloc byte[KeyBytes],
+            decision = stackalloc byte[Decisions.IdBytes];
         own.BeginInternal(rows, RowKeys.Reservations);
         for (int left = arguments.Count(KeyBytes - 1); left > 0; left--)
         {
             var id = TransactionId.Read(ref arguments);
-            if (!own.TryGet(Key(key, Decided, id), out _)) continue;
+            if (!own.TryGet(Key(key, Decided, id), out _))
+                continue;
             Decisions.WriteKey(decision, id);
-            if (rows.TryGet(decision, out _)) own.SetTtl(key, rows.StoreLimits.OutcomeMillis);
-            else own.Delete(key);
+            if (rows.TryGet(decision, out _))
+                own.SetTtl(key, rows.StoreLimits.OutcomeMillis);
+            else
+                own.Delete(key);
         }
     }
 
@@ -104,8 +120,10 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     {
         bool isOver = now - locks.WriteBlockedAt >= TurnMillis;
         Mutants.Swap(Mutant.ReadersNeverPause, ref isOver, false);
-        if (!isOver) return false;
-        if (holdAny || now - _finishedAt < PauseMillis) return true;
+        if (!isOver)
+            return false;
+        if (holdAny || now - _finishedAt < PauseMillis)
+            return true;
         locks.WriteBlockedAt = null;
         return false;
     }
@@ -114,7 +132,7 @@ internal sealed class ReaderHolds(Rows own, RowLocks locks)
     {
         own.BeginInternal(rows, RowKeys.Reservations);
         int bytes = 0;
-        for (var scan = own.Scan([what]); scan.TryNext(out var row) && row.Key[0] == what;)
+        for (var scan = own.Scan([what]); scan.TryNext(out var row) && row.Key[0] == what; )
             bytes += BinaryPrimitives.ReadInt32LittleEndian(row.Value);
         Mutants.Swap(Mutant.ReaderStoresWithoutLimit, ref bytes, Math.Min(bytes, 1));
         return bytes;

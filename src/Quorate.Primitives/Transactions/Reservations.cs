@@ -26,8 +26,10 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>The first byte of a reservation's key.</summary>
     public const byte Reservation = 1;
 
-    private const byte Client = 2, Reserves = byte.MaxValue;
-    private const int RowBytes = 1 + 8, VersionBits = 20;
+    private const byte Client = 2,
+        Reserves = byte.MaxValue;
+    private const int RowBytes = 1 + 8,
+        VersionBits = 20;
 
     private readonly List<ulong> _rows = [];
     private readonly ByteWriter _key = new(32);
@@ -40,17 +42,24 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     public AnswerCode Reserve(ref ByteReader r, Rows rows, ByteWriter answer)
     {
         long ticket = ReadRequest(ref r, rows);
-        if (ticket == 0) ticket = FirstTicketAt(rows.TimeMillis) | rows.Version & ((1 << VersionBits) - 1);
-        bool isQueued = true, isFirst = true;
-        foreach (ulong row in _rows) isQueued &= own.TryGet(KeyOf(row, ticket), out _);
+        if (ticket == 0)
+            ticket = FirstTicketAt(rows.TimeMillis) | rows.Version & ((1 << VersionBits) - 1);
+        bool isQueued = true,
+            isFirst = true;
+        foreach (ulong row in _rows)
+            isQueued &= own.TryGet(KeyOf(row, ticket), out _);
         foreach (ulong row in _rows)
         {
-            if (!TryGetOlder(row, ticket, out var ahead)) continue;
-            if (isQueued) throw locks.Conflict(own.FullKey(ahead.Key));
+            if (!TryGetOlder(row, ticket, out var ahead))
+                continue;
+            if (isQueued)
+                throw locks.Conflict(own.FullKey(ahead.Key));
             isFirst = false;
         }
-        foreach (ulong row in _rows) own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: TtlMillis);
-        if (RefusalsOf(rows.Session) != Reserves) own.Put(KeyOf(rows.Session), [Reserves], rows.Session);
+        foreach (ulong row in _rows)
+            own.Put(KeyOf(row, ticket), default, rows.Session, lifeMillis: TtlMillis);
+        if (RefusalsOf(rows.Session) != Reserves)
+            own.Put(KeyOf(rows.Session), [Reserves], rows.Session);
         answer.Int64(ticket);
         return isFirst ? AnswerCode.Done : AnswerCode.No;
     }
@@ -60,7 +69,8 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     {
         long ticket = ReadRequest(ref r, rows);
         foreach (ulong row in _rows)
-            if (own.TryGet(KeyOf(row, ticket), out var reserved) && reserved.Owner == rows.Session) own.Delete(KeyOf(row, ticket));
+            if (own.TryGet(KeyOf(row, ticket), out var reserved) && reserved.Owner == rows.Session)
+                own.Delete(KeyOf(row, ticket));
         return AnswerCode.Done;
     }
 
@@ -69,15 +79,19 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     public int FindBlockedPart(ByteReader parts, long ticket, Rows rows)
     {
         own.BeginInternal(rows, RowKeys.Reservations);
-        if (!own.TryGetFrom([Reservation], out var any) || any.Key[0] != Reservation) return -1;
+        if (!own.TryGetFrom([Reservation], out var any) || any.Key[0] != Reservation)
+            return -1;
         byte refusals = RefusalsOf(rows.Session);
-        if (refusals == MaxRefusals) return -1;
+        if (refusals == MaxRefusals)
+            return -1;
         for (int i = 0, count = parts.Int32(); i < count && parts.Ok; i++)
         {
             _rows.Clear();
             AddRows(TransactionPart.Read(ref parts));
-            if (!HasOlder(ticket)) continue;
-            if (refusals != Reserves) own.Put(KeyOf(rows.Session), [(byte)(refusals + 1)], rows.Session);
+            if (!HasOlder(ticket))
+                continue;
+            if (refusals != Reserves)
+                own.Put(KeyOf(rows.Session), [(byte)(refusals + 1)], rows.Session);
             return i;
         }
         return -1;
@@ -88,7 +102,8 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     {
         own.BeginInternal(rows, RowKeys.Reservations);
         _rows.Clear();
-        for (int left = parts.Int32(); left > 0 && parts.Ok; left--) AddRows(TransactionPart.Read(ref parts));
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+            AddRows(TransactionPart.Read(ref parts));
         return HasOlder(ticket);
     }
 
@@ -98,7 +113,8 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     private bool HasOlder(long ticket)
     {
         foreach (ulong row in _rows)
-            if (TryGetOlder(row, ticket, out _)) return true;
+            if (TryGetOlder(row, ticket, out _))
+                return true;
         return false;
     }
 
@@ -108,7 +124,8 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         if (!rows.HasLeader || rows.Level < RulesLevel.V1)
             throw new FunctionException("cannot reserve rows: this needs a protocol with a leader and release 0.2.0 on all members");
         _rows.Clear();
-        for (int left = r.Int32(); left > 0 && r.Ok; left--) AddRows(TransactionPart.Read(ref r));
+        for (int left = r.Int32(); left > 0 && r.Ok; left--)
+            AddRows(TransactionPart.Read(ref r));
         long ticket = r.Int64();
         if (ticket < 0 || _rows.Count is 0 or > TransactionLog.MaxReservedRows)
             throw new FunctionException($"a reservation needs 1 to {TransactionLog.MaxReservedRows} rows and a ticket of 0 or more");
@@ -119,11 +136,13 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>Adds the hashes of the part's rows. A collision only makes two unrelated transactions take turns.</summary>
     private void AddRows(in TransactionPart part)
     {
-        if (TransactionParts.IsItem(part)) return;
+        if (TransactionParts.IsItem(part))
+            return;
         ulong primitive = Hash64.Of(part.Name, (ulong)part.Kind);
         var r = new ByteReader(part.Arguments);
         FenceMark.Read(ref r);
-        for (int left = r.Int32(); left > 0 && r.Ok; left--) _rows.Add(Hash64.Of(DataChange.Read(ref r).Key, primitive));
+        for (int left = r.Int32(); left > 0 && r.Ok; left--)
+            _rows.Add(Hash64.Of(DataChange.Read(ref r).Key, primitive));
     }
 
     private byte RefusalsOf(long session) => own.TryGet(KeyOf(session), out var row) ? row.Value[0] : (byte)0;

@@ -16,9 +16,13 @@ namespace Quorate.Primitives.Transactions;
 /// </summary>
 internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 {
-    private const byte Held = 1, Prepared = 2, Progress = 3;
+    private const byte Held = 1,
+        Prepared = 2,
+        Progress = 3;
     private const int IdBytes = 16;
-    private readonly ByteWriter _key = new(256), _value = new(64), _bytes = new(256);
+    private readonly ByteWriter _key = new(256),
+        _value = new(64),
+        _bytes = new(256);
     private readonly List<int> _owned = [];
 
     /// <summary>Gets the full key of the row that caused the last <see cref="LockedException"/>.</summary>
@@ -33,14 +37,18 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Postpones a request if a lock on the row with this full key conflicts with reading it, or with changing it.</summary>
     public void ThrowIfHeld(Rows asker, ReadOnlySpan<byte> key, bool changes)
     {
-        if (!Any(asker) || asker.IgnoresLocks || !TryGet(asker, key, out bool alone, out _) || !(changes || alone)) return;
+        if (!Any(asker) || asker.IgnoresLocks || !TryGet(asker, key, out bool alone, out _) || !(changes || alone))
+            return;
 
         // The row's value was current when this transaction was prepared, which was during the read. So a read waits only once.
-        if (asker.Reads && VersionOf(asker, key) > asker.ReadSince) return;
+        if (asker.Reads && VersionOf(asker, key) > asker.ReadSince)
+            return;
 #if MUTANTS
-        if (Mutants.On(asker.Reads ? Mutant.LockedRowRead : Mutant.LockedRowChanged)) return;
+        if (Mutants.On(asker.Reads ? Mutant.LockedRowRead : Mutant.LockedRowChanged))
+            return;
 #endif
-        if (!alone && !asker.Reads) WriteBlockedAt ??= asker.ClockMillis;
+        if (!alone && !asker.Reads)
+            WriteBlockedAt ??= asker.ClockMillis;
         throw Conflict(key);
     }
 
@@ -54,7 +62,8 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Returns the full key of the scan's next locked row, or an empty span. A read ignores shared locks.</summary>
     public ReadOnlySpan<byte> Next(Rows asker, ReadOnlySpan<byte> from, bool backwards)
     {
-        if (!Any(asker) || asker.IgnoresLocks) return default;
+        if (!Any(asker) || asker.IgnoresLocks)
+            return default;
         own.BeginInternal(asker, RowKeys.Locks);
         KeyOf(from);
         var scan = backwards ? own.ScanBack(_key.Written) : own.Scan(_key.Written);
@@ -67,7 +76,8 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         bool found;
         do found = scan.TryNext(_bytes.Written, out row);
         while (found && asker.Reads && row.Value[0] == 0);
-        if (!asker.TryPassLocks(own.Work - before - 1)) throw Conflict(from);
+        if (!asker.TryPassLocks(own.Work - before - 1))
+            throw Conflict(from);
         return found ? row.Key[1..] : default;
     }
 
@@ -77,12 +87,16 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         _value.Clear();
         bool isHeld = TryGet(asker, key, out bool wasAlone, out var holders);
         bool isOwn = Has(holders, id);
-        if (isOwn && (wasAlone || !alone)) return; // all parts may have the same fence, and its row lists every holder
+        if (isOwn && (wasAlone || !alone))
+            return; // all parts may have the same fence, and its row lists every holder
         _value.Bool(alone || wasAlone);
-        if (!isOwn) WriteId(_value, id);
-        if (isHeld) _value.Bytes(holders);
+        if (!isOwn)
+            WriteId(_value, id);
+        if (isHeld)
+            _value.Bytes(holders);
         own.Put(KeyOf(key), _value.Written);
-        if (_value.Length != 1 + IdBytes && (alone || wasAlone)) throw new InvariantException("OneChangesARow", id.ToString());
+        if (_value.Length != 1 + IdBytes && (alone || wasAlone))
+            throw new InvariantException("OneChangesARow", id.ToString());
     }
 
     /// <summary>Records that a transaction adds an item to the asker's queue. This blocks no command, only counts.</summary>
@@ -93,7 +107,8 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Makes a read wait for the transactions that add to the asker's queue and were prepared before the read first ran.</summary>
     public void ThrowIfAdding(Rows asker)
     {
-        if (!Any(asker) || !TryGet(asker, AddingKeyOf(asker), out _, out var holders)) return;
+        if (!Any(asker) || !TryGet(asker, AddingKeyOf(asker), out _, out var holders))
+            return;
         for (; !holders.IsEmpty; holders = holders[IdBytes..])
             if (own.TryGet(KeyOf(ReadId(holders)), out var prepared) && prepared.Version <= asker.ReadSince)
                 throw Conflict(AddingKeyOf(asker));
@@ -109,13 +124,17 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
 
     public void Release(Rows asker, ReadOnlySpan<byte> key, in TransactionId id)
     {
-        if (!TryGet(asker, key, out _, out var holders) || !Has(holders, id)) return;
+        if (!TryGet(asker, key, out _, out var holders) || !Has(holders, id))
+            return;
         _value.Clear();
         _value.Bool(false);
         for (; !holders.IsEmpty; holders = holders[IdBytes..])
-            if (!Is(holders, id)) _value.Bytes(holders[..IdBytes]);
-        if (_value.Length > 1) own.Put(KeyOf(key), _value.Written);
-        else own.Delete(KeyOf(key));
+            if (!Is(holders, id))
+                _value.Bytes(holders[..IdBytes]);
+        if (_value.Length > 1)
+            own.Put(KeyOf(key), _value.Written);
+        else
+            own.Delete(KeyOf(key));
     }
 
     public void Prepare(Rows asker, in TransactionId id, ReadOnlySpan<byte> parts)
@@ -141,14 +160,16 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     {
         own.BeginInternal(asker, RowKeys.Locks);
         own.Delete(KeyOf(id));
-        if (own.TryGet(KeyOf(id, Progress), out _)) own.Delete(KeyOf(id, Progress));
+        if (own.TryGet(KeyOf(id, Progress), out _))
+            own.Delete(KeyOf(id, Progress));
     }
 
     /// <summary>Gets how far earlier log entries have finished a transaction, or null if none has begun to.</summary>
     public FinishProgress? ProgressOf(Rows asker, in TransactionId id)
     {
         own.BeginInternal(asker, RowKeys.Locks);
-        if (!own.TryGet(KeyOf(id, Progress), out var row)) return null;
+        if (!own.TryGet(KeyOf(id, Progress), out var row))
+            return null;
         var r = new ByteReader(row.Value);
         return new FinishProgress(r.Bool(), r.Int32());
     }
@@ -174,7 +195,8 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     /// <summary>Keeps the locked rows of an ending session until their transactions are finished.</summary>
     public void KeepRowsOf(Rows asker, long session)
     {
-        if (!Any(asker) || TryKeepOwned(asker, session)) return;
+        if (!Any(asker) || TryKeepOwned(asker, session))
+            return;
         own.BeginInternal(asker, RowKeys.Locks);
         bool found = own.TryGetFrom([Held], out var row);
         while (found && row.Key[0] == Held)
@@ -193,25 +215,31 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
         int left = applied.Locks + pending.Rows.Locks;
         for (var cursor = applied.SeekOwned(session); applied.AtOwned(cursor) is not 0 and var row; cursor = applied.NextOwned(cursor))
         {
-            if (applied[row].Owner != session) break;
-            if (left-- == 0) return false;
-            if (IsHeld(asker, applied.Key(row))) pending.Disown(applied.Key(row), session);
+            if (applied[row].Owner != session)
+                break;
+            if (left-- == 0)
+                return false;
+            if (IsHeld(asker, applied.Key(row)))
+                pending.Disown(applied.Key(row), session);
         }
         _owned.Clear();
         pending.CollectOwned(session, _owned);
         foreach (int row in _owned)
-            if (IsHeld(asker, pending.Rows.Key(row))) pending.Disown(pending.Rows.Key(row), session);
+            if (IsHeld(asker, pending.Rows.Key(row)))
+                pending.Disown(pending.Rows.Key(row), session);
         return true;
     }
 
     /// <summary>Collects the transactions that were prepared at or before the specified version.</summary>
     public void Collect(Rows asker, long newest, List<TransactionId> into)
     {
-        if (!Any(asker)) return;
+        if (!Any(asker))
+            return;
         own.BeginInternal(asker, RowKeys.Locks);
         var scan = own.Scan([Prepared]);
         while (into.Count < MaxCollected && scan.TryNext(out var row) && row.Key[0] == Prepared)
-            if (row.Version <= newest) into.Add(ReadId(row.Key[1..]));
+            if (row.Version <= newest)
+                into.Add(ReadId(row.Key[1..]));
     }
 
     private const int MaxCollected = 1_000;
@@ -228,7 +256,8 @@ internal sealed class RowLocks(Rows own, RowTable applied, PendingRows pending)
     private static bool Has(ReadOnlySpan<byte> holders, in TransactionId id)
     {
         for (; !holders.IsEmpty; holders = holders[IdBytes..])
-            if (Is(holders, id)) return true;
+            if (Is(holders, id))
+                return true;
         return false;
     }
 

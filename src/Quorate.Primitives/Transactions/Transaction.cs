@@ -25,8 +25,10 @@ internal sealed class Transaction : IPrimitive
     {
         var what = (TransactionOperation)(operation & ~TransactionLog.ByReader);
         bool byReader = (byte)what != operation;
-        if (byReader && rows.Level < RulesLevel.V1) throw new FunctionException(Unknown);
-        ByteReader first = arguments, rest = arguments;
+        if (byReader && rows.Level < RulesLevel.V1)
+            throw new FunctionException(Unknown);
+        ByteReader first = arguments,
+            rest = arguments;
         var bytes = rest.Bytes(rest.Remaining);
         var readers = rows.Reservations!.Readers;
         if (byReader && !readers.Admits(what, bytes, rows))
@@ -35,10 +37,14 @@ internal sealed class Transaction : IPrimitive
             return answer.FailPart(0, AnswerCode.Busy);
         }
         var code = Dispatch(what, ref arguments, rows, answer);
-        if (code != AnswerCode.Done || arguments.Failed) return code;
-        if (byReader) readers.Add(what, bytes, rows);
-        else if (what is TransactionOperation.Finish or TransactionOperation.Resolve) readers.OnFinished(first, rows);
-        else if (what == TransactionOperation.Settle) readers.OnSettled(first, rows);
+        if (code != AnswerCode.Done || arguments.Failed)
+            return code;
+        if (byReader)
+            readers.Add(what, bytes, rows);
+        else if (what is TransactionOperation.Finish or TransactionOperation.Resolve)
+            readers.OnFinished(first, rows);
+        else if (what == TransactionOperation.Settle)
+            readers.OnSettled(first, rows);
         return code;
     }
 
@@ -62,7 +68,8 @@ internal sealed class Transaction : IPrimitive
     private AnswerCode Run(ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var first = arguments;
-        return first.Int32() > 0 ? _parts.Run(ref arguments, rows, answer)
+        return first.Int32() > 0
+            ? _parts.Run(ref arguments, rows, answer)
             : throw new FunctionException("a transaction has at least one part");
     }
 

@@ -8,7 +8,8 @@ namespace Quorate.Primitives.Transactions;
 /// <summary>Runs the parts of a transaction so that all take effect or none does (primitives.md §10).</summary>
 internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> primitives)
 {
-    private readonly ByteWriter _answer = new(256), _arguments = new(256);
+    private readonly ByteWriter _answer = new(256),
+        _arguments = new(256);
 
     public void TrimBuffers(int max)
     {
@@ -21,11 +22,14 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     /// <param name="waits">Whether a locked row postpones the command instead of failing it with Busy.</param>
     public AnswerCode Run(ref ByteReader r, Rows rows, ByteWriter answer, bool waits = true)
     {
-        if (!rows.HasLeader) return RunParts(ref r, rows, answer, waits);
+        if (!rows.HasLeader)
+            return RunParts(ref r, rows, answer, waits);
         var parts = r;
-        for (int left = r.Int32(); left > 0 && r.Ok; left--) TransactionPart.Read(ref r);
+        for (int left = r.Int32(); left > 0 && r.Ok; left--)
+            TransactionPart.Read(ref r);
         long ticket = r.AtEnd ? Reservations.NoTicket : r.Int64();
-        if (r.Failed) return AnswerCode.Invalid; // the row store reports it
+        if (r.Failed)
+            return AnswerCode.Invalid; // the row store reports it
         int blocked = rows.Reservations!.FindBlockedPart(parts, ticket, rows);
         Mutants.Swap(Mutant.ReservationIgnored, ref blocked, -1);
         return blocked < 0 ? RunParts(ref parts, rows, answer, waits) : answer.FailPart(blocked, AnswerCode.Busy);
@@ -69,14 +73,17 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         for (int i = 0; i < count; i++)
         {
             var part = TransactionPart.Read(ref r);
-            if (r.Failed) return AnswerCode.Invalid; // the caller reports it
+            if (r.Failed)
+                return AnswerCode.Invalid; // the caller reports it
             var code = RunPart(part, i, rows, waits);
-            if (code == AnswerCode.Done) continue;
+            if (code == AnswerCode.Done)
+                continue;
 #if MUTANTS
             if (!Mutants.On(Mutant.TransactionKeepsPart))
 #endif
-            rows.Rollback();
-            for (int next = i + 1; next < count && !r.Failed; next++) TransactionPart.Read(ref r);
+                rows.Rollback();
+            for (int next = i + 1; next < count && !r.Failed; next++)
+                TransactionPart.Read(ref r);
             return answer.FailPart(i, code);
         }
         return AnswerCode.Done;
@@ -85,11 +92,15 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     private AnswerCode RunPart(in TransactionPart part, int index, Rows rows, bool waits)
     {
         bool isItem = IsItem(part);
-        if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Unsupported(part, "no transaction can do this");
-        if (!isItem && !IsData(part.Kind, rows)) throw Unsupported(part, "it cannot take part");
-        if (!RowKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
+        if (!isItem && (DataOperation)part.Operation != DataOperation.Change)
+            throw Unsupported(part, "no transaction can do this");
+        if (!isItem && !IsData(part.Kind, rows))
+            throw Unsupported(part, "it cannot take part");
+        if (!RowKeys.IsName(part.Name))
+            throw Refusal(part, "this is no name");
         rows.SwitchTo(part.Kind, part.Name);
-        if (isItem && rows.Level < RulesLevel.V4) ThrowIfSecond(part, rows);
+        if (isItem && rows.Level < RulesLevel.V4)
+            ThrowIfSecond(part, rows);
         _answer.Clear();
         var r = new ByteReader(part.Arguments);
         AnswerCode code;
@@ -106,7 +117,8 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
             unconfirmed.SetPart(index);
             throw;
         }
-        if (code == AnswerCode.Invalid) throw Refusal(part, new ByteReader(_answer.Written).Text());
+        if (code == AnswerCode.Invalid)
+            throw Refusal(part, new ByteReader(_answer.Written).Text());
         return r.Failed || !r.AtEnd ? throw Refusal(part, "the arguments are not those of this operation") : code;
     }
 
@@ -122,7 +134,8 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     {
         Span<byte> value = stackalloc byte[QueueKeys.ValueBytes];
         QueueKeys.WriteValue(value, rows.Version);
-        if (rows.TryGet(value, out _)) throw Refusal(part, "a queue takes one item a transaction: put both into one, or take two queues");
+        if (rows.TryGet(value, out _))
+            throw Refusal(part, "a queue takes one item a transaction: put both into one, or take two queues");
     }
 
     public static FunctionException Refusal(in TransactionPart part, string reason) => Refusal(part.Kind.ToString(), part.Name, reason);

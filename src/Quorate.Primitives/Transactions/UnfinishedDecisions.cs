@@ -33,14 +33,16 @@ internal sealed class UnfinishedDecisions(RowStore root)
                 _next = id;
                 return;
             }
-            if (row.Version > newest) continue;
+            if (row.Version > newest)
+                continue;
             var partitions = Decisions.UnfinishedIn(row.Value);
             int count = Math.Min(partitions.Length / sizeof(int), Decisions.MaxPartitions); // older releases stored any list
             _named.Clear();
             for (int i = 0; i < count; i++)
             {
                 int partition = BinaryPrimitives.ReadInt32LittleEndian(partitions[(i * sizeof(int))..]);
-                if (_named.Add(partition)) into.Add(new Decided(id, partition));
+                if (_named.Add(partition))
+                    into.Add(new Decided(id, partition));
             }
         }
     }

@@ -16,7 +16,8 @@ internal sealed class AccessLists
     private const int MaxLists = 1 << 26;
     private List[] _lists = new List[8];
     private int[] _buckets = new int[8];
-    private int _limit, _free;
+    private int _limit,
+        _free;
 
     public AccessLists() => Clear();
 
@@ -40,7 +41,8 @@ internal sealed class AccessLists
 
     public void Release(int list)
     {
-        if (--_lists[list].Holders == 0) Remove(list);
+        if (--_lists[list].Holders == 0)
+            Remove(list);
     }
 
     /// <summary>Returns the number of a list, and adds a reference to it.</summary>
@@ -49,15 +51,18 @@ internal sealed class AccessLists
         ulong hash = Hash64.Of(bytes, HashSeed);
         for (int i = _buckets[(int)hash & _buckets.Length - 1]; i != 0; i = _lists[i].Next)
         {
-            if (_lists[i].Hash != hash || !bytes.SequenceEqual(_lists[i].Bytes)) continue;
+            if (_lists[i].Hash != hash || !bytes.SequenceEqual(_lists[i].Bytes))
+                continue;
             _lists[i].Holders++;
             return i;
         }
         int list = _free;
-        if (list != 0) _free = _lists[list].Next;
+        if (list != 0)
+            _free = _lists[list].Next;
         else
         {
-            if (_limit == _lists.Length) Array.Resize(ref _lists, _limit * 2);
+            if (_limit == _lists.Length)
+                Array.Resize(ref _lists, _limit * 2);
             list = _limit++;
         }
         Enter(list, bytes.ToArray(), hash);
@@ -79,10 +84,14 @@ internal sealed class AccessLists
     /// <summary>Restores a list under its number from the snapshot, without references.</summary>
     public bool Restore(int list, ReadOnlySpan<byte> bytes)
     {
-        if (list <= ReadOnly) return IsLive(list) && bytes.SequenceEqual(_lists[list].Bytes);
-        if (list >= MaxLists) return false;
-        while (list >= _lists.Length) Array.Resize(ref _lists, _lists.Length * 2);
-        if (_lists[list].Bytes is not null) return false;
+        if (list <= ReadOnly)
+            return IsLive(list) && bytes.SequenceEqual(_lists[list].Bytes);
+        if (list >= MaxLists)
+            return false;
+        while (list >= _lists.Length)
+            Array.Resize(ref _lists, _lists.Length * 2);
+        if (_lists[list].Bytes is not null)
+            return false;
         _limit = Math.Max(_limit, list + 1);
         Enter(list, bytes.ToArray(), Hash64.Of(bytes, HashSeed));
         return true;
@@ -99,15 +108,23 @@ internal sealed class AccessLists
                 _lists[i].Next = _free;
                 _free = i;
             }
-            else if (_lists[i].Holders == 0) Remove(i);
+            else if (_lists[i].Holders == 0)
+                Remove(i);
         }
     }
 
     private void Enter(int list, byte[] bytes, ulong hash)
     {
-        if (Count >= _buckets.Length) Grow();
+        if (Count >= _buckets.Length)
+            Grow();
         int bucket = (int)hash & _buckets.Length - 1;
-        _lists[list] = new List { Bytes = bytes, Hash = hash, WorldPerms = WorldPermsOf(bytes), Next = _buckets[bucket] };
+        _lists[list] = new List
+        {
+            Bytes = bytes,
+            Hash = hash,
+            WorldPerms = WorldPermsOf(bytes),
+            Next = _buckets[bucket],
+        };
         _buckets[bucket] = list;
         Count++;
         Bytes += bytes.Length;
@@ -116,7 +133,8 @@ internal sealed class AccessLists
     private void Remove(int list)
     {
         ref int link = ref _buckets[(int)_lists[list].Hash & _buckets.Length - 1];
-        while (link != list) link = ref _lists[link].Next;
+        while (link != list)
+            link = ref _lists[link].Next;
         link = _lists[list].Next;
         Bytes -= _lists[list].Bytes!.Length;
         Count--;
@@ -129,7 +147,8 @@ internal sealed class AccessLists
         _buckets = new int[_buckets.Length * 2];
         for (int i = 1; i < _limit; i++)
         {
-            if (_lists[i].Bytes is null) continue;
+            if (_lists[i].Bytes is null)
+                continue;
             int bucket = (int)_lists[i].Hash & _buckets.Length - 1;
             _lists[i].Next = _buckets[bucket];
             _buckets[bucket] = i;
@@ -141,7 +160,8 @@ internal sealed class AccessLists
         int perms = 0;
         var r = new AclReader(bytes);
         while (r.Next())
-            if (r.Scheme.SequenceEqual("world"u8)) perms |= r.Perms;
+            if (r.Scheme.SequenceEqual("world"u8))
+                perms |= r.Perms;
         return perms;
     }
 
@@ -157,7 +177,8 @@ internal sealed class AccessLists
     {
         public byte[]? Bytes;
         public ulong Hash;
-        public int Holders, WorldPerms;
+        public int Holders,
+            WorldPerms;
 
         /// <summary>The next list in the bucket, or the next free number.</summary>
         public int Next;

@@ -24,7 +24,8 @@ internal ref struct AclReader
 
     public bool Next()
     {
-        if (_left == 0) return false;
+        if (_left == 0)
+            return false;
         _left--;
         Perms = _reader.Int32();
         Scheme = _reader.Sized();

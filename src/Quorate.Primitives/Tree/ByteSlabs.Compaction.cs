@@ -15,7 +15,8 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class ByteSlabs
 {
     /// <summary>The work of one step, in bytes copied. Visiting a row or a free piece counts as <see cref="VisitBytes"/>.</summary>
-    private const int StepBytes = 1024 * 1024, VisitBytes = 128;
+    private const int StepBytes = 1024 * 1024,
+        VisitBytes = 128;
 
     /// <summary>A round begins when more than a sixth of the slabs, plus this many bytes or the live bytes if fewer, is free.</summary>
     private const int MinWaste = 256 * 1024;
@@ -28,7 +29,8 @@ internal sealed partial class ByteSlabs
     /// <returns><see langword="false"/> if there is nothing to compact.</returns>
     public bool BeginStep()
     {
-        if (_nextRow == 0 && !BeginRound()) return false;
+        if (_nextRow == 0 && !BeginRound())
+            return false;
         _stepLeft = StepBytes;
         for (int c = 0; c < Classes; c++)
         {
@@ -36,7 +38,8 @@ internal sealed partial class ByteSlabs
             {
                 uint piece = _unfiltered[c];
                 _unfiltered[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(piece, 4));
-                if (!SlabOf(piece).IsDraining) PushFree(piece, c);
+                if (!SlabOf(piece).IsDraining)
+                    PushFree(piece, c);
             }
         }
         return true;
@@ -46,9 +49,11 @@ internal sealed partial class ByteSlabs
     /// <param name="limit">One more than the owner's highest row number.</param>
     public int NextRow(int limit)
     {
-        if (_stepLeft <= 0) return 0;
+        if (_stepLeft <= 0)
+            return 0;
         _stepLeft -= VisitBytes;
-        if (_nextRow < limit) return _nextRow++;
+        if (_nextRow < limit)
+            return _nextRow++;
         EndRound();
         return 0;
     }
@@ -56,7 +61,8 @@ internal sealed partial class ByteSlabs
     /// <summary>Moves a piece out of a draining slab and returns its new reference. Any other piece keeps its reference.</summary>
     public uint Relocate(uint at, int length)
     {
-        if (length is 0 or > MaxPiece || !SlabOf(at).IsDraining) return at;
+        if (length is 0 or > MaxPiece || !SlabOf(at).IsDraining)
+            return at;
         uint moved = Store(Span(at, length));
         Free(at, length);
         _stepLeft -= length;
@@ -65,10 +71,14 @@ internal sealed partial class ByteSlabs
 
     private bool BeginRound()
     {
-        if (_current < 0) return false;
-        if (_slabs[_current].Length > Math.Max(SmallSlabBytes, 2 * _pieceBytes)) NextSlab(); // so that the oversized one can drain
-        long size = _slabBytes - _slabs[_current].Length, live = _pieceBytes - _states[_current].Live;
-        if (size - live <= size / 6 + Math.Min(MinWaste, _pieceBytes)) return false;
+        if (_current < 0)
+            return false;
+        if (_slabs[_current].Length > Math.Max(SmallSlabBytes, 2 * _pieceBytes))
+            NextSlab(); // so that the oversized one can drain
+        long size = _slabBytes - _slabs[_current].Length,
+            live = _pieceBytes - _states[_current].Live;
+        if (size - live <= size / 6 + Math.Min(MinWaste, _pieceBytes))
+            return false;
         var sparse = new List<(int Permille, int Slab)>();
         for (int slab = 0; slab < _slabs.Length; slab++)
             if (slab != _current && _slabs[slab] is { } bytes && _states[slab].Live <= bytes.Length / 8 * 7)
@@ -79,7 +89,8 @@ internal sealed partial class ByteSlabs
         {
             _states[slab].IsDraining = true;
             copied += _states[slab].Live;
-            if (copied > live / 8) break;
+            if (copied > live / 8)
+                break;
         }
         _free.CopyTo(_unfiltered, 0);
         Array.Clear(_free);
@@ -92,8 +103,10 @@ internal sealed partial class ByteSlabs
         _nextRow = 0;
         for (int slab = 0; slab < _slabs.Length; slab++)
         {
-            if (!_states[slab].IsDraining) continue;
-            if (_states[slab].Live != 0) throw new InvariantException("Slabs.Drained", $"slab {slab} holds pieces that no row refers to");
+            if (!_states[slab].IsDraining)
+                continue;
+            if (_states[slab].Live != 0)
+                throw new InvariantException("Slabs.Drained", $"slab {slab} holds pieces that no row refers to");
             _slabBytes -= _slabs[slab].Length;
             _slabs[slab] = null!;
             _states[slab] = default;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Primitives.Tree;
 
@@ -23,11 +23,16 @@ internal sealed partial class ByteSlabs
     private byte[][] _slabs = [];
     private SlabState[] _states = [];
     private readonly Stack<int> _released = new();
-    private int _slabCount, _used, _current = -1;
-    private long _slabBytes, _pieceBytes, _ownBytes;
+    private int _slabCount,
+        _used,
+        _current = -1;
+    private long _slabBytes,
+        _pieceBytes,
+        _ownBytes;
     private byte[]?[] _own = new byte[4][];
     private int[] _ownFree = new int[4];
-    private int _ownCount = 1, _ownFreeCount;
+    private int _ownCount = 1,
+        _ownFreeCount;
 
     /// <summary>Gets the bytes allocated from the heap.</summary>
     public long Reserved => _slabBytes + _ownBytes;
@@ -68,7 +73,8 @@ internal sealed partial class ByteSlabs
     /// <summary>Replaces a piece's bytes, in place if the size class stays the same.</summary>
     public uint Replace(uint at, int length, ReadOnlySpan<byte> bytes)
     {
-        bool same = length > 0 && bytes.Length > 0 && length <= MaxPiece && bytes.Length <= MaxPiece && ClassOf(length) == ClassOf(bytes.Length);
+        bool same =
+            length > 0 && bytes.Length > 0 && length <= MaxPiece && bytes.Length <= MaxPiece && ClassOf(length) == ClassOf(bytes.Length);
         if (!same)
         {
             Free(at, length);
@@ -80,20 +86,24 @@ internal sealed partial class ByteSlabs
 
     public void Free(uint at, int length)
     {
-        if (length == 0) return;
+        if (length == 0)
+            return;
         if (length > MaxPiece)
         {
             _ownBytes -= _own[at]!.Length;
             _own[at] = null;
-            if (_ownFreeCount == _ownFree.Length) Array.Resize(ref _ownFree, _ownFreeCount * 2);
+            if (_ownFreeCount == _ownFree.Length)
+                Array.Resize(ref _ownFree, _ownFreeCount * 2);
             _ownFree[_ownFreeCount++] = (int)at;
             return;
         }
-        int c = ClassOf(length), size = SizeOf(c);
+        int c = ClassOf(length),
+            size = SizeOf(c);
         ref var slab = ref SlabOf(at);
         slab.Live -= size;
         _pieceBytes -= size;
-        if (!slab.IsDraining) PushFree(at, c);
+        if (!slab.IsDraining)
+            PushFree(at, c);
     }
 
     public void Clear()
@@ -110,14 +120,19 @@ internal sealed partial class ByteSlabs
 
     private uint Allocate(int length)
     {
-        if (length == 0) return 0;
-        if (length > MaxPiece) return AllocateOwn(length);
-        int c = ClassOf(length), size = SizeOf(c);
+        if (length == 0)
+            return 0;
+        if (length > MaxPiece)
+            return AllocateOwn(length);
+        int c = ClassOf(length),
+            size = SizeOf(c);
         uint at = _free[c];
-        if (at != 0) _free[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(at, 4));
+        if (at != 0)
+            _free[c] = BinaryPrimitives.ReadUInt32LittleEndian(Span(at, 4));
         else
         {
-            if (_current < 0 || _used + size > _slabs[_current].Length) NextSlab();
+            if (_current < 0 || _used + size > _slabs[_current].Length)
+                NextSlab();
             at = (uint)(((long)_current << SlabBits) + _used >> UnitBits);
             _used += size;
         }
@@ -129,10 +144,12 @@ internal sealed partial class ByteSlabs
     private uint AllocateOwn(int length)
     {
         int slot;
-        if (_ownFreeCount > 0) slot = _ownFree[--_ownFreeCount];
+        if (_ownFreeCount > 0)
+            slot = _ownFree[--_ownFreeCount];
         else
         {
-            if (_ownCount == _own.Length) Array.Resize(ref _own, _ownCount * 2);
+            if (_ownCount == _own.Length)
+                Array.Resize(ref _own, _ownCount * 2);
             slot = _ownCount++;
         }
         _own[slot] = new byte[length];
@@ -142,7 +159,8 @@ internal sealed partial class ByteSlabs
 
     private void NextSlab()
     {
-        if (_current >= 0) FreeRemainder();
+        if (_current >= 0)
+            FreeRemainder();
         if (_slabCount == _slabs.Length)
         {
             Array.Resize(ref _slabs, Math.Max(4, _slabCount * 2));
@@ -154,17 +172,20 @@ internal sealed partial class ByteSlabs
         _current = _released.Count > 0 ? _released.Pop() : _slabCount++;
         _slabs[_current] = GC.AllocateArray<byte>(bytes, pinned: true);
         _slabBytes += bytes;
-        _used = _current == 0 ? 1 << UnitBits : 0;   // reference 0 means none
+        _used = _current == 0 ? 1 << UnitBits : 0; // reference 0 means none
     }
 
     /// <summary>Adds the unused end of the current slab to the free lists.</summary>
     private void FreeRemainder()
     {
-        int slab = _current, end = _slabs[slab].Length;
+        int slab = _current,
+            end = _slabs[slab].Length;
         while (end - _used >= 1 << UnitBits)
         {
-            int room = Math.Min(end - _used, MaxPiece), c = ClassOf(room);
-            if (SizeOf(c) > room) c--;
+            int room = Math.Min(end - _used, MaxPiece),
+                c = ClassOf(room);
+            if (SizeOf(c) > room)
+                c--;
             PushFree((uint)(((long)slab << SlabBits) + _used >> UnitBits), c);
             _used += SizeOf(c);
         }
@@ -179,8 +200,10 @@ internal sealed partial class ByteSlabs
     /// <summary>Returns the size class. The classes are 8, 16, ... 128, and then four for each power of two.</summary>
     private static int ClassOf(int length)
     {
-        if (length <= 128) return (length + 7 >> 3) - 1;
-        int n = length - 1, log = BitOperations.Log2((uint)n);
+        if (length <= 128)
+            return (length + 7 >> 3) - 1;
+        int n = length - 1,
+            log = BitOperations.Log2((uint)n);
         return 16 + (log - 7) * 4 + (n >> (log - 2) & 3);
     }
 

@@ -9,7 +9,8 @@ internal sealed partial class DataTree
     private readonly Comparison<int> _byAge;
     private readonly ByteWriter _comparedPath = new();
     private int[] _ending = new int[16];
-    private int _endingCount, _ended; // of a session whose end is being applied
+    private int _endingCount,
+        _ended; // of a session whose end is being applied
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> transaction, IApplySink sink, ByteWriter result)
     {
@@ -26,8 +27,10 @@ internal sealed partial class DataTree
                 break;
             case TreeOp.Multi:
                 int count = r.Int32();
-                if (output is not null) TreeTransactions.Multi(output, count);
-                for (int i = 0; i < count; i++) ApplyOne(context, (TreeOp)r.Byte(), ref r, sink, output);
+                if (output is not null)
+                    TreeTransactions.Multi(output, count);
+                for (int i = 0; i < count; i++)
+                    ApplyOne(context, (TreeOp)r.Byte(), ref r, sink, output);
                 break;
             default:
                 ApplyOne(context, op, ref r, sink, output);
@@ -42,8 +45,10 @@ internal sealed partial class DataTree
 
     public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
-        if (_ended == _endingCount) BeginSessionEnd(NodeOwner.OfSession(session));
-        for (; _ended < _endingCount && max > 0; _ended++, max--) Remove(context, _ending[_ended], ScratchPath(_ending[_ended]), sink);
+        if (_ended == _endingCount)
+            BeginSessionEnd(NodeOwner.OfSession(session));
+        for (; _ended < _endingCount && max > 0; _ended++, max--)
+            Remove(context, _ending[_ended], ScratchPath(_ending[_ended]), sink);
         return _ended == _endingCount;
     }
 
@@ -51,7 +56,8 @@ internal sealed partial class DataTree
     {
         int count = _owned.Count(owner);
         (_endingCount, _ended) = (count, 0);
-        if (_ending.Length < count) _ending = new int[Math.Max(count, _ending.Length * 2)];
+        if (_ending.Length < count)
+            _ending = new int[Math.Max(count, _ending.Length * 2)];
         var nodes = _ending.AsSpan(0, count);
         bool sorted = true;
         int at = 0;
@@ -62,7 +68,8 @@ internal sealed partial class DataTree
         }
 
         // A replica that was restored from a snapshot has its rows in a different order.
-        if (!sorted) nodes.Sort(_byAge);
+        if (!sorted)
+            nodes.Sort(_byAge);
     }
 
     private void ApplyOne(in ApplyContext context, TreeOp op, ref ByteReader r, IApplySink sink, ByteWriter? output)
@@ -103,7 +110,8 @@ internal sealed partial class DataTree
         sink.Changing(parent);
         BeforeChange(parent);
         int node = Insert(path, parent, data, isNull ? -1 : data.Length, _access.Intern(acl), owner, context.Zxid, context.TimeMillis);
-        if (_quotas.Any) _quotas.Add(path, 1, data.Length);
+        if (_quotas.Any)
+            _quotas.Add(path, 1, data.Length);
         OnNodeCreated(path, node);
         _digest -= StatFingerprint(parent);
         ref var side = ref Side(parent);
@@ -113,10 +121,12 @@ internal sealed partial class DataTree
 
         sink.Event(TreeEvent.Created, path, context.Zxid, _rows[node].Access);
         sink.Event(TreeEvent.ChildrenChanged, TreePaths.EventParent(path), context.Zxid, _rows[parent].Access);
-        if (output is null) return;
+        if (output is null)
+            return;
         Done(output, op);
         output.Sized(path);
-        if (op != TreeOp.Create) Stat(node).WriteTo(output.Take(TreeStat.Size));
+        if (op != TreeOp.Create)
+            Stat(node).WriteTo(output.Take(TreeStat.Size));
     }
 
     private void ApplySetData(in ApplyContext context, ref ByteReader r, IApplySink sink, ByteWriter? output)
@@ -143,7 +153,8 @@ internal sealed partial class DataTree
 
         sink.Event(TreeEvent.DataChanged, path, context.Zxid, _rows[node].Access);
         Done(output, TreeOp.SetData);
-        if (output is not null) Stat(node).WriteTo(output.Take(TreeStat.Size));
+        if (output is not null)
+            Stat(node).WriteTo(output.Take(TreeStat.Size));
     }
 
     private void ApplySetAcl(ref ByteReader r, IApplySink sink, ByteWriter? output)
@@ -162,14 +173,17 @@ internal sealed partial class DataTree
         _digest += StatFingerprint(node);
 
         Done(output, TreeOp.SetAcl);
-        if (output is not null) Stat(node).WriteTo(output.Take(TreeStat.Size));
+        if (output is not null)
+            Stat(node).WriteTo(output.Take(TreeStat.Size));
     }
 
     /// <summary>Deletes a node. Its access list is released only after the events are delivered.</summary>
     private void Remove(in ApplyContext context, int node, ReadOnlySpan<byte> path, IApplySink sink)
     {
-        int parent = _rows[node].Parent, access = _rows[node].Access;
-        if (node == Root || ChildCount(node) != 0) throw new InvariantException("Tree.Delete", $"index {context.Index}: the node has children");
+        int parent = _rows[node].Parent,
+            access = _rows[node].Access;
+        if (node == Root || ChildCount(node) != 0)
+            throw new InvariantException("Tree.Delete", $"index {context.Index}: the node has children");
         sink.Removing(node);
         sink.Changing(parent);
         BeforeChange(node);
@@ -193,7 +207,8 @@ internal sealed partial class DataTree
     private int Existing(ReadOnlySpan<byte> path)
     {
         int node = Find(path);
-        if (node == 0) throw new InvariantException("Tree.Apply", "a transaction names a node that does not exist");
+        if (node == 0)
+            throw new InvariantException("Tree.Apply", "a transaction names a node that does not exist");
         return node;
     }
 
@@ -201,21 +216,24 @@ internal sealed partial class DataTree
     {
         var op = (TreeOp)r.Byte();
         int error = r.Int32();
-        if (output is not null) TreeTransactions.Error(output, op, error);
+        if (output is not null)
+            TreeTransactions.Error(output, op, error);
     }
 
     private static void ApplyFailedMulti(ref ByteReader r, ByteWriter? output)
     {
         int count = r.Count(5);
         var entries = r.Bytes(count * 5);
-        if (output is null) return;
+        if (output is null)
+            return;
         TreeTransactions.FailedMulti(output, count);
         output.Bytes(entries);
     }
 
     private static void Done(ByteWriter? output, TreeOp op)
     {
-        if (output is null) return;
+        if (output is null)
+            return;
         output.Byte((byte)op);
         output.Int32(0);
     }
@@ -224,7 +242,8 @@ internal sealed partial class DataTree
     private int CompareAge(int x, int y)
     {
         int age = _rows[x].Czxid.CompareTo(_rows[y].Czxid);
-        if (age != 0 || x == y) return age;
+        if (age != 0 || x == y)
+            return age;
         _comparedPath.Clear();
         WritePath(x, _comparedPath);
         return _comparedPath.Written.SequenceCompareTo(ScratchPath(y));

@@ -10,7 +10,8 @@ internal sealed partial class DataTree : IBucketedMachine
     private readonly List<ReadOnlyMemory<byte>> _restored = []; // encoded rows, which are sorted when the restore ends
     private readonly Comparison<int> _byPath;
     private TreeBuckets? _buckets;
-    private readonly ByteWriter _pathOfX = new(), _pathOfY = new(); // the caller may be using the tree's scratch path
+    private readonly ByteWriter _pathOfX = new(),
+        _pathOfY = new(); // the caller may be using the tree's scratch path
     private int[] _bucket = new int[16];
 
     public int Buckets => TreeBuckets.Count;
@@ -21,7 +22,8 @@ internal sealed partial class DataTree : IBucketedMachine
     {
         _buckets = new TreeBuckets(_rows, watcher);
         for (int node = Root; node < _rows.Limit; node++)
-            if (_rows.IsCovered(node) && !IsFree(node)) _buckets.Add(node);
+            if (_rows.IsCovered(node) && !IsFree(node))
+                _buckets.Add(node);
     }
 
     public void WriteBucket(int bucket, ByteWriter into)
@@ -29,18 +31,22 @@ internal sealed partial class DataTree : IBucketedMachine
         int count = 0;
         for (int node = _buckets!.First(bucket); node != 0; node = _buckets.Next(node))
         {
-            if (count == _bucket.Length) Array.Resize(ref _bucket, count * 2);
+            if (count == _bucket.Length)
+                Array.Resize(ref _bucket, count * 2);
             _bucket[count++] = node;
         }
-        if (count > 1) _bucket.AsSpan(0, count).Sort(_byPath);
-        for (int i = 0; i < count; i++) WriteRow(_bucket[i], into);
+        if (count > 1)
+            _bucket.AsSpan(0, count).Sort(_byPath);
+        for (int i = 0; i < count; i++)
+            WriteRow(_bucket[i], into);
     }
 
     /// <summary>Compares nodes by path hash, and by path if the hashes collide.</summary>
     private int ComparePaths(int x, int y)
     {
         int order = _rows[x].PathHash.CompareTo(_rows[y].PathHash);
-        if (order != 0 || x == y) return order;
+        if (order != 0 || x == y)
+            return order;
         _pathOfX.Clear();
         _pathOfY.Clear();
         WritePath(x, _pathOfX);
@@ -56,7 +62,14 @@ internal sealed partial class DataTree : IBucketedMachine
         WritePath(node, into);
         ref var row = ref _rows[node];
         bool changed = row.Side != 0;
-        var side = changed ? _sides[row.Side] : new NodeSide { Mzxid = row.Czxid, Pzxid = row.Czxid, Mtime = row.Ctime };
+        var side = changed
+            ? _sides[row.Side]
+            : new NodeSide
+            {
+                Mzxid = row.Czxid,
+                Pzxid = row.Czxid,
+                Mtime = row.Ctime,
+            };
         into.Int64(row.Czxid);
         into.Int64(row.Ctime);
         into.Int64(side.Mzxid);
@@ -79,7 +92,8 @@ internal sealed partial class DataTree : IBucketedMachine
         while (!r.AtEnd && r.Ok)
         {
             int length = r.Sized().Length;
-            if (r.Ok) _restored.Add(kept.AsMemory(r.Position - length, length));
+            if (r.Ok)
+                _restored.Add(kept.AsMemory(r.Position - length, length));
         }
         _restoreBad |= r.Failed;
     }
@@ -89,7 +103,8 @@ internal sealed partial class DataTree : IBucketedMachine
     {
         _restored.Sort(static (x, y) => PathOf(x).SequenceCompareTo(PathOf(y)));
         bool whole = !_restoreBad;
-        foreach (var row in _restored) whole = whole && InsertRestored(row.Span);
+        foreach (var row in _restored)
+            whole = whole && InsertRestored(row.Span);
         _restored.Clear();
         return whole && _nodes > 0;
     }
@@ -104,19 +119,41 @@ internal sealed partial class DataTree : IBucketedMachine
     {
         var r = new ByteReader(row);
         var path = r.Sized();
-        long czxid = r.Int64(), ctime = r.Int64();
-        var side = new NodeSide { Mzxid = r.Int64(), Pzxid = r.Int64(), Mtime = r.Int64(), Owner = r.Int64(), Version = r.Int32(), Cversion = r.Int32(), Aversion = r.Int32() };
+        long czxid = r.Int64(),
+            ctime = r.Int64();
+        var side = new NodeSide
+        {
+            Mzxid = r.Int64(),
+            Pzxid = r.Int64(),
+            Mtime = r.Int64(),
+            Owner = r.Int64(),
+            Version = r.Int32(),
+            Cversion = r.Int32(),
+            Aversion = r.Int32(),
+        };
         var acl = r.Sized();
         var data = ReadRowData(ref r, out int dataLength);
-        if (!r.Ok || !r.AtEnd || path.IsEmpty || path[0] != '/') return false;
+        if (!r.Ok || !r.AtEnd || path.IsEmpty || path[0] != '/')
+            return false;
         bool root = path.Length == 1;
         int parent = root ? 0 : Find(TreePaths.Parent(path));
-        if (root ? _nodes > 0 : parent == 0) return false;
-        int node = root ? InsertRoot(data, dataLength, _access.Intern(acl), czxid, ctime) : Insert(path, parent, data, dataLength, _access.Intern(acl), side.Owner, czxid, ctime);
-        if (side is { Version: 0, Cversion: 0, Aversion: 0 } && side.Mzxid == czxid && side.Pzxid == czxid && side.Mtime == ctime) return true;
+        if (root ? _nodes > 0 : parent == 0)
+            return false;
+        int node = root
+            ? InsertRoot(data, dataLength, _access.Intern(acl), czxid, ctime)
+            : Insert(path, parent, data, dataLength, _access.Intern(acl), side.Owner, czxid, ctime);
+        if (side is { Version: 0, Cversion: 0, Aversion: 0 } && side.Mzxid == czxid && side.Pzxid == czxid && side.Mtime == ctime)
+            return true;
         _digest -= StatFingerprint(node);
         ref var own = ref Side(node);
-        (own.Mzxid, own.Pzxid, own.Mtime, own.Version, own.Cversion, own.Aversion) = (side.Mzxid, side.Pzxid, side.Mtime, side.Version, side.Cversion, side.Aversion);
+        (own.Mzxid, own.Pzxid, own.Mtime, own.Version, own.Cversion, own.Aversion) = (
+            side.Mzxid,
+            side.Pzxid,
+            side.Mtime,
+            side.Version,
+            side.Cversion,
+            side.Aversion
+        );
         _digest += StatFingerprint(node);
         return true;
     }

@@ -13,9 +13,13 @@ internal sealed partial class DataTree : IDirectMachine
     public void Answer(in PublicKey asker, ReadOnlySpan<byte> query, ByteWriter answer)
     {
         int node = Find(query);
-        int error = node == 0 ? TreeError.NoNode : Allows(Access(node), TreePerms.Read, IdentityOf(asker), IdentitySource.ClientSignature) ? TreeError.Ok : TreeError.NoAuth;
+        int error =
+            node == 0 ? TreeError.NoNode
+            : Allows(Access(node), TreePerms.Read, IdentityOf(asker), IdentitySource.ClientSignature) ? TreeError.Ok
+            : TreeError.NoAuth;
         answer.Int32(error);
-        if (error != TreeError.Ok) return;
+        if (error != TreeError.Ok)
+            return;
         // All replicas must give the same answer, so a member's own view of the ensemble is not used.
         bool isOwn = _rows[node].DataSource == NodeDataSource.Ensemble;
         (isOwn ? StoredStat(node) : Stat(node)).WriteTo(answer.Take(TreeStat.Size));
@@ -29,8 +33,10 @@ internal sealed partial class DataTree : IDirectMachine
     public long ChangedBy(ReadOnlySpan<byte> query)
     {
         int node = Find(query);
-        if (node != 0 && _rows[node].DataSource == NodeDataSource.Usage) return 0; // it changes without a transaction of its own
-        if (node != 0) return Allows(Access(node), TreePerms.Read, []) ? Math.Max(Stat(node).Mzxid, Stat(node).Pzxid) : 0;
+        if (node != 0 && _rows[node].DataSource == NodeDataSource.Usage)
+            return 0; // it changes without a transaction of its own
+        if (node != 0)
+            return Allows(Access(node), TreePerms.Read, []) ? Math.Max(Stat(node).Mzxid, Stat(node).Pzxid) : 0;
         return TreePaths.TryHash(query, out _) ? Stat(NearestAbove(query)).Pzxid : 0;
     }
 
@@ -45,7 +51,8 @@ internal sealed partial class DataTree : IDirectMachine
             int slash = path.IndexOf((byte)'/');
             var name = slash < 0 ? path : path[..slash];
             hash = TreePaths.ChildHash(hash, name);
-            if (Child(node, hash, name) is not (not 0 and var child)) return node;
+            if (Child(node, hash, name) is not (not 0 and var child))
+                return node;
             node = child;
             path = path[name.Length..];
         }
@@ -55,7 +62,8 @@ internal sealed partial class DataTree : IDirectMachine
     {
         int probe = 0;
         while (_index.Find(hash, ref probe) is not 0 and var node)
-            if (_rows[node].Parent == parent && name.SequenceEqual(_slabs.Span(_rows[node].Name, _rows[node].NameLength))) return node;
+            if (_rows[node].Parent == parent && name.SequenceEqual(_slabs.Span(_rows[node].Name, _rows[node].NameLength)))
+                return node;
         return 0;
     }
 }

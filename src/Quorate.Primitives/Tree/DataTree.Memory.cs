@@ -4,7 +4,10 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree : IMeasuredState
 {
     /// <summary>Bytes of a row, of its share of the index, of a side, and of a typical ephemeral node in all.</summary>
-    internal const int SlotMemory = 64, IndexMemory = 16, SideMemory = 64, EphemeralMemory = 512;
+    internal const int SlotMemory = 64,
+        IndexMemory = 16,
+        SideMemory = 64,
+        EphemeralMemory = 512;
 
     /// <summary>An access list is kept encoded, decoded and in an index.</summary>
     internal const int AccessListCopies = 4;
@@ -15,17 +18,22 @@ internal sealed partial class DataTree : IMeasuredState
         {
             long lists = AccessListCopies * (long)_access.Bytes;
             long rows = (long)_rows.Limit * SlotMemory + (long)Math.Max(_rows.Limit, _indexed) * IndexMemory;
-            return new MemoryUse((long)_nodes * (SlotMemory + IndexMemory) + (long)_sideCount * SideMemory + _slabs.Live + lists,
-                rows + (long)_sides.Limit * SideMemory + _slabs.Held + lists, _ephemerals * EphemeralMemory);
+            return new MemoryUse(
+                (long)_nodes * (SlotMemory + IndexMemory) + (long)_sideCount * SideMemory + _slabs.Live + lists,
+                rows + (long)_sides.Limit * SideMemory + _slabs.Held + lists,
+                _ephemerals * EphemeralMemory
+            );
         }
     }
 
     public bool Compact()
     {
-        if (!_slabs.BeginStep()) return Shrink(); // never within a round, which visits rows by number
+        if (!_slabs.BeginStep())
+            return Shrink(); // never within a round, which visits rows by number
         while (_slabs.NextRow(_rows.Limit) is not 0 and var node)
         {
-            if (!_rows.IsCovered(node)) continue;
+            if (!_rows.IsCovered(node))
+                continue;
             ref var row = ref _rows[node];
             row.Name = _slabs.Relocate(row.Name, row.NameLength);
             row.Data = _slabs.Relocate(row.Data, row.StoredLength);

@@ -11,8 +11,10 @@ internal sealed partial class DataTree
     {
         for (int node = Root; node < _rows.Limit; node++)
         {
-            if (!_rows.IsCovered(node) || _rows[node].Access == NodeRow.FreeMark) continue;
-            if (_rows[node].Side != 0 && NodeOwner.IsSession(_sides[_rows[node].Side].Owner)) continue;
+            if (!_rows.IsCovered(node) || _rows[node].Access == NodeRow.FreeMark)
+                continue;
+            if (_rows[node].Side != 0 && NodeOwner.IsSession(_sides[_rows[node].Side].Owner))
+                continue;
             _digest -= StatFingerprint(node);
             ref var side = ref Side(node);
             side.Version = Above(side.Version, count);

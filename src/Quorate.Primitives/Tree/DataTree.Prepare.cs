@@ -17,15 +17,26 @@ internal sealed partial class DataTree
     {
         int start = transaction.Length;
         var r = new ByteReader(request);
-        var requester = new Requester { Identities = r.Sized(), Source = MemberIdentitySource, Session = context.Session, TimeMillis = context.TimeMillis, MaxBytes = context.MaxBytes };
+        var requester = new Requester
+        {
+            Identities = r.Sized(),
+            Source = MemberIdentitySource,
+            Session = context.Session,
+            TimeMillis = context.TimeMillis,
+            MaxBytes = context.MaxBytes,
+        };
         if (!context.Key.IsNone)
         {
             requester.Identities = IdentityOf(context.Key);
             requester.Source = IdentitySource.ClientSignature;
         }
         var op = (TreeOp)r.Byte();
-        int error = r.Failed ? TreeError.Marshalling : op == TreeOp.Multi ? PrepareMulti(requester, ref r, transaction) : PrepareAlone(op, requester, ref r, transaction);
-        if (error == 0 && transaction.Length - start > context.MaxBytes) error = TreeError.Marshalling;
+        int error =
+            r.Failed ? TreeError.Marshalling
+            : op == TreeOp.Multi ? PrepareMulti(requester, ref r, transaction)
+            : PrepareAlone(op, requester, ref r, transaction);
+        if (error == 0 && transaction.Length - start > context.MaxBytes)
+            error = TreeError.Marshalling;
         if (error == 0)
         {
             _pending.Commit(context.Sequence);
@@ -43,13 +54,16 @@ internal sealed partial class DataTree
     public bool PrepareSessionEnd(long sequence, long session, int max)
     {
         int node = _preparedTo == 0 ? _owned.First(NodeOwner.OfSession(session)) : _preparedTo;
-        for (; node != 0 && max > 0; node = _owned.Next(node), max--) EndOwned(ScratchPath(node), _rows[node].PathHash, session);
+        for (; node != 0 && max > 0; node = _owned.Next(node), max--)
+            EndOwned(ScratchPath(node), _rows[node].PathHash, session);
         _preparedTo = node;
-        if (node != 0) return false;
+        if (node != 0)
+            return false;
         for (int entry = _pending.FirstOwned(NodeOwner.OfSession(session)); entry != 0; entry = _pending.NextOwned(entry))
         {
             ref readonly var facts = ref _pending.Facts(entry);
-            if (!facts.Exists || facts.Owner != NodeOwner.OfSession(session)) continue;
+            if (!facts.Exists || facts.Owner != NodeOwner.OfSession(session))
+                continue;
             _owner.Clear();
             _owner.Bytes(_pending.Path(entry));
             EndOwned(_owner.Written, _pending.Hash(entry), session);
@@ -68,9 +82,11 @@ internal sealed partial class DataTree
 
     private int PrepareAlone(TreeOp op, in Requester requester, ref ByteReader r, ByteWriter transaction)
     {
-        if (op == TreeOp.SetAcl) return PrepareSetAcl(requester, ref r, transaction);
+        if (op == TreeOp.SetAcl)
+            return PrepareSetAcl(requester, ref r, transaction);
         var sub = SubRequest.Read(op, ref r);
-        if (!r.Ok || !r.AtEnd) return TreeError.Marshalling;
+        if (!r.Ok || !r.AtEnd)
+            return TreeError.Marshalling;
         return op switch
         {
             TreeOp.Check => TreeError.Marshalling,
@@ -83,25 +99,33 @@ internal sealed partial class DataTree
     private int PrepareMulti(in Requester requester, ref ByteReader r, ByteWriter transaction)
     {
         int count = r.Count(9);
-        if (count > TreeRequests.MaxMultiOps) return TreeError.Marshalling;
+        if (count > TreeRequests.MaxMultiOps)
+            return TreeError.Marshalling;
         var scan = r;
         for (int i = 0; i < count; i++)
         {
             var sub = SubRequest.Read((TreeOp)scan.Byte(), ref scan);
-            if (scan.Failed || sub.Op == TreeOp.DeleteContainer || (sub.IsCreate && sub.Flags is < 0 or > 6)) return TreeError.Marshalling;
+            if (scan.Failed || sub.Op == TreeOp.DeleteContainer || (sub.IsCreate && sub.Flags is < 0 or > 6))
+                return TreeError.Marshalling;
         }
-        if (!scan.Ok || !scan.AtEnd) return TreeError.Marshalling;
+        if (!scan.Ok || !scan.AtEnd)
+            return TreeError.Marshalling;
 
-        int start = transaction.Length, failed = -1, error = 0;
+        int start = transaction.Length,
+            failed = -1,
+            error = 0;
         var again = r;
         TreeTransactions.Multi(transaction, count);
         for (int i = 0; i < count && failed < 0; i++)
         {
             error = PrepareSub(requester, SubRequest.Read((TreeOp)again.Byte(), ref again), transaction);
-            if (error != 0) failed = i;
-            else if (transaction.Length - start > requester.MaxBytes) return TreeError.Marshalling;
+            if (error != 0)
+                failed = i;
+            else if (transaction.Length - start > requester.MaxBytes)
+                return TreeError.Marshalling;
         }
-        if (failed < 0) return 0;
+        if (failed < 0)
+            return 0;
 
         _pending.Rollback();
         transaction.Length = start;
@@ -110,44 +134,65 @@ internal sealed partial class DataTree
         {
             var sub = SubRequest.Read((TreeOp)r.Byte(), ref r);
             transaction.Byte((byte)sub.Op);
-            transaction.Int32(i < failed ? 0 : i == failed ? error : TreeError.RuntimeInconsistency);
+            transaction.Int32(
+                i < failed ? 0
+                : i == failed ? error
+                : TreeError.RuntimeInconsistency
+            );
         }
         return 0;
     }
 
-    private int PrepareSub(in Requester requester, in SubRequest sub, ByteWriter transaction) => sub.Op switch
-    {
-        TreeOp.Delete => PrepareDelete(requester, sub.Path, sub.Version, transaction),
-        TreeOp.SetData => PrepareSetData(requester, sub, transaction),
-        TreeOp.Check => PrepareCheck(requester, sub, transaction),
-        _ => PrepareCreate(requester, sub, transaction),
-    };
+    private int PrepareSub(in Requester requester, in SubRequest sub, ByteWriter transaction) =>
+        sub.Op switch
+        {
+            TreeOp.Delete => PrepareDelete(requester, sub.Path, sub.Version, transaction),
+            TreeOp.SetData => PrepareSetData(requester, sub, transaction),
+            TreeOp.Check => PrepareCheck(requester, sub, transaction),
+            _ => PrepareCreate(requester, sub, transaction),
+        };
 
     private int PrepareCreate(in Requester requester, in SubRequest sub, ByteWriter transaction)
     {
         int error = ValidateMode(sub, requester.Session, out long owner);
-        if (error != 0) return error;
-        if (sub.Path.IndexOf((byte)'/') < 0 || sub.Path.IndexOf((byte)0) >= 0) return TreeError.BadArguments;
-        if (!Normalize(sub.Acl, requester)) return TreeError.InvalidAcl;
+        if (error != 0)
+            return error;
+        if (sub.Path.IndexOf((byte)'/') < 0 || sub.Path.IndexOf((byte)0) >= 0)
+            return TreeError.BadArguments;
+        if (!Normalize(sub.Acl, requester))
+            return TreeError.InvalidAcl;
         var parentPath = TreePaths.Parent(sub.Path);
-        if (!TryLookUp(parentPath, out ulong parentHash, out var parent)) return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Create, requester.Identities, requester.Source)) return TreeError.NoAuth;
+        if (!TryLookUp(parentPath, out ulong parentHash, out var parent))
+            return TreeError.NoNode;
+        if (!Allows(parent.Access, TreePerms.Create, requester.Identities, requester.Source))
+            return TreeError.NoAuth;
 
         var path = sub.IsSequential ? WithSuffix(sub.Path, parent.Cversion) : sub.Path;
-        if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
-        if (TryLookUp(path, out ulong hash, out var node)) return TreeError.NodeExists;
-        if (NodeOwner.IsSession(parent.Owner)) return TreeError.NoChildrenForEphemerals;
+        if (!TreePaths.IsValid(path))
+            return TreeError.BadArguments;
+        if (TryLookUp(path, out ulong hash, out var node))
+            return TreeError.NodeExists;
+        if (NodeOwner.IsSession(parent.Owner))
+            return TreeError.NoChildrenForEphemerals;
         error = CheckQuota(path, 1, sub.Data.Length, requester.TimeMillis);
-        if (error != 0) return error;
+        if (error != 0)
+            return error;
 
         // The stored counter saturates (zookeeper.md §2.2).
         var changed = parent;
-        if (changed.Cversion < int.MaxValue) changed.Cversion++;
+        if (changed.Cversion < int.MaxValue)
+            changed.Cversion++;
         changed.Children++;
         _pending.Change(parentHash, TreePaths.IsRoot(parentPath) ? "/"u8 : parentPath, parent, changed);
         int access = _access.Intern(_acl.Written);
-        var born = new PendingNodeState { Exists = true, Access = access, Owner = owner, Mtime = requester.TimeMillis,
-            DataLength = sub.Data.Length };
+        var born = new PendingNodeState
+        {
+            Exists = true,
+            Access = access,
+            Owner = owner,
+            Mtime = requester.TimeMillis,
+            DataLength = sub.Data.Length,
+        };
         _pending.Change(hash, path, node, born);
         _access.Release(access);
         TreeTransactions.Create(transaction, sub.Op, path, sub.Data, sub.DataIsNull, _acl.Written, owner, changed.Cversion);
@@ -167,34 +212,46 @@ internal sealed partial class DataTree
     private int ValidateMode(in SubRequest sub, long session, out long owner)
     {
         owner = NodeOwner.None;
-        if (sub.Flags is < 0 or > 6) return TreeError.BadArguments;
+        if (sub.Flags is < 0 or > 6)
+            return TreeError.BadArguments;
         bool ttlMode = sub.Flags >= 5;
         bool asksForTtl = ttlMode || (_options.Rules == TreeOptions.FirstRules && sub.Op == TreeOp.CreateTtl);
-        if (asksForTtl && !_options.ExtendedTypes) return TreeError.Unimplemented;
-        if (ttlMode != (sub.Op == TreeOp.CreateTtl)) return TreeError.BadArguments;
+        if (asksForTtl && !_options.ExtendedTypes)
+            return TreeError.Unimplemented;
+        if (ttlMode != (sub.Op == TreeOp.CreateTtl))
+            return TreeError.BadArguments;
         if (ttlMode)
         {
-            if (sub.Ttl is <= 0 or > NodeOwner.MaxTtl) return TreeError.BadArguments;
+            if (sub.Ttl is <= 0 or > NodeOwner.MaxTtl)
+                return TreeError.BadArguments;
             owner = NodeOwner.OfTtl(sub.Ttl);
         }
-        else if (sub.Op == TreeOp.CreateContainer) owner = NodeOwner.Container;
+        else if (sub.Op == TreeOp.CreateContainer)
+            owner = NodeOwner.Container;
         else if (sub.Flags is 1 or 3)
         {
             // An ephemeral node without a session would never be deleted.
             owner = NodeOwner.OfSession(session);
-            if (!NodeOwner.IsSession(owner)) return TreeError.BadArguments;
+            if (!NodeOwner.IsSession(owner))
+                return TreeError.BadArguments;
         }
         return 0;
     }
 
     private int PrepareDelete(in Requester requester, ReadOnlySpan<byte> path, int version, ByteWriter transaction)
     {
-        if (path.IndexOf((byte)'/') < 0 || path.IndexOf((byte)0) >= 0 || TreePaths.IsSpecial(path)) return TreeError.BadArguments;
-        if (!TryLookUp(TreePaths.Parent(path), out _, out var parent)) return TreeError.NoNode;
-        if (!Allows(parent.Access, TreePerms.Delete, requester.Identities, requester.Source)) return TreeError.NoAuth;
-        if (!TryLookUp(path, out ulong hash, out var node)) return TreeError.NoNode;
-        if (version != -1 && version != node.Version) return TreeError.BadVersion;
-        if (node.Children > 0) return TreeError.NotEmpty;
+        if (path.IndexOf((byte)'/') < 0 || path.IndexOf((byte)0) >= 0 || TreePaths.IsSpecial(path))
+            return TreeError.BadArguments;
+        if (!TryLookUp(TreePaths.Parent(path), out _, out var parent))
+            return TreeError.NoNode;
+        if (!Allows(parent.Access, TreePerms.Delete, requester.Identities, requester.Source))
+            return TreeError.NoAuth;
+        if (!TryLookUp(path, out ulong hash, out var node))
+            return TreeError.NoNode;
+        if (version != -1 && version != node.Version)
+            return TreeError.BadVersion;
+        if (node.Children > 0)
+            return TreeError.NotEmpty;
         PrepareRemoval(path, hash, node);
         TreeTransactions.Delete(transaction, TreeOp.Delete, path);
         return 0;
@@ -203,10 +260,14 @@ internal sealed partial class DataTree
     /// <summary>Prepares a deletion by the sweep. The node must still be due, because it may have been recreated.</summary>
     private int PrepareDeleteContainer(in Requester requester, ReadOnlySpan<byte> path, ByteWriter transaction)
     {
-        if (requester.Session != 0) return TreeError.BadArguments;
-        if (!TryLookUp(path, out ulong hash, out var node)) return TreeError.NoNode;
-        if (node.Children > 0) return TreeError.NotEmpty;
-        if (!IsDue(node.Owner, node.Cversion, node.Mtime, requester.TimeMillis)) return TreeError.BadVersion;
+        if (requester.Session != 0)
+            return TreeError.BadArguments;
+        if (!TryLookUp(path, out ulong hash, out var node))
+            return TreeError.NoNode;
+        if (node.Children > 0)
+            return TreeError.NotEmpty;
+        if (!IsDue(node.Owner, node.Cversion, node.Mtime, requester.TimeMillis))
+            return TreeError.BadVersion;
         PrepareRemoval(path, hash, node);
         TreeTransactions.Delete(transaction, TreeOp.DeleteContainer, path);
         return 0;
@@ -215,10 +276,13 @@ internal sealed partial class DataTree
     private int PrepareSetData(in Requester requester, in SubRequest sub, ByteWriter transaction)
     {
         int error = LookUpAuthorized(requester, sub.Path, TreePerms.Write, out ulong hash, out var node);
-        if (error != 0) return error;
+        if (error != 0)
+            return error;
         error = CheckQuota(sub.Path, 0, sub.Data.Length - node.DataLength, requester.TimeMillis);
-        if (error != 0) return error;
-        if (sub.Version != -1 && sub.Version != node.Version) return TreeError.BadVersion;
+        if (error != 0)
+            return error;
+        if (sub.Version != -1 && sub.Version != node.Version)
+            return TreeError.BadVersion;
         var changed = node;
         changed.DataLength = sub.Data.Length;
         changed.Version = NextVersion(node.Version);
@@ -231,8 +295,10 @@ internal sealed partial class DataTree
     private int PrepareCheck(in Requester requester, in SubRequest sub, ByteWriter transaction)
     {
         int error = LookUpAuthorized(requester, sub.Path, TreePerms.Read, out _, out var node);
-        if (error != 0) return error;
-        if (sub.Version != -1 && sub.Version != node.Version) return TreeError.BadVersion;
+        if (error != 0)
+            return error;
+        if (sub.Version != -1 && sub.Version != node.Version)
+            return TreeError.BadVersion;
         TreeTransactions.Check(transaction);
         return 0;
     }
@@ -242,13 +308,19 @@ internal sealed partial class DataTree
         var path = r.Sized();
         var acl = SubRequest.ReadAcl(ref r);
         int version = r.Int32();
-        if (!r.Ok || !r.AtEnd) return TreeError.Marshalling;
-        if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
-        if (!Normalize(acl, requester)) return TreeError.InvalidAcl;
+        if (!r.Ok || !r.AtEnd)
+            return TreeError.Marshalling;
+        if (!TreePaths.IsValid(path))
+            return TreeError.BadArguments;
+        if (!Normalize(acl, requester))
+            return TreeError.InvalidAcl;
         int error = LookUpAuthorized(requester, path, TreePerms.Admin, out ulong hash, out var node);
-        if (error == TreeError.NoAuth && MayRepairAcl(requester, path, node)) error = 0;
-        if (error != 0) return error;
-        if (version != -1 && version != node.Aversion) return TreeError.BadVersion;
+        if (error == TreeError.NoAuth && MayRepairAcl(requester, path, node))
+            error = 0;
+        if (error != 0)
+            return error;
+        if (version != -1 && version != node.Aversion)
+            return TreeError.BadVersion;
         var changed = node;
         changed.Aversion = NextVersion(node.Aversion);
         changed.Access = _access.Intern(_acl.Written);
@@ -264,12 +336,15 @@ internal sealed partial class DataTree
     /// </summary>
     private bool MayRepairAcl(in Requester requester, ReadOnlySpan<byte> path, PendingNodeState node)
     {
-        if (!_options.IsByzantine || _options.Rules == TreeOptions.FirstRules) return false;
+        if (!_options.IsByzantine || _options.Rules == TreeOptions.FirstRules)
+            return false;
         while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), requester.Source, _options.Schemes))
         {
             path = TreePaths.Parent(path);
-            if (!TryLookUp(path, out _, out node)) return false;
-            if (Allows(node.Access, TreePerms.Admin, requester.Identities, requester.Source)) return true;
+            if (!TryLookUp(path, out _, out node))
+                return false;
+            if (Allows(node.Access, TreePerms.Admin, requester.Identities, requester.Source))
+                return true;
         }
         return false;
     }
@@ -279,8 +354,10 @@ internal sealed partial class DataTree
     {
         hash = 0;
         node = default;
-        if (!TreePaths.IsValid(path)) return TreeError.BadArguments;
-        if (!TryLookUp(path, out hash, out node)) return TreeError.NoNode;
+        if (!TreePaths.IsValid(path))
+            return TreeError.BadArguments;
+        if (!TryLookUp(path, out hash, out node))
+            return TreeError.NoNode;
         return Allows(node.Access, perms, requester.Identities, requester.Source) ? 0 : TreeError.NoAuth;
     }
 
@@ -288,11 +365,15 @@ internal sealed partial class DataTree
     private bool TryLookUp(ReadOnlySpan<byte> path, out ulong hash, out PendingNodeState facts)
     {
         facts = default;
-        if (!TreePaths.TryHash(path, out hash)) return false;
-        if (path.IsEmpty) path = "/"u8;
-        if (_pending.TryGet(hash, path, out facts)) return facts.Exists;
+        if (!TreePaths.TryHash(path, out hash))
+            return false;
+        if (path.IsEmpty)
+            path = "/"u8;
+        if (_pending.TryGet(hash, path, out facts))
+            return facts.Exists;
         int node = Find(hash, path);
-        if (node == 0) return false;
+        if (node == 0)
+            return false;
         facts = FactsOf(node);
         return true;
     }
@@ -300,8 +381,15 @@ internal sealed partial class DataTree
     private PendingNodeState FactsOf(int node)
     {
         ref var row = ref _rows[node];
-        var facts = new PendingNodeState { Exists = true, Access = row.Access, Mtime = row.Ctime, DataLength = row.StoredLength };
-        if (row.Side == 0) return facts;
+        var facts = new PendingNodeState
+        {
+            Exists = true,
+            Access = row.Access,
+            Mtime = row.Ctime,
+            DataLength = row.StoredLength,
+        };
+        if (row.Side == 0)
+            return facts;
         ref var side = ref _sides[row.Side];
         (facts.Version, facts.Cversion, facts.Aversion) = (side.Version, side.Cversion, side.Aversion);
         facts.Children = side.Children;
@@ -312,7 +400,8 @@ internal sealed partial class DataTree
 
     private void EndOwned(ReadOnlySpan<byte> path, ulong hash, long session)
     {
-        if (TryLookUp(path, out _, out var node) && node.Owner == NodeOwner.OfSession(session)) PrepareRemoval(path, hash, node);
+        if (TryLookUp(path, out _, out var node) && node.Owner == NodeOwner.OfSession(session))
+            PrepareRemoval(path, hash, node);
     }
 
     /// <summary>Records a pending deletion, and decrements the parent's child count.</summary>
@@ -320,7 +409,8 @@ internal sealed partial class DataTree
     {
         _pending.Change(hash, path, node, default);
         var parentPath = TreePaths.Parent(path);
-        if (parentPath.IsEmpty) parentPath = "/"u8;
+        if (parentPath.IsEmpty)
+            parentPath = "/"u8;
         TryLookUp(parentPath, out ulong parentHash, out var parent);
         var changed = parent;
         changed.Children--;
@@ -332,7 +422,8 @@ internal sealed partial class DataTree
         _finalPath.Clear();
         _finalPath.Bytes(path);
         var digits = _finalPath.Take(10);
-        for (int i = 9; i >= 0; i--, number /= 10) digits[i] = (byte)('0' + number % 10);
+        for (int i = 9; i >= 0; i--, number /= 10)
+            digits[i] = (byte)('0' + number % 10);
         return _finalPath.Written;
     }
 
@@ -344,7 +435,8 @@ internal sealed partial class DataTree
     {
         public ReadOnlySpan<byte> Identities;
         public IdentitySource Source;
-        public long Session, TimeMillis;
+        public long Session,
+            TimeMillis;
         public int MaxBytes;
     }
 }

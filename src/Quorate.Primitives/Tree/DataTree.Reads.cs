@@ -17,11 +17,22 @@ internal sealed partial class DataTree
     public TreeStat StoredStat(int node)
     {
         ref var row = ref _rows[node];
-        if (row.Side == 0) return new TreeStat(row.Czxid, row.Czxid, row.Ctime, row.Ctime, 0, 0, 0, 0, row.StoredLength, 0, row.Czxid);
+        if (row.Side == 0)
+            return new TreeStat(row.Czxid, row.Czxid, row.Ctime, row.Ctime, 0, 0, 0, 0, row.StoredLength, 0, row.Czxid);
         ref var side = ref _sides[row.Side];
         return new TreeStat(
-            row.Czxid, side.Mzxid, row.Ctime, side.Mtime, side.Version, unchecked(2 * side.Cversion - side.Children), side.Aversion,
-            NodeOwner.SessionOf(side.Owner), row.StoredLength, side.Children, side.Pzxid);
+            row.Czxid,
+            side.Mzxid,
+            row.Ctime,
+            side.Mtime,
+            side.Version,
+            unchecked(2 * side.Cversion - side.Children),
+            side.Aversion,
+            NodeOwner.SessionOf(side.Owner),
+            row.StoredLength,
+            side.Children,
+            side.Pzxid
+        );
     }
 
     /// <summary>Returns the data, which is empty if it is null.</summary>
@@ -38,6 +49,7 @@ internal sealed partial class DataTree
     public long OwnerOf(int node) => FactsOf(node).Owner;
 
     public long Czxid(int node) => _rows[node].Czxid;
+
     public ulong PathHashOf(int node) => _rows[node].PathHash;
 
     /// <summary>Returns the parent, or 0 for the root.</summary>
@@ -57,7 +69,9 @@ internal sealed partial class DataTree
     public bool Allows(int access, int perms, ReadOnlySpan<byte> identities) => Allows(access, perms, identities, MemberIdentitySource);
 
     private bool Allows(int access, int perms, ReadOnlySpan<byte> identities, IdentitySource source) =>
-        (_access.WorldPerms(access) & perms) != 0 || _options.SkipAcl || AccessRules.Allows(_access.BytesOf(access), perms, identities, source);
+        (_access.WorldPerms(access) & perms) != 0
+        || _options.SkipAcl
+        || AccessRules.Allows(_access.BytesOf(access), perms, identities, source);
 
     private IdentitySource MemberIdentitySource => _options.IsByzantine ? IdentitySource.ByzantineMember : IdentitySource.Trusted;
 
@@ -74,7 +88,8 @@ internal sealed partial class DataTree
     public ReadOnlySpan<int> SortedChildren(int node)
     {
         int count = ChildCount(node);
-        if (_scratchRows.Length < count) _scratchRows = new int[Math.Max(count, _scratchRows.Length * 2)];
+        if (_scratchRows.Length < count)
+            _scratchRows = new int[Math.Max(count, _scratchRows.Length * 2)];
         var children = _scratchRows.AsSpan(0, count);
         int at = 0;
         bool sorted = true;
@@ -83,7 +98,8 @@ internal sealed partial class DataTree
             sorted = sorted && (at == 0 || Name(children[at - 1]).SequenceCompareTo(Name(child)) <= 0);
             children[at++] = child;
         }
-        if (!sorted) children.Sort(_byName);
+        if (!sorted)
+            children.Sort(_byName);
         return children;
     }
 
@@ -92,9 +108,11 @@ internal sealed partial class DataTree
     /// <summary>Counts the nodes below this one by visiting them (getAllChildrenNumber).</summary>
     public long Descendants(int node)
     {
-        if (node == Root) return _nodes - 1;
+        if (node == Root)
+            return _nodes - 1;
         long count = 0;
-        for (int at = NextInSubtree(node, node); at != 0; at = NextInSubtree(at, node)) count++;
+        for (int at = NextInSubtree(node, node); at != 0; at = NextInSubtree(at, node))
+            count++;
         return count;
     }
 
@@ -105,20 +123,23 @@ internal sealed partial class DataTree
 
     private int Find(ulong hash, ReadOnlySpan<byte> path)
     {
-        for (int probe = 0; _index.Find(hash, ref probe) is not 0 and var node;)
-            if (IsAt(node, path)) return node;
+        for (int probe = 0; _index.Find(hash, ref probe) is not 0 and var node; )
+            if (IsAt(node, path))
+                return node;
         return 0;
     }
 
     private bool IsAt(int node, ReadOnlySpan<byte> path)
     {
-        if (TreePaths.IsRoot(path)) return node == Root;
+        if (TreePaths.IsRoot(path))
+            return node == Root;
         _rows[node].PrefetchParts(_sides, _slabs);
         while (node != Root)
         {
             ref var row = ref _rows[node];
             int start = path.Length - row.NameLength;
-            if (start < 1 || path[start - 1] != '/' || !path[start..].SequenceEqual(_slabs.Span(row.Name, row.NameLength))) return false;
+            if (start < 1 || path[start - 1] != '/' || !path[start..].SequenceEqual(_slabs.Span(row.Name, row.NameLength)))
+                return false;
             path = path[..(start - 1)];
             node = row.Parent;
         }
@@ -127,9 +148,11 @@ internal sealed partial class DataTree
 
     private int PathLength(int node)
     {
-        if (node == Root) return 1;
+        if (node == Root)
+            return 1;
         int length = 0;
-        for (; node != Root; node = _rows[node].Parent) length += _rows[node].NameLength + 1;
+        for (; node != Root; node = _rows[node].Parent)
+            length += _rows[node].NameLength + 1;
         return length;
     }
 
@@ -149,7 +172,8 @@ internal sealed partial class DataTree
     private ReadOnlySpan<byte> ScratchPath(int node)
     {
         int length = PathLength(node);
-        if (length > _scratchPath.Length) _scratchPath = new byte[Math.Max(length, _scratchPath.Length * 2)];
+        if (length > _scratchPath.Length)
+            _scratchPath = new byte[Math.Max(length, _scratchPath.Length * 2)];
         FillPath(node, _scratchPath.AsSpan(0, length));
         return _scratchPath.AsSpan(0, length);
     }
@@ -158,9 +182,11 @@ internal sealed partial class DataTree
     public int NextInSubtree(int node, int top)
     {
         int child = FirstChild(node);
-        if (child != 0) return child;
+        if (child != 0)
+            return child;
         for (; node != top; node = _rows[node].Parent)
-            if (_rows[node].Next != 0) return _rows[node].Next;
+            if (_rows[node].Next != 0)
+                return _rows[node].Next;
         return 0;
     }
 }

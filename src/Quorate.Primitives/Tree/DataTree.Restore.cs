@@ -9,13 +9,17 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree
 {
-    private bool _restoreBegun, _restoreBad, _isRestoring;
+    private bool _restoreBegun,
+        _restoreBad,
+        _isRestoring;
     private ulong _restoreDigest;
-    private int _restoreNodes, _restoreLimit;
+    private int _restoreNodes,
+        _restoreLimit;
 
     public void BeginRestore()
     {
-        while (_frozen.Count > 0) _frozen[^1].Abandon();
+        while (_frozen.Count > 0)
+            _frozen[^1].Abandon();
         ResetPending();
         _endingCount = _ended = 0;
         _buckets?.Clear();
@@ -41,13 +45,15 @@ internal sealed partial class DataTree
             _restoreBegun = true;
             _restoreBad = !RestoreFirst(ref r);
         }
-        while (!_restoreBad && !r.AtEnd) _restoreBad = !RestoreRow(ref r);
+        while (!_restoreBad && !r.AtEnd)
+            _restoreBad = !RestoreRow(ref r);
         return !_restoreBad;
     }
 
     public bool EndRestore()
     {
-        if (!(_restored.Count > 0 ? EndBuckets() : EndRows())) return false;
+        if (!(_restored.Count > 0 ? EndBuckets() : EndRows()))
+            return false;
         FindComputedNodes();
         _isRestoring = false;
         return true;
@@ -56,20 +62,25 @@ internal sealed partial class DataTree
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool EndRows()
     {
-        if (_restoreBad || !_restoreBegun || _nodes != _restoreNodes || !_rows.IsCovered(Root) || IsFree(Root) || _rows[Root].Parent != 0) return false;
+        if (_restoreBad || !_restoreBegun || _nodes != _restoreNodes || !_rows.IsCovered(Root) || IsFree(Root) || _rows[Root].Parent != 0)
+            return false;
         for (int node = _rows.Limit - 1; node >= Root; node--)
         {
             // In descending order, so that low numbers are reused first. A chunk without rows is not allocated.
-            if (_rows.IsCovered(node) && IsFree(node)) FreeRow(node);
+            if (_rows.IsCovered(node) && IsFree(node))
+                FreeRow(node);
         }
         for (int node = Root + 1; node < _rows.Limit; node++)
         {
-            if (!_rows.IsCovered(node) || IsFree(node)) continue;
+            if (!_rows.IsCovered(node) || IsFree(node))
+                continue;
             int parent = _rows[node].Parent;
-            if (!_rows.IsCovered(parent) || IsFree(parent)) return false;
+            if (!_rows.IsCovered(parent) || IsFree(parent))
+                return false;
             LinkChild(parent, node);
         }
-        if (!Index()) return false;
+        if (!Index())
+            return false;
         _index.Rebuild(_nodes, this);
         _access.EndRestore();
         return _digest == _restoreDigest;
@@ -79,9 +90,10 @@ internal sealed partial class DataTree
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool Index()
     {
-        int reached = 0, length = 0;
+        int reached = 0,
+            length = 0;
         _rows[Root].PathHash = TreePaths.RootHash;
-        for (int node = Root; node != 0;)
+        for (int node = Root; node != 0; )
         {
             ref var row = ref _rows[node];
             if (node != Root)
@@ -92,7 +104,8 @@ internal sealed partial class DataTree
             reached++;
             _digest += DataFingerprint(node) + StatFingerprint(node);
             _pathAndDataBytes += Math.Max(1, length) + row.StoredLength;
-            if (row.Side != 0 && _sides[row.Side].Owner is var owner && owner != NodeOwner.None) Own(node, owner);
+            if (row.Side != 0 && _sides[row.Side].Owner is var owner && owner != NodeOwner.None)
+                Own(node, owner);
             int next = FirstChild(node);
             while (next == 0 && node != Root)
             {
@@ -107,7 +120,8 @@ internal sealed partial class DataTree
 
     private bool RestoreFirst(ref ByteReader r)
     {
-        if (r.UInt32() != SnapshotMark) return false;
+        if (r.UInt32() != SnapshotMark)
+            return false;
         _restoreDigest = r.UInt64();
         _restoreNodes = r.Int32();
         _restoreLimit = r.Int32();
@@ -116,32 +130,44 @@ internal sealed partial class DataTree
         {
             int list = r.Int32();
             var bytes = r.Sized();
-            if (!r.Ok || list <= 0 || !_access.Restore(list, bytes)) return false;
+            if (!r.Ok || list <= 0 || !_access.Restore(list, bytes))
+                return false;
         }
         return r.Ok && _restoreNodes > 0 && _restoreLimit > _restoreNodes;
     }
 
     private bool RestoreRow(ref ByteReader r)
     {
-        int node = r.Int32(), parent = r.Int32();
-        long czxid = r.Int64(), ctime = r.Int64();
+        int node = r.Int32(),
+            parent = r.Int32();
+        long czxid = r.Int64(),
+            ctime = r.Int64();
         int access = r.Int32();
         var name = r.Sized();
         var data = ReadRowData(ref r, out int dataLength);
         bool hasSide = r.Bool();
-        if (!r.Ok || node <= 0 || node >= _restoreLimit || parent < 0 || parent >= _restoreLimit || !_access.IsLive(access)) return false;
+        if (!r.Ok || node <= 0 || node >= _restoreLimit || parent < 0 || parent >= _restoreLimit || !_access.IsLive(access))
+            return false;
         bool known = _rows.IsCovered(node) && !IsFree(node);
-        if (known) return false;
+        if (known)
+            return false;
         _rows.Cover(node);
         _rows[node] = new NodeRow
         {
-            Czxid = czxid, Ctime = ctime, Parent = parent, Access = access,
-            Name = _slabs.Store(name), NameLength = name.Length, Data = _slabs.Store(data), DataLength = dataLength,
+            Czxid = czxid,
+            Ctime = ctime,
+            Parent = parent,
+            Access = access,
+            Name = _slabs.Store(name),
+            NameLength = name.Length,
+            Data = _slabs.Store(data),
+            DataLength = dataLength,
         };
         _access.Hold(access);
         _nodes++;
         _nameAndDataBytes += name.Length + data.Length;
-        if (!hasSide) return true;
+        if (!hasSide)
+            return true;
         ref var side = ref Side(node);
         side.Mzxid = r.Int64();
         side.Pzxid = r.Int64();

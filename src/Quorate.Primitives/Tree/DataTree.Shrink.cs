@@ -7,7 +7,8 @@ internal sealed partial class DataTree
     private const int MinFreeSlots = 1_024;
 
     /// <summary>The slots that one step releases or visits, and the most nodes whose index it rebuilds.</summary>
-    private const int SlotsPerStep = 2_048, MaxReindexed = 8_192;
+    private const int SlotsPerStep = 2_048,
+        MaxReindexed = 8_192;
 
     private int _indexed; // the highest limit before shrinking: the index keeps that size until it is rebuilt
     private bool _isShrinking;
@@ -22,15 +23,20 @@ internal sealed partial class DataTree
     private bool Shrink()
     {
         bool isDue = _isShrinking || FreeRows + FreeSides > (_nodes + _sideCount) / 4 + MinFreeSlots;
-        if (!isDue || !MayRenumber) return false;
+        if (!isDue || !MayRenumber)
+            return false;
         _indexed = Math.Max(_indexed, _rows.Limit);
         int left = SlotsPerStep;
-        while (left > 0 && FreeRows > 0) left -= RemoveLastRow();
-        for (; left > 0 && FreeSides > 0; left--) RemoveLastSide();
+        while (left > 0 && FreeRows > 0)
+            left -= RemoveLastRow();
+        for (; left > 0 && FreeSides > 0; left--)
+            RemoveLastSide();
         _isShrinking = FreeRows + FreeSides > 0;
-        if (_isShrinking || _nodes > MaxReindexed || _indexed <= 2 * _rows.Limit + SlotsPerStep) return true;
+        if (_isShrinking || _nodes > MaxReindexed || _indexed <= 2 * _rows.Limit + SlotsPerStep)
+            return true;
         _index.Clear();
-        for (int node = Root; node < _rows.Limit; node++) _index.Add(node);
+        for (int node = Root; node < _rows.Limit; node++)
+            _index.Add(node);
         _indexed = 0;
         return true;
     }
@@ -38,16 +44,20 @@ internal sealed partial class DataTree
     /// <returns>The number of rows that it visited.</returns>
     private int RemoveLastRow()
     {
-        int last = _rows.Limit - 1, visited = 1;
+        int last = _rows.Limit - 1,
+            visited = 1;
         if (_rows.IsCovered(last))
         {
             ref var row = ref _rows[last];
-            if (!IsFree(last)) visited += MoveRow(last);
-            else if (last == _freeRow) _freeRow = row.Next;
+            if (!IsFree(last))
+                visited += MoveRow(last);
+            else if (last == _freeRow)
+                _freeRow = row.Next;
             else
             {
                 _rows[row.Previous].Next = row.Next;
-                if (row.Next != 0) _rows[row.Next].Previous = row.Previous;
+                if (row.Next != 0)
+                    _rows[row.Next].Previous = row.Previous;
             }
         }
         _rows.RemoveLast();
@@ -57,8 +67,10 @@ internal sealed partial class DataTree
     /// <returns>The number of its children.</returns>
     private int MoveRow(int from)
     {
-        if (_freeRow == 0) FreeMissingChunk();
-        int to = TakeRow(), children = 0;
+        if (_freeRow == 0)
+            FreeMissingChunk();
+        int to = TakeRow(),
+            children = 0;
         _index.Remove(from);
         _buckets?.Remove(from);
         UnlinkChild(from);
@@ -71,10 +83,13 @@ internal sealed partial class DataTree
         {
             ref var side = ref _sides[row.Side];
             side.Node = to;
-            if (side.Owner != NodeOwner.None) _owned.Renumber(side.Owner, to);
-            for (int child = side.FirstChild; child != 0; child = _rows[child].Next, children++) _rows[child].Parent = to;
+            if (side.Owner != NodeOwner.None)
+                _owned.Renumber(side.Owner, to);
+            for (int child = side.FirstChild; child != 0; child = _rows[child].Next, children++)
+                _rows[child].Parent = to;
         }
-        if (_quotas.Any) _quotas.Renumber(ScratchPath(to), from, to);
+        if (_quotas.Any)
+            _quotas.Renumber(ScratchPath(to), from, to);
         return children;
     }
 
@@ -83,9 +98,11 @@ internal sealed partial class DataTree
     {
         const int Slots = StructPool<NodeRow>.ChunkSlots;
         int first = Slots;
-        while (_rows.IsCovered(first)) first += Slots;
+        while (_rows.IsCovered(first))
+            first += Slots;
         _rows.Cover(first);
-        for (int node = first + Slots - 1; node >= first; node--) FreeRow(node);
+        for (int node = first + Slots - 1; node >= first; node--)
+            FreeRow(node);
     }
 
     private void RemoveLastSide()
@@ -98,11 +115,13 @@ internal sealed partial class DataTree
             _freeSide = _sides[to].OwnedNext;
             _sides[to] = side;
         }
-        else if (last == _freeSide) _freeSide = side.OwnedNext;
+        else if (last == _freeSide)
+            _freeSide = side.OwnedNext;
         else
         {
             _sides[side.OwnedPrevious].OwnedNext = side.OwnedNext;
-            if (side.OwnedNext != 0) _sides[side.OwnedNext].OwnedPrevious = side.OwnedPrevious;
+            if (side.OwnedNext != 0)
+                _sides[side.OwnedNext].OwnedPrevious = side.OwnedPrevious;
         }
         _sides.RemoveLast();
     }

@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree : IEncodedRows
 {
-    internal const uint SnapshotMark = 0x31_54_44_51;   // QDT1
+    internal const uint SnapshotMark = 0x31_54_44_51; // QDT1
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
     private readonly List<FrozenRows> _frozen = [];
@@ -34,7 +34,8 @@ internal sealed partial class DataTree : IEncodedRows
         firstSlice.Int32(0);
         for (int i = 1; i < _access.Limit; i++)
         {
-            if (!_access.IsLive(i)) continue;
+            if (!_access.IsLive(i))
+                continue;
             firstSlice.Int32(i);
             firstSlice.Sized(_access.BytesOf(i));
             lists++;
@@ -54,17 +55,21 @@ internal sealed partial class DataTree : IEncodedRows
     {
         _buckets?.Changing(node);
 #if MUTANTS
-        if (Mutants.On(Mutant.RowEncodedLate)) return;
+        if (Mutants.On(Mutant.RowEncodedLate))
+            return;
 #endif
-        for (int i = 0; i < _frozen.Count; i++) _frozen[i].BeforeChange(node);
+        for (int i = 0; i < _frozen.Count; i++)
+            _frozen[i].BeforeChange(node);
     }
 
     private void CreatedDuringSnapshot(int node)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.BornRowEncoded)) return;
+        if (Mutants.On(Mutant.BornRowEncoded))
+            return;
 #endif
-        for (int i = 0; i < _frozen.Count; i++) _frozen[i].OnCreated(node);
+        for (int i = 0; i < _frozen.Count; i++)
+            _frozen[i].OnCreated(node);
     }
 
     void IEncodedRows.Encode(int node, ByteWriter into)
@@ -79,7 +84,8 @@ internal sealed partial class DataTree : IEncodedRows
         into.Int32(row.DataLength);
         into.Bytes(Stored(node));
         into.Bool(row.Side != 0);
-        if (row.Side == 0) return;
+        if (row.Side == 0)
+            return;
         ref var side = ref _sides[row.Side];
         into.Int64(side.Mzxid);
         into.Int64(side.Pzxid);

@@ -17,7 +17,8 @@ internal sealed partial class DataTree
         for (; node != 0 && requests.Count < end; node = _owned.Next(node))
         {
             ref var side = ref _sides[_rows[node].Side];
-            if (side.Children > 0 || !IsDue(side.Owner, side.Cversion, side.Mtime, timeMillis)) continue;
+            if (side.Children > 0 || !IsDue(side.Owner, side.Cversion, side.Mtime, timeMillis))
+                continue;
             var w = new ByteWriter(64);
             TreeRequests.Begin(w, Identities.Encode([]));
             TreeRequests.DeleteContainer(w, ScratchPath(node));
@@ -28,8 +29,10 @@ internal sealed partial class DataTree
     /// <summary>Returns whether a childless container or TTL node may be deleted.</summary>
     private bool IsDue(long owner, int cversion, long mtime, long timeMillis)
     {
-        if (NodeOwner.IsTtl(owner)) return timeMillis - mtime > NodeOwner.Ttl(owner);
-        if (owner != NodeOwner.Container) return false;
+        if (NodeOwner.IsTtl(owner))
+            return timeMillis - mtime > NodeOwner.Ttl(owner);
+        if (owner != NodeOwner.Container)
+            return false;
         return cversion > 0 || (_options.ContainerMaxNeverUsedMillis > 0 && timeMillis - mtime > _options.ContainerMaxNeverUsedMillis);
     }
 }

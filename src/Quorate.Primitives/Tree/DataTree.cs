@@ -17,8 +17,13 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private readonly HashIndex<NodeRow> _index;
     private readonly AccessLists _access = new();
     private readonly OwnedLists _owned;
-    private int _freeRow, _freeSide, _nodes, _sideCount;
-    private long _ephemerals, _pathAndDataBytes, _nameAndDataBytes;
+    private int _freeRow,
+        _freeSide,
+        _nodes,
+        _sideCount;
+    private long _ephemerals,
+        _pathAndDataBytes,
+        _nameAndDataBytes;
     private ulong _digest;
 
     /// <param name="options">The settings that apply unless the group has replicated others.</param>
@@ -42,7 +47,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
 
     public bool ApplySettings(ReadOnlySpan<byte> settings)
     {
-        if (TreeOptions.Decode(settings) is not { } options) return false;
+        if (TreeOptions.Decode(settings) is not { } options)
+            return false;
         _options = options with { IsByzantine = _configured.IsByzantine };
         _quotas.IsEnforced = _options.EnforceQuota;
         return true;
@@ -52,7 +58,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
 
     public long RowCount => _nodes;
 
-    public long EncodedBytes => (long)_nodes * SnapshotRowBytes + (long)_sideCount * SnapshotSideBytes + _nameAndDataBytes + _access.Bytes + 64;
+    public long EncodedBytes =>
+        (long)_nodes * SnapshotRowBytes + (long)_sideCount * SnapshotSideBytes + _nameAndDataBytes + _access.Bytes + 64;
 
     /// <summary>Gets the number of znodes, counting the root once.</summary>
     public int NodeCount => _nodes;
@@ -109,7 +116,16 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     }
 
     /// <summary>Adds a node, which takes over the caller's reference to the access list. The caller updates the parent's stat.</summary>
-    private int Insert(ReadOnlySpan<byte> path, int parent, ReadOnlySpan<byte> data, int dataLength, int access, long owner, long zxid, long timeMillis)
+    private int Insert(
+        ReadOnlySpan<byte> path,
+        int parent,
+        ReadOnlySpan<byte> data,
+        int dataLength,
+        int access,
+        long owner,
+        long zxid,
+        long timeMillis
+    )
     {
         var name = TreePaths.Name(path);
         int node = TakeRow();
@@ -152,7 +168,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         if (row.Side != 0)
         {
             long owner = _sides[row.Side].Owner;
-            if (owner != NodeOwner.None) Disown(node, owner);
+            if (owner != NodeOwner.None)
+                Disown(node, owner);
             DropSide(row.Side);
         }
         _slabs.Free(row.Name, row.NameLength);
@@ -163,7 +180,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private void FreeRow(int node)
     {
         _rows[node] = new NodeRow { Access = NodeRow.FreeMark, Next = _freeRow };
-        if (_freeRow != 0) _rows[_freeRow].Previous = node;
+        if (_freeRow != 0)
+            _rows[_freeRow].Previous = node;
         _freeRow = node;
     }
 
@@ -186,7 +204,8 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
             _freeRow = _rows[node].Next;
             _rows[node] = default;
         }
-        else node = _rows.Extend();
+        else
+            node = _rows.Extend();
         CreatedDuringSnapshot(node);
         return node;
     }
@@ -195,21 +214,31 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
     private ref NodeSide Side(int node)
     {
         ref var row = ref _rows[node];
-        if (row.Side != 0) return ref _sides[row.Side];
+        if (row.Side != 0)
+            return ref _sides[row.Side];
         int side = _freeSide;
-        if (side != 0) _freeSide = _sides[side].OwnedNext;
-        else side = _sides.Extend();
+        if (side != 0)
+            _freeSide = _sides[side].OwnedNext;
+        else
+            side = _sides.Extend();
         row.Side = side;
         _sideCount++;
         ref var s = ref _sides[side];
-        s = new NodeSide { Mzxid = row.Czxid, Pzxid = row.Czxid, Mtime = row.Ctime, Node = node };
+        s = new NodeSide
+        {
+            Mzxid = row.Czxid,
+            Pzxid = row.Czxid,
+            Mtime = row.Ctime,
+            Node = node,
+        };
         return ref s;
     }
 
     private void DropSide(int side)
     {
         _sides[side] = new NodeSide { OwnedNext = _freeSide };
-        if (_freeSide != 0) _sides[_freeSide].OwnedPrevious = side;
+        if (_freeSide != 0)
+            _sides[_freeSide].OwnedPrevious = side;
         _freeSide = side;
         _sideCount--;
     }
@@ -236,22 +265,28 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         ref var row = ref _rows[node];
         ref var side = ref _sides[_rows[row.Parent].Side];
         side.Children--;
-        if (side.FirstChild == node) side.FirstChild = row.Next;
-        else _rows[row.Previous].Next = row.Next;
-        if (row.Next != 0) _rows[row.Next].Previous = row.Previous;
-        else if (side.FirstChild != 0) _rows[side.FirstChild].Previous = row.Previous;
+        if (side.FirstChild == node)
+            side.FirstChild = row.Next;
+        else
+            _rows[row.Previous].Next = row.Next;
+        if (row.Next != 0)
+            _rows[row.Next].Previous = row.Previous;
+        else if (side.FirstChild != 0)
+            _rows[side.FirstChild].Previous = row.Previous;
     }
 
     private void Own(int node, long owner)
     {
         _owned.Add(owner, _rows[node].Side, node);
-        if (NodeOwner.IsSession(owner)) _ephemerals++;
+        if (NodeOwner.IsSession(owner))
+            _ephemerals++;
     }
 
     private void Disown(int node, long owner)
     {
         _owned.Remove(owner, node);
-        if (NodeOwner.IsSession(owner)) _ephemerals--;
+        if (NodeOwner.IsSession(owner))
+            _ephemerals--;
     }
 
     // The digest sums two fingerprints per node, so that a change of stat need not read the data, and vice versa.

@@ -13,7 +13,8 @@ internal static class FirstRules
     private static bool IsPrincipal(ReadOnlySpan<byte> id)
     {
         int at = id.IndexOf((byte)'@');
-        if (at < 0) return true;
+        if (at < 0)
+            return true;
         var realm = id[(at + 1)..];
         var name = id[..at];
         int slash = name.IndexOf((byte)'/');
@@ -23,28 +24,35 @@ internal static class FirstRules
     /// <summary>Checks the form of RFC 2253: attribute=value, joined by commas or plus signs. Any attribute name is accepted.</summary>
     private static bool IsSubject(ReadOnlySpan<byte> id)
     {
-        bool quoted = false, hasEquals = false;
+        bool quoted = false,
+            hasEquals = false;
         int attribute = 0;
         for (int i = 0; i < id.Length; i++)
         {
             byte b = id[i];
-            if (b == '\\') i++;
-            else if (b == '"') quoted = !quoted;
-            else if (quoted) continue;
+            if (b == '\\')
+                i++;
+            else if (b == '"')
+                quoted = !quoted;
+            else if (quoted)
+                continue;
             else if (b == '=' && !hasEquals)
             {
-                if (attribute == 0) return false;
+                if (attribute == 0)
+                    return false;
                 hasEquals = true;
             }
             else if (b is (byte)',' or (byte)'+' or (byte)';')
             {
-                if (!hasEquals) return false;
+                if (!hasEquals)
+                    return false;
                 hasEquals = false;
                 attribute = 0;
             }
             else if (!hasEquals && b != ' ')
             {
-                if (!char.IsAsciiLetterOrDigit((char)b) && b != '.') return false;
+                if (!char.IsAsciiLetterOrDigit((char)b) && b != '.')
+                    return false;
                 attribute++;
             }
         }

@@ -34,7 +34,8 @@ internal sealed class FrozenRows
 
     public void BeforeChange(int row)
     {
-        if (_cursor.Settle(row)) _table.Encode(row, _ahead.NextRow());
+        if (_cursor.Settle(row))
+            _table.Encode(row, _ahead.NextRow());
     }
 
     public void OnCreated(int row) => _cursor.Settle(row);
@@ -42,13 +43,17 @@ internal sealed class FrozenRows
     /// <summary>Appends about the specified number of bytes of rows. Returns true if no row remains.</summary>
     public bool Write(int bytes, ByteWriter into)
     {
-        if (IsWritten || IsAbandoned) return true;
+        if (IsWritten || IsAbandoned)
+            return true;
         int start = into.Length;
-        if (!_ahead.MoveTo(into)) return false;
+        if (!_ahead.MoveTo(into))
+            return false;
         while (into.Length - start < bytes && _cursor.TakeNext() is not 0 and var row)
-            if (_table.IsInUse(row)) _table.Encode(row, into);
+            if (_table.IsInUse(row))
+                _table.Encode(row, into);
         IsWritten = _cursor.IsAtEnd;
-        if (IsWritten) _open.Remove(this);
+        if (IsWritten)
+            _open.Remove(this);
         return IsWritten;
     }
 

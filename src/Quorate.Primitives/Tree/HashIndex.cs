@@ -18,7 +18,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     private const int FirstSlots = 64;
     private const int ChunkBits = 14;
     private const int Step = 64;
-    private Table _now = new(FirstSlots), _old = Table.None;
+    private Table _now = new(FirstSlots),
+        _old = Table.None;
     private int _moved;
 
     /// <summary>Returns the next row with this hash, or 0. Start with <c>probe = 0</c>. The caller compares the keys.</summary>
@@ -28,11 +29,14 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         if (probe >= 0)
         {
             int row = _now.Find(rows, hash, ref probe);
-            if (row != 0) return row;
-            if (_old.Slots == 0) return 0;
+            if (row != 0)
+                return row;
+            if (_old.Slots == 0)
+                return 0;
             probe = 0;
         }
-        else probe = -probe;
+        else
+            probe = -probe;
         int found = _old.Slots == 0 ? 0 : _old.Find(rows, hash, ref probe);
         probe = -probe;
         return found;
@@ -40,7 +44,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
 
     public void Add(int row)
     {
-        if (_old.Slots != 0) Move(Step);
+        if (_old.Slots != 0)
+            Move(Step);
         else if (IsCrowded(_now.Used, _now.Slots))
         {
             _old = _now;
@@ -53,7 +58,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
 
     public void Remove(int row)
     {
-        if (!_now.Remove(rows, row) && !_old.Unlink(rows, row)) throw new InvariantException("Tree.Index", $"row {row} is not in the index");
+        if (!_now.Remove(rows, row) && !_old.Unlink(rows, row))
+            throw new InvariantException("Tree.Index", $"row {row} is not in the index");
     }
 
     public void Clear()
@@ -67,10 +73,12 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     public void Rebuild(int count, IEncodedRows table)
     {
         int slots = FirstSlots;
-        while (IsCrowded(count, slots)) slots = checked(slots * 2);
+        while (IsCrowded(count, slots))
+            slots = checked(slots * 2);
         (_now, _old) = (new Table(slots), Table.None);
         for (int row = 1; row < rows.Limit; row++)
-            if (table.IsInUse(row)) _now.Add(rows[row].Hash, row);
+            if (table.IsInUse(row))
+                _now.Add(rows[row].Hash, row);
     }
 
     private static bool IsCrowded(int count, int slots) => count * 5L > slots * 3L;
@@ -79,15 +87,18 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     {
         int end = Math.Min(_old.Slots, _moved + slots);
         for (int slot = _moved; slot < end; slot++)
-            if (_old.At(slot).Row is not 0 and var row) Prefetch.Struct(ref rows[row]);
+            if (_old.At(slot).Row is not 0 and var row)
+                Prefetch.Struct(ref rows[row]);
         for (; _moved < end; _moved++)
         {
             int row = _old.At(_moved).Row;
-            if (row == 0) continue;
+            if (row == 0)
+                continue;
             _now.Add(rows[row].Hash, row);
             _old.Set(_moved, HashSlot.Tombstone);
         }
-        if (_moved == _old.Slots) _old = Table.None;
+        if (_moved == _old.Slots)
+            _old = Table.None;
     }
 
     /// <summary>A table whose slots are in chunks that are allocated on first write.</summary>
@@ -96,7 +107,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         public static Table None => new(0);
 
         private readonly int[]?[] _chunks;
-        private readonly int _mask, _chunkMask;
+        private readonly int _mask,
+            _chunkMask;
 
         public Table(int slots)
         {
@@ -124,8 +136,10 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             for (; probe < Slots; probe++)
             {
                 var content = At(home + probe & _mask);
-                if (content.IsEmpty) return 0;
-                if (!content.MayHave(hash)) continue;
+                if (content.IsEmpty)
+                    return 0;
+                if (!content.MayHave(hash))
+                    continue;
                 int row = content.Row;
                 ref var found = ref rows[row];
                 Prefetch.Struct(ref found);
@@ -142,7 +156,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         public void Add(ulong hash, int row)
         {
             int slot = (int)hash & _mask;
-            while (!At(slot).IsEmpty) slot = slot + 1 & _mask;
+            while (!At(slot).IsEmpty)
+                slot = slot + 1 & _mask;
             Set(slot, HashSlot.Of(row, hash));
             Used++;
         }
@@ -151,14 +166,17 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         public bool Remove(StructPool<TRow> rows, int row)
         {
             int slot = SlotOf(rows, row);
-            if (slot < 0) return false;
+            if (slot < 0)
+                return false;
             int gap = slot;
             for (int next = gap + 1 & _mask; ; next = next + 1 & _mask)
             {
                 var other = At(next);
-                if (other.IsEmpty) break;
+                if (other.IsEmpty)
+                    break;
                 int home = (int)rows[other.Row].Hash & _mask;
-                if ((next - home & _mask) < (next - gap & _mask)) continue;
+                if ((next - home & _mask) < (next - gap & _mask))
+                    continue;
                 Set(gap, other);
                 gap = next;
             }
@@ -171,7 +189,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         public bool Unlink(StructPool<TRow> rows, int row)
         {
             int slot = Slots == 0 ? -1 : SlotOf(rows, row);
-            if (slot < 0) return false;
+            if (slot < 0)
+                return false;
             Set(slot, HashSlot.Tombstone);
             return true;
         }
@@ -182,8 +201,10 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             for (int i = 0; i < Slots; i++, slot = slot + 1 & _mask)
             {
                 var content = At(slot);
-                if (content.Row == row) return slot;
-                if (content.IsEmpty) return -1;
+                if (content.Row == row)
+                    return slot;
+                if (content.IsEmpty)
+                    return -1;
             }
             return -1;
         }

@@ -39,8 +39,9 @@ internal static class Identities
     /// <summary>Returns the first id of a scheme, or null if there is none.</summary>
     public static string? Find(ReadOnlySpan<byte> blob, ReadOnlySpan<byte> scheme)
     {
-        for (var reader = Read(blob); reader.Next();)
-            if (reader.Scheme.SequenceEqual(scheme)) return Encoding.UTF8.GetString(reader.Id);
+        for (var reader = Read(blob); reader.Next(); )
+            if (reader.Scheme.SequenceEqual(scheme))
+                return Encoding.UTF8.GetString(reader.Id);
         return null;
     }
 
@@ -48,7 +49,7 @@ internal static class Identities
     public static byte[] With(byte[] blob, string scheme, string id)
     {
         var pairs = new List<(string Scheme, string Id)>();
-        for (var reader = Read(blob); reader.Next();)
+        for (var reader = Read(blob); reader.Next(); )
             pairs.Add((Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id)));
         return pairs.Contains((scheme, id)) || pairs.Count >= MaxPairs ? blob : Encode([.. pairs, (scheme, id)]);
     }
@@ -56,7 +57,8 @@ internal static class Identities
     private static void Text(ByteWriter w, string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text).AsSpan();
-        if (bytes.Length > MaxTextBytes) bytes = bytes[..MaxTextBytes];
+        if (bytes.Length > MaxTextBytes)
+            bytes = bytes[..MaxTextBytes];
         w.UInt16((ushort)bytes.Length);
         w.Bytes(bytes);
     }
@@ -70,7 +72,8 @@ internal ref struct IdentityReader
 
     internal IdentityReader(ReadOnlySpan<byte> blob)
     {
-        if (blob.Length < 2) return;
+        if (blob.Length < 2)
+            return;
         _left = BinaryPrimitives.ReadUInt16LittleEndian(blob);
         _rest = blob[2..];
     }
@@ -81,7 +84,8 @@ internal ref struct IdentityReader
 
     public bool Next()
     {
-        if (_left == 0 || !Take(out var scheme) || !Take(out var id)) return false;
+        if (_left == 0 || !Take(out var scheme) || !Take(out var id))
+            return false;
         _left--;
         Scheme = scheme;
         Id = id;
@@ -91,9 +95,11 @@ internal ref struct IdentityReader
     private bool Take(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (_rest.Length < 2) return false;
+        if (_rest.Length < 2)
+            return false;
         int n = BinaryPrimitives.ReadUInt16LittleEndian(_rest);
-        if (_rest.Length < 2 + n) return false;
+        if (_rest.Length < 2 + n)
+            return false;
         text = _rest.Slice(2, n);
         _rest = _rest[(2 + n)..];
         return true;

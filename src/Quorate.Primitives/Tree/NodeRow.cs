@@ -24,7 +24,8 @@ internal struct NodeRow : IHashed
 
     public ulong PathHash;
     readonly ulong IHashed.Hash => PathHash;
-    public long Czxid, Ctime;
+    public long Czxid,
+        Ctime;
 
     /// <summary>0 for the root.</summary>
     public int Parent;
@@ -34,7 +35,8 @@ internal struct NodeRow : IHashed
 
     /// <summary>The previous sibling; the first child links to the last. In a free row, the previous free row.</summary>
     public int Previous;
-    public uint Name, Data;
+    public uint Name,
+        Data;
     public int NameLength;
 
     /// <summary>The size of the data, or -1 if the data is null.</summary>
@@ -54,7 +56,8 @@ internal struct NodeRow : IHashed
     /// <summary>Starts loading the side and the data, which most lookups read next.</summary>
     public readonly void PrefetchParts(StructPool<NodeSide> sides, ByteSlabs slabs)
     {
-        if (Side != 0) Prefetch.Struct(ref sides[Side]);
+        if (Side != 0)
+            Prefetch.Struct(ref sides[Side]);
         Prefetch.Bytes(slabs.Span(Data, StoredLength));
     }
 
@@ -90,7 +93,10 @@ internal struct NodeRow : IHashed
 /// </summary>
 internal struct NodeSide
 {
-    public long Mzxid, Pzxid, Mtime, Owner;
+    public long Mzxid,
+        Pzxid,
+        Mtime,
+        Owner;
     public int Version;
 
     /// <summary>The number of children ever created, which differs from the cversion that clients see (zookeeper.md §2.2).</summary>
@@ -104,5 +110,6 @@ internal struct NodeSide
     public int Node;
 
     /// <summary>Links the nodes of one owner. In a free side, links the free sides.</summary>
-    public int OwnedNext, OwnedPrevious;
+    public int OwnedNext,
+        OwnedPrevious;
 }

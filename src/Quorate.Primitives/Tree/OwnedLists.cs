@@ -6,7 +6,8 @@ namespace Quorate.Primitives.Tree;
 internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow> rows)
 {
     private readonly Dictionary<long, Ends> _sessions = [];
-    private Ends _containers, _ttls;
+    private Ends _containers,
+        _ttls;
 
     public int Sessions => _sessions.Count;
 
@@ -26,8 +27,10 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
         var ends = EndsOf(owner);
         sides[side].OwnedPrevious = ends.Last;
         sides[side].OwnedNext = 0;
-        if (ends.Last != 0) sides[rows[ends.Last].Side].OwnedNext = node;
-        else ends.First = node;
+        if (ends.Last != 0)
+            sides[rows[ends.Last].Side].OwnedNext = node;
+        else
+            ends.First = node;
         ends.Last = node;
         ends.Count++;
         Set(owner, ends);
@@ -37,10 +40,14 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     {
         var ends = EndsOf(owner);
         ref var side = ref sides[rows[node].Side];
-        if (side.OwnedPrevious != 0) sides[rows[side.OwnedPrevious].Side].OwnedNext = side.OwnedNext;
-        else ends.First = side.OwnedNext;
-        if (side.OwnedNext != 0) sides[rows[side.OwnedNext].Side].OwnedPrevious = side.OwnedPrevious;
-        else ends.Last = side.OwnedPrevious;
+        if (side.OwnedPrevious != 0)
+            sides[rows[side.OwnedPrevious].Side].OwnedNext = side.OwnedNext;
+        else
+            ends.First = side.OwnedNext;
+        if (side.OwnedNext != 0)
+            sides[rows[side.OwnedNext].Side].OwnedPrevious = side.OwnedPrevious;
+        else
+            ends.Last = side.OwnedPrevious;
         ends.Count--;
         Set(owner, ends);
     }
@@ -50,10 +57,14 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     {
         var ends = EndsOf(owner);
         ref var side = ref sides[rows[node].Side];
-        if (side.OwnedPrevious != 0) sides[rows[side.OwnedPrevious].Side].OwnedNext = node;
-        else ends.First = node;
-        if (side.OwnedNext != 0) sides[rows[side.OwnedNext].Side].OwnedPrevious = node;
-        else ends.Last = node;
+        if (side.OwnedPrevious != 0)
+            sides[rows[side.OwnedPrevious].Side].OwnedNext = node;
+        else
+            ends.First = node;
+        if (side.OwnedNext != 0)
+            sides[rows[side.OwnedNext].Side].OwnedPrevious = node;
+        else
+            ends.Last = node;
         Set(owner, ends);
     }
 
@@ -66,19 +77,26 @@ internal sealed class OwnedLists(StructPool<NodeSide> sides, StructPool<NodeRow>
     private Ends EndsOf(long owner) =>
         owner == NodeOwner.Container ? _containers
         : NodeOwner.IsTtl(owner) ? _ttls
-        : _sessions.TryGetValue(owner, out var ends) ? ends : default;
+        : _sessions.TryGetValue(owner, out var ends) ? ends
+        : default;
 
     private void Set(long owner, in Ends ends)
     {
-        if (owner == NodeOwner.Container) _containers = ends;
-        else if (NodeOwner.IsTtl(owner)) _ttls = ends;
-        else if (ends.Count == 0) _sessions.Remove(owner);
-        else _sessions[owner] = ends;
+        if (owner == NodeOwner.Container)
+            _containers = ends;
+        else if (NodeOwner.IsTtl(owner))
+            _ttls = ends;
+        else if (ends.Count == 0)
+            _sessions.Remove(owner);
+        else
+            _sessions[owner] = ends;
     }
 
     /// <summary>The head, tail and length of one list.</summary>
     private struct Ends
     {
-        public int First, Last, Count;
+        public int First,
+            Last,
+            Count;
     }
 }

@@ -4,9 +4,14 @@ namespace Quorate.Primitives.Tree;
 internal struct PendingNodeState
 {
     public bool Exists;
-    public int Access, Version, Cversion, Aversion, Children;
+    public int Access,
+        Version,
+        Cversion,
+        Aversion,
+        Children;
     public int DataLength;
-    public long Owner, Mtime;
+    public long Owner,
+        Mtime;
 }
 
 /// <summary>
@@ -21,7 +26,11 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     private Entry[] _entries = new Entry[16];
     private int[] _buckets = new int[16];
     private Undo[] _undo = new Undo[16];
-    private int _limit = 1, _free, _undoCount, _oldest, _newest;
+    private int _limit = 1,
+        _free,
+        _undoCount,
+        _oldest,
+        _newest;
 
     public int Count { get; private set; }
 
@@ -35,17 +44,26 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     /// <summary>Changes a node's state, revocably until <see cref="Commit"/>. The entry holds a reference to its access list.</summary>
     public void Change(ulong hash, ReadOnlySpan<byte> path, in PendingNodeState before, in PendingNodeState after)
     {
-        if (quotas.IsEnforced) quotas.Expect(path, (after.Exists ? 1 : 0) - (before.Exists ? 1 : 0), after.DataLength - before.DataLength);
+        if (quotas.IsEnforced)
+            quotas.Expect(path, (after.Exists ? 1 : 0) - (before.Exists ? 1 : 0), after.DataLength - before.DataLength);
         int i = Find(hash, path);
         bool isNew = i == 0;
-        if (isNew) i = Add(hash, path);
+        if (isNew)
+            i = Add(hash, path);
         ref var entry = ref _entries[i];
-        if (_undoCount == _undo.Length) Array.Resize(ref _undo, _undoCount * 2);
-        _undo[_undoCount++] = new Undo { Entry = i, IsNew = isNew, Facts = isNew ? before : entry.Facts };
+        if (_undoCount == _undo.Length)
+            Array.Resize(ref _undo, _undoCount * 2);
+        _undo[_undoCount++] = new Undo
+        {
+            Entry = i,
+            IsNew = isNew,
+            Facts = isNew ? before : entry.Facts,
+        };
 
         // The undo record takes over the old state's reference to its access list.
         entry.Facts = after;
-        if (after.Access != 0) access.Hold(after.Access);
+        if (after.Access != 0)
+            access.Hold(after.Access);
     }
 
     public void Commit(long sequence)
@@ -53,7 +71,8 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         for (int u = 0; u < _undoCount; u++)
         {
             ref var undo = ref _undo[u];
-            if (!undo.IsNew && undo.Facts.Access != 0) access.Release(undo.Facts.Access);
+            if (!undo.IsNew && undo.Facts.Access != 0)
+                access.Release(undo.Facts.Access);
             ref var entry = ref _entries[undo.Entry];
             entry.Sequence = sequence;
             Unqueue(undo.Entry);
@@ -71,9 +90,11 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         {
             ref var undo = ref _undo[--_undoCount];
             ref var entry = ref _entries[undo.Entry];
-            if (entry.Facts.Access != 0) access.Release(entry.Facts.Access);
+            if (entry.Facts.Access != 0)
+                access.Release(entry.Facts.Access);
             entry.Facts = undo.Facts;
-            if (!undo.IsNew) continue;
+            if (!undo.IsNew)
+                continue;
             entry.Facts.Access = 0;
             Drop(undo.Entry);
         }
@@ -82,14 +103,16 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     /// <summary>Drops every entry whose last change is at or below this sequence.</summary>
     public void Release(long sequence)
     {
-        while (_oldest != 0 && _entries[_oldest].Sequence <= sequence) Drop(_oldest);
+        while (_oldest != 0 && _entries[_oldest].Sequence <= sequence)
+            Drop(_oldest);
         quotas.Release(sequence);
     }
 
     public void Clear()
     {
         Rollback();
-        while (_oldest != 0) Drop(_oldest);
+        while (_oldest != 0)
+            Drop(_oldest);
         quotas.Release(long.MaxValue);
     }
 
@@ -107,22 +130,33 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     private int Find(ulong hash, ReadOnlySpan<byte> path)
     {
         for (int i = _buckets[(int)hash & _buckets.Length - 1]; i != 0; i = _entries[i].BucketNext)
-            if (_entries[i].Hash == hash && path.SequenceEqual(Path(i))) return i;
+            if (_entries[i].Hash == hash && path.SequenceEqual(Path(i)))
+                return i;
         return 0;
     }
 
     private int Add(ulong hash, ReadOnlySpan<byte> path)
     {
-        if (Count >= _buckets.Length) Grow();
+        if (Count >= _buckets.Length)
+            Grow();
         int i = _free;
-        if (i != 0) _free = _entries[i].BucketNext;
+        if (i != 0)
+            _free = _entries[i].BucketNext;
         else
         {
-            if (_limit == _entries.Length) Array.Resize(ref _entries, _limit * 2);
+            if (_limit == _entries.Length)
+                Array.Resize(ref _entries, _limit * 2);
             i = _limit++;
         }
         ref int bucket = ref _buckets[(int)hash & _buckets.Length - 1];
-        _entries[i] = new Entry { Hash = hash, Path = _paths.Store(path), PathLength = path.Length, BucketNext = bucket, Sequence = long.MaxValue };
+        _entries[i] = new Entry
+        {
+            Hash = hash,
+            Path = _paths.Store(path),
+            PathLength = path.Length,
+            BucketNext = bucket,
+            Sequence = long.MaxValue,
+        };
         bucket = i;
         Queue(i);
         Count++;
@@ -134,10 +168,12 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
         Unqueue(i);
         Link(i, 0);
         ref var entry = ref _entries[i];
-        if (entry.Facts.Access != 0) access.Release(entry.Facts.Access);
+        if (entry.Facts.Access != 0)
+            access.Release(entry.Facts.Access);
         _paths.Free(entry.Path, entry.PathLength);
         ref int link = ref _buckets[(int)entry.Hash & _buckets.Length - 1];
-        while (link != i) link = ref _entries[link].BucketNext;
+        while (link != i)
+            link = ref _entries[link].BucketNext;
         link = entry.BucketNext;
         entry = new Entry { BucketNext = _free };
         _free = i;
@@ -159,36 +195,49 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     {
         _entries[i].Older = _newest;
         _entries[i].Newer = 0;
-        if (_newest != 0) _entries[_newest].Newer = i;
-        else _oldest = i;
+        if (_newest != 0)
+            _entries[_newest].Newer = i;
+        else
+            _oldest = i;
         _newest = i;
     }
 
     private void Unqueue(int i)
     {
         var (older, newer) = (_entries[i].Older, _entries[i].Newer);
-        if (older != 0) _entries[older].Newer = newer;
-        else _oldest = newer;
-        if (newer != 0) _entries[newer].Older = older;
-        else _newest = older;
+        if (older != 0)
+            _entries[older].Newer = newer;
+        else
+            _oldest = newer;
+        if (newer != 0)
+            _entries[newer].Older = older;
+        else
+            _newest = older;
     }
 
     private void Link(int i, long owner)
     {
         ref var entry = ref _entries[i];
-        if (entry.LinkedTo == owner) return;
+        if (entry.LinkedTo == owner)
+            return;
         if (entry.LinkedTo != 0)
         {
-            if (entry.OwnedNext != 0) _entries[entry.OwnedNext].OwnedPrevious = entry.OwnedPrevious;
-            if (entry.OwnedPrevious != 0) _entries[entry.OwnedPrevious].OwnedNext = entry.OwnedNext;
-            else if (entry.OwnedNext != 0) _owned[entry.LinkedTo] = entry.OwnedNext;
-            else _owned.Remove(entry.LinkedTo);
+            if (entry.OwnedNext != 0)
+                _entries[entry.OwnedNext].OwnedPrevious = entry.OwnedPrevious;
+            if (entry.OwnedPrevious != 0)
+                _entries[entry.OwnedPrevious].OwnedNext = entry.OwnedNext;
+            else if (entry.OwnedNext != 0)
+                _owned[entry.LinkedTo] = entry.OwnedNext;
+            else
+                _owned.Remove(entry.LinkedTo);
         }
         entry.LinkedTo = owner;
         entry.OwnedPrevious = entry.OwnedNext = 0;
-        if (owner == 0) return;
+        if (owner == 0)
+            return;
         entry.OwnedNext = FirstOwned(owner);
-        if (entry.OwnedNext != 0) _entries[entry.OwnedNext].OwnedPrevious = i;
+        if (entry.OwnedNext != 0)
+            _entries[entry.OwnedNext].OwnedPrevious = i;
         _owned[owner] = i;
     }
 
@@ -197,9 +246,15 @@ internal sealed class PendingChanges(AccessLists access, QuotaTable quotas)
     {
         public PendingNodeState Facts;
         public ulong Hash;
-        public long Sequence, LinkedTo;
+        public long Sequence,
+            LinkedTo;
         public uint Path;
-        public int PathLength, BucketNext, Older, Newer, OwnedNext, OwnedPrevious;
+        public int PathLength,
+            BucketNext,
+            Older,
+            Newer,
+            OwnedNext,
+            OwnedPrevious;
     }
 
     /// <summary>The previous state of an entry that the current request changed.</summary>

@@ -7,13 +7,16 @@ namespace Quorate.Primitives.Tree;
 internal static unsafe class Prefetch
 {
     /// <summary>After <see cref="MaxBytes"/>, the processor recognizes a sequential read by itself.</summary>
-    private const int LineBytes = 64, MaxBytes = 1024;
+    private const int LineBytes = 64,
+        MaxBytes = 1024;
 
     /// <summary>Loads a struct of at most one cache line, which may straddle two.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static void Struct<T>(ref T value) where T : unmanaged
+    public static void Struct<T>(ref T value)
+        where T : unmanaged
     {
-        if (!Sse.IsSupported) return;
+        if (!Sse.IsSupported)
+            return;
         byte* start = (byte*)Unsafe.AsPointer(ref value); // a prefetch never faults, so the memory need not be pinned
         Sse.Prefetch0(start);
         Sse.Prefetch0(start + sizeof(T) - 1);
@@ -21,8 +24,10 @@ internal static unsafe class Prefetch
 
     public static void Bytes(ReadOnlySpan<byte> bytes)
     {
-        if (!Sse.IsSupported || bytes.IsEmpty) return;
+        if (!Sse.IsSupported || bytes.IsEmpty)
+            return;
         fixed (byte* start = bytes)
-            for (int at = 0, end = Math.Min(bytes.Length, MaxBytes) + LineBytes - 1; at < end; at += LineBytes) Sse.Prefetch0(start + at);
+            for (int at = 0, end = Math.Min(bytes.Length, MaxBytes) + LineBytes - 1; at < end; at += LineBytes)
+                Sse.Prefetch0(start + at);
     }
 }

@@ -45,7 +45,8 @@ internal sealed class Quota(byte[] path)
 
     public void Add(int nodes, long bytes)
     {
-        if (!IsCounted) return;
+        if (!IsCounted)
+            return;
         Nodes += nodes;
         Bytes += bytes;
         _textLength = 0;
@@ -56,7 +57,8 @@ internal sealed class Quota(byte[] path)
     {
         get
         {
-            if (_textLength > 0) return _text.AsSpan(0, _textLength);
+            if (_textLength > 0)
+                return _text.AsSpan(0, _textLength);
             "count="u8.CopyTo(_text);
             Utf8Formatter.TryFormat(Nodes, _text.AsSpan(6), out int used);
             int at = 6 + used;
@@ -84,15 +86,22 @@ internal readonly record struct QuotaLimits(long Nodes, long Bytes, long HardNod
             var pair = end < 0 ? text : text[..end];
             text = end < 0 ? default : text[(end + 1)..];
             int equals = pair.IndexOf((byte)'=');
-            if (equals < 0) continue;
+            if (equals < 0)
+                continue;
             var number = pair[(equals + 1)..];
-            if (number.IndexOf((byte)'=') is >= 0 and var second) number = number[..second];
-            if (!Utf8Parser.TryParse(number, out long value, out int used) || used != number.Length) continue;
+            if (number.IndexOf((byte)'=') is >= 0 and var second)
+                number = number[..second];
+            if (!Utf8Parser.TryParse(number, out long value, out int used) || used != number.Length)
+                continue;
             var key = pair[..equals];
-            if (key.SequenceEqual("count"u8)) limits = limits with { Nodes = value };
-            else if (key.SequenceEqual("bytes"u8)) limits = limits with { Bytes = value };
-            else if (key.SequenceEqual("countHardLimit"u8)) limits = limits with { HardNodes = value };
-            else if (key.SequenceEqual("byteHardLimit"u8)) limits = limits with { HardBytes = value };
+            if (key.SequenceEqual("count"u8))
+                limits = limits with { Nodes = value };
+            else if (key.SequenceEqual("bytes"u8))
+                limits = limits with { Bytes = value };
+            else if (key.SequenceEqual("countHardLimit"u8))
+                limits = limits with { HardNodes = value };
+            else if (key.SequenceEqual("byteHardLimit"u8))
+                limits = limits with { HardBytes = value };
         }
         return limits;
     }

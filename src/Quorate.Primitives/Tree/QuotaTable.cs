@@ -30,8 +30,10 @@ internal sealed class QuotaTable
         int end = 0;
         while (true)
         {
-            if (Find(hash, path[..end]) is { } quota) _over.Add(quota);
-            if (end >= path.Length) return _over;
+            if (Find(hash, path[..end]) is { } quota)
+                _over.Add(quota);
+            if (end >= path.Length)
+                return _over;
             int slash = path[(end + 1)..].IndexOf((byte)'/');
             int next = slash < 0 ? path.Length : end + 1 + slash;
             hash = TreePaths.ChildHash(hash, path[(end + 1)..next]);
@@ -42,13 +44,15 @@ internal sealed class QuotaTable
     /// <summary>Counts a change that was applied.</summary>
     public void Add(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
-        foreach (var quota in Covering(path)) quota.Add(nodes, bytes);
+        foreach (var quota in Covering(path))
+            quota.Add(nodes, bytes);
     }
 
     /// <summary>Counts a change that is being prepared, until <see cref="Rollback"/>, or until it is applied.</summary>
     public void Expect(ReadOnlySpan<byte> path, int nodes, long bytes)
     {
-        if (!Any || (nodes == 0 && bytes == 0)) return;
+        if (!Any || (nodes == 0 && bytes == 0))
+            return;
         foreach (var quota in Covering(path))
         {
             _uncommitted.Add(new Ahead(quota, 0, nodes, bytes));
@@ -59,19 +63,22 @@ internal sealed class QuotaTable
 
     public void Commit(long sequence)
     {
-        foreach (var ahead in _uncommitted) _ahead.Enqueue(ahead with { Sequence = sequence });
+        foreach (var ahead in _uncommitted)
+            _ahead.Enqueue(ahead with { Sequence = sequence });
         _uncommitted.Clear();
     }
 
     public void Rollback()
     {
-        foreach (var ahead in _uncommitted) Forget(ahead);
+        foreach (var ahead in _uncommitted)
+            Forget(ahead);
         _uncommitted.Clear();
     }
 
     public void Release(long sequence)
     {
-        while (_ahead.Count > 0 && _ahead.Peek().Sequence <= sequence) Forget(_ahead.Dequeue());
+        while (_ahead.Count > 0 && _ahead.Peek().Sequence <= sequence)
+            Forget(_ahead.Dequeue());
     }
 
     /// <summary>Returns the quota whose usage this row shows.</summary>
@@ -80,7 +87,8 @@ internal sealed class QuotaTable
     /// <summary>Registers a new node. Returns true if it is the zookeeper_stats node of a quota.</summary>
     public bool OnCreated(ReadOnlySpan<byte> path, int row)
     {
-        if (!TryTarget(path, out var target, out bool isStats)) return false;
+        if (!TryTarget(path, out var target, out bool isStats))
+            return false;
         TreePaths.TryHash(target, out ulong hash);
         var quota = Find(hash, target);
         if (quota is null)
@@ -88,8 +96,10 @@ internal sealed class QuotaTable
             quota = new Quota(target.ToArray()) { Next = _byHash.GetValueOrDefault(hash) };
             _byHash[hash] = quota;
         }
-        if (isStats) _byStats[quota.StatsRow = row] = quota;
-        else (quota.LimitsRow, quota.Limits) = (row, null);
+        if (isStats)
+            _byStats[quota.StatsRow = row] = quota;
+        else
+            (quota.LimitsRow, quota.Limits) = (row, null);
         return isStats;
     }
 
@@ -102,20 +112,27 @@ internal sealed class QuotaTable
 
     public void OnDeleted(ReadOnlySpan<byte> path)
     {
-        if (!TryTarget(path, out var target, out bool isStats)) return;
+        if (!TryTarget(path, out var target, out bool isStats))
+            return;
         TreePaths.TryHash(target, out ulong hash);
-        if (Find(hash, target) is not { } quota) return;
-        if (!isStats) quota.LimitsRow = 0;
-        else if (_byStats.Remove(quota.StatsRow)) quota.StatsRow = 0;
-        if (quota.LimitsRow == 0 && quota.StatsRow == 0) Drop(hash, quota);
+        if (Find(hash, target) is not { } quota)
+            return;
+        if (!isStats)
+            quota.LimitsRow = 0;
+        else if (_byStats.Remove(quota.StatsRow))
+            quota.StatsRow = 0;
+        if (quota.LimitsRow == 0 && quota.StatsRow == 0)
+            Drop(hash, quota);
     }
 
     /// <summary>Invalidates the cached limits if the changed node holds them.</summary>
     public void Changed(ReadOnlySpan<byte> path)
     {
-        if (!TryTarget(path, out var target, out bool isStats) || isStats) return;
+        if (!TryTarget(path, out var target, out bool isStats) || isStats)
+            return;
         TreePaths.TryHash(target, out ulong hash);
-        if (Find(hash, target) is { } quota) quota.Limits = null;
+        if (Find(hash, target) is { } quota)
+            quota.Limits = null;
     }
 
     public void Clear()
@@ -137,10 +154,12 @@ internal sealed class QuotaTable
     {
         target = default;
         isStats = false;
-        if (!path.StartsWith(QuotaRoot) || path.Length <= QuotaRoot.Length || path[QuotaRoot.Length] != '/') return false;
+        if (!path.StartsWith(QuotaRoot) || path.Length <= QuotaRoot.Length || path[QuotaRoot.Length] != '/')
+            return false;
         var name = TreePaths.Name(path);
         isStats = name.SequenceEqual("zookeeper_stats"u8);
-        if (!isStats && !name.SequenceEqual("zookeeper_limits"u8)) return false;
+        if (!isStats && !name.SequenceEqual("zookeeper_limits"u8))
+            return false;
         target = path[QuotaRoot.Length..^(name.Length + 1)];
         return true;
     }
@@ -148,7 +167,8 @@ internal sealed class QuotaTable
     private Quota? Find(ulong hash, ReadOnlySpan<byte> path)
     {
         var quota = _byHash.GetValueOrDefault(hash);
-        while (quota is not null && !path.SequenceEqual(quota.Path)) quota = quota.Next;
+        while (quota is not null && !path.SequenceEqual(quota.Path))
+            quota = quota.Next;
         return quota;
     }
 
@@ -157,11 +177,14 @@ internal sealed class QuotaTable
         var first = _byHash[hash];
         if (first == quota)
         {
-            if (quota.Next is null) _byHash.Remove(hash);
-            else _byHash[hash] = quota.Next;
+            if (quota.Next is null)
+                _byHash.Remove(hash);
+            else
+                _byHash[hash] = quota.Next;
             return;
         }
-        while (first.Next != quota) first = first.Next!;
+        while (first.Next != quota)
+            first = first.Next!;
         first.Next = quota.Next;
     }
 }

@@ -6,7 +6,8 @@ namespace Quorate.Primitives.Tree;
 internal sealed class SnapshotCursor
 {
     private ulong[] _settled = [];
-    private int _limit, _next;
+    private int _limit,
+        _next;
 
     public bool IsAtEnd => _next >= _limit;
 
@@ -15,14 +16,17 @@ internal sealed class SnapshotCursor
     {
         (_limit, _next) = (limit, 1);
         int words = (limit + 63) >> 6;
-        if (_settled.Length < words) _settled = new ulong[words + words / 4];
-        else Array.Clear(_settled, 0, words);
+        if (_settled.Length < words)
+            _settled = new ulong[words + words / 4];
+        else
+            Array.Clear(_settled, 0, words);
     }
 
     /// <summary>Settles a row. Returns whether the snapshot still needed it.</summary>
     public bool Settle(int row)
     {
-        if (row >= _limit || (_settled[row >> 6] >> (row & 63) & 1) != 0) return false;
+        if (row >= _limit || (_settled[row >> 6] >> (row & 63) & 1) != 0)
+            return false;
         _settled[row >> 6] |= 1UL << (row & 63);
         return true;
     }
@@ -33,7 +37,8 @@ internal sealed class SnapshotCursor
         for (; !IsAtEnd; _next = (_next | 63) + 1)
         {
             ulong open = ~_settled[_next >> 6] >> (_next & 63);
-            if (open == 0) continue;
+            if (open == 0)
+                continue;
             _next += BitOperations.TrailingZeroCount(open);
             return Settle(_next) ? _next++ : 0;
         }

@@ -6,7 +6,8 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed class SnapshotPreimages
 {
-    private const int ChunkBytes = 256 * 1024, KeptBytes = 16 * 1024;
+    private const int ChunkBytes = 256 * 1024,
+        KeptBytes = 16 * 1024;
     private readonly Queue<byte[]> _sealed = new();
     private readonly ByteWriter _open = new();
     private long _sealedBytes;
@@ -16,7 +17,8 @@ internal sealed class SnapshotPreimages
     /// <summary>Returns the writer that takes the next row.</summary>
     public ByteWriter NextRow()
     {
-        if (_open.Length < ChunkBytes) return _open;
+        if (_open.Length < ChunkBytes)
+            return _open;
         _sealed.Enqueue(_open.Written.ToArray());
         _sealedBytes += _open.Length;
         _open.Clear();

@@ -36,17 +36,21 @@ internal sealed class StructPool<T>
     public void Cover(int slot)
     {
         int chunk = slot >> ChunkBits;
-        if (chunk >= _chunks.Length) Array.Resize(ref _chunks, Math.Max(_chunks.Length * 2, chunk + 1));
+        if (chunk >= _chunks.Length)
+            Array.Resize(ref _chunks, Math.Max(_chunks.Length * 2, chunk + 1));
         _chunks[chunk] ??= GC.AllocateArray<T>(1 << ChunkBits, pinned: true);
-        if (slot >= Limit) Limit = slot + 1;
+        if (slot >= Limit)
+            Limit = slot + 1;
     }
 
     /// <summary>Removes the highest slot, and releases its chunk if that was the chunk's only slot.</summary>
     public void RemoveLast()
     {
-        if (IsCovered(Limit - 1)) this[Limit - 1] = default;
+        if (IsCovered(Limit - 1))
+            this[Limit - 1] = default;
         Limit--;
-        if ((Limit & ChunkMask) == 0) _chunks[Limit >> ChunkBits] = null;
+        if ((Limit & ChunkMask) == 0)
+            _chunks[Limit >> ChunkBits] = null;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

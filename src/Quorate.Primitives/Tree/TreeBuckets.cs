@@ -32,7 +32,8 @@ internal sealed class TreeBuckets(StructPool<NodeRow> rows, IBucketWatcher watch
     public void Remove(int node)
     {
         ref int link = ref _first[Of(node)];
-        while (link != node) link = ref _next[link];
+        while (link != node)
+            link = ref _next[link];
         link = _next[node];
     }
 
@@ -40,7 +41,8 @@ internal sealed class TreeBuckets(StructPool<NodeRow> rows, IBucketWatcher watch
     {
         for (int bucket = 0; bucket < Count; bucket++)
         {
-            if (_first[bucket] == 0) continue;
+            if (_first[bucket] == 0)
+                continue;
             watcher.Changing(bucket);
             _first[bucket] = 0;
         }

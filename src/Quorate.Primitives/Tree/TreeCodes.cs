@@ -85,7 +85,10 @@ internal static class NodeOwner
     public static long OfSession(long session) => IsTtl(session) ? session | ~MaxTtl : session;
 
     /// <summary>Returns the id of the session that is an owner, or 0 for other owners.</summary>
-    public static long SessionOf(long owner) => (owner | MaxTtl) == -1 ? OfTtl(Ttl(owner)) : IsSession(owner) ? owner : 0;
+    public static long SessionOf(long owner) =>
+        (owner | MaxTtl) == -1 ? OfTtl(Ttl(owner))
+        : IsSession(owner) ? owner
+        : 0;
 
     public static bool IsTtl(long owner) => (owner & ~MaxTtl) == TtlMark;
 

@@ -59,8 +59,10 @@ internal sealed record TreeOptions
         w.Bool(ExtendedTypes);
         w.Bool(SkipAcl);
         w.Int64(ContainerMaxNeverUsedMillis);
-        if (Rules > FirstRules) w.Bool(EnforceQuota);
-        if (Schemes != AclSchemes.None) w.Byte((byte)Schemes);
+        if (Rules > FirstRules)
+            w.Bool(EnforceQuota);
+        if (Schemes != AclSchemes.None)
+            w.Byte((byte)Schemes);
         return w.Written.ToArray();
     }
 
@@ -69,11 +71,16 @@ internal sealed record TreeOptions
     {
         var r = new ByteReader(bytes);
         byte rules = r.Byte();
-        if (rules is < FirstRules or > NewestRules) return null;
+        if (rules is < FirstRules or > NewestRules)
+            return null;
         var options = new TreeOptions
         {
-            Rules = rules, ExtendedTypes = r.Bool(), SkipAcl = r.Bool(), ContainerMaxNeverUsedMillis = r.Int64(),
-            EnforceQuota = rules > FirstRules && r.Bool(), Schemes = rules > FirstRules && !r.AtEnd ? (AclSchemes)r.Byte() : default,
+            Rules = rules,
+            ExtendedTypes = r.Bool(),
+            SkipAcl = r.Bool(),
+            ContainerMaxNeverUsedMillis = r.Int64(),
+            EnforceQuota = rules > FirstRules && r.Bool(),
+            Schemes = rules > FirstRules && !r.AtEnd ? (AclSchemes)r.Byte() : default,
         };
         return r.Ok && r.AtEnd && options.Schemes <= AclSchemes.All ? options : null;
     }

@@ -17,16 +17,20 @@ internal static class TreePaths
     public static bool TryHash(ReadOnlySpan<byte> path, out ulong hash)
     {
         hash = RootHash;
-        if (IsRoot(path)) return true;
-        if (path[0] != '/') return false;
+        if (IsRoot(path))
+            return true;
+        if (path[0] != '/')
+            return false;
         var rest = path[1..];
         while (true)
         {
             int slash = rest.IndexOf((byte)'/');
             var name = slash < 0 ? rest : rest[..slash];
-            if (name.IsEmpty) return false;
+            if (name.IsEmpty)
+                return false;
             hash = ChildHash(hash, name);
-            if (slash < 0) return true;
+            if (slash < 0)
+                return true;
             rest = rest[(slash + 1)..];
         }
     }
@@ -47,26 +51,34 @@ internal static class TreePaths
 
     /// <summary>Checks whether a path is a built-in node, which cannot be deleted.</summary>
     public static bool IsSpecial(ReadOnlySpan<byte> path) =>
-        path.SequenceEqual("/"u8) || path.SequenceEqual("/zookeeper"u8) || path.SequenceEqual("/zookeeper/quota"u8) || path.SequenceEqual("/zookeeper/config"u8);
+        path.SequenceEqual("/"u8)
+        || path.SequenceEqual("/zookeeper"u8)
+        || path.SequenceEqual("/zookeeper/quota"u8)
+        || path.SequenceEqual("/zookeeper/config"u8);
 
     /// <summary>Validates a path like ZooKeeper's PathUtils.validatePath.</summary>
     public static bool IsValid(ReadOnlySpan<byte> path)
     {
-        if (path.IsEmpty || path[0] != '/') return false;
-        if (path.Length == 1) return true;
+        if (path.IsEmpty || path[0] != '/')
+            return false;
+        if (path.Length == 1)
+            return true;
         int start = 1;
         for (int i = 1; i < path.Length; i++)
         {
             byte b = path[i];
             if (b == '/')
             {
-                if (!IsComponent(path[start..i])) return false;
+                if (!IsComponent(path[start..i]))
+                    return false;
                 start = i + 1;
             }
-            else if (b is < 0x20 or 0x7f) return false;
+            else if (b is < 0x20 or 0x7f)
+                return false;
             else if (b >= 0x80)
             {
-                if (Rune.DecodeFromUtf8(path[i..], out var rune, out int used) != OperationStatus.Done || !IsAllowed(rune.Value)) return false;
+                if (Rune.DecodeFromUtf8(path[i..], out var rune, out int used) != OperationStatus.Done || !IsAllowed(rune.Value))
+                    return false;
                 i += used - 1;
             }
         }

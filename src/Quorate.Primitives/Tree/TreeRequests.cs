@@ -96,7 +96,9 @@ internal static class TreeRequests
 
     internal static void Data(ByteWriter w, ReadOnlySpan<byte> data, bool isNull)
     {
-        if (isNull) w.Int32(-1);
-        else w.Sized(data);
+        if (isNull)
+            w.Int32(-1);
+        else
+            w.Sized(data);
     }
 }

@@ -57,7 +57,8 @@ internal ref struct TreeResult
     /// <summary>Moves to the next sub-operation of a multi.</summary>
     public bool Next()
     {
-        if (_left <= 0 || _reader.Failed) return false;
+        if (_left <= 0 || _reader.Failed)
+            return false;
         _left--;
         Op = (TreeOp)_reader.Byte();
         if (Failed)
@@ -74,8 +75,11 @@ internal ref struct TreeResult
         Path = default;
         _stat = default;
         Error = _reader.Int32();
-        if (Error != 0) return;
-        if (Op is TreeOp.Create or TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl) Path = _reader.Sized();
-        if (Op is TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl or TreeOp.SetData or TreeOp.SetAcl) _stat = _reader.Bytes(TreeStat.Size);
+        if (Error != 0)
+            return;
+        if (Op is TreeOp.Create or TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl)
+            Path = _reader.Sized();
+        if (Op is TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl or TreeOp.SetData or TreeOp.SetAcl)
+            _stat = _reader.Bytes(TreeStat.Size);
     }
 }

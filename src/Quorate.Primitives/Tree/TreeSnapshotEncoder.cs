@@ -29,7 +29,8 @@ internal sealed class TreeSnapshotEncoder(int nodes)
         into.Int32(node.Row.DataLength);
         into.Bytes(node.Data);
         into.Bool(node.NeedsSide);
-        if (!node.NeedsSide) return;
+        if (!node.NeedsSide)
+            return;
         into.Int64(node.Side.Mzxid);
         into.Int64(node.Side.Pzxid);
         into.Int64(node.Side.Mtime);
@@ -47,10 +48,18 @@ internal sealed class TreeSnapshotEncoder(int nodes)
         Digest += Hash64.Of(node.Data, Hash64.Mix(hash, (ulong)row.DataLength));
         ReadOnlySpan<ulong> stat =
         [
-            (ulong)row.Czxid, (ulong)row.Ctime, _access.HashOf(row.Access), (ulong)side.Mzxid, (ulong)side.Pzxid, (ulong)side.Mtime,
-            (ulong)side.Owner, (ulong)(uint)side.Version << 32 | (uint)side.Cversion, (uint)side.Aversion,
+            (ulong)row.Czxid,
+            (ulong)row.Ctime,
+            _access.HashOf(row.Access),
+            (ulong)side.Mzxid,
+            (ulong)side.Pzxid,
+            (ulong)side.Mtime,
+            (ulong)side.Owner,
+            (ulong)(uint)side.Version << 32 | (uint)side.Cversion,
+            (uint)side.Aversion,
         ];
-        foreach (ulong value in stat) hash = Hash64.Mix(hash, value);
+        foreach (ulong value in stat)
+            hash = Hash64.Mix(hash, value);
         Digest += hash;
         _nodeBytes += DataTree.SlotMemory + DataTree.IndexMemory + (node.NeedsSide ? DataTree.SideMemory : 0);
         _nodeBytes += (long)ByteSlabs.LiveBytesOf(node.Name.Length) + ByteSlabs.LiveBytesOf(node.Data.Length);
@@ -77,9 +86,14 @@ internal sealed class TreeSnapshotEncoder(int nodes)
         public int Number;
         public NodeRow Row;
         public NodeSide Side;
-        public ReadOnlySpan<byte> Name, Data;
+        public ReadOnlySpan<byte> Name,
+            Data;
 
-        public readonly bool NeedsSide => Side.Mzxid != Row.Czxid || Side.Pzxid != Row.Czxid || Side.Mtime != Row.Ctime
-            || Side.Owner != NodeOwner.None || (Side.Version | Side.Cversion | Side.Aversion | Side.Children) != 0;
+        public readonly bool NeedsSide =>
+            Side.Mzxid != Row.Czxid
+            || Side.Pzxid != Row.Czxid
+            || Side.Mtime != Row.Ctime
+            || Side.Owner != NodeOwner.None
+            || (Side.Version | Side.Cversion | Side.Aversion | Side.Children) != 0;
     }
 }

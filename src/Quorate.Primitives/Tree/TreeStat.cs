@@ -7,7 +7,18 @@ namespace Quorate.Primitives.Tree;
 /// (zookeeper.md §2.2, §2.3). In records, it takes 68 bytes, little-endian, in this order.
 /// </summary>
 internal readonly record struct TreeStat(
-    long Czxid, long Mzxid, long Ctime, long Mtime, int Version, int Cversion, int Aversion, long EphemeralOwner, int DataLength, int NumChildren, long Pzxid)
+    long Czxid,
+    long Mzxid,
+    long Ctime,
+    long Mtime,
+    int Version,
+    int Cversion,
+    int Aversion,
+    long EphemeralOwner,
+    int DataLength,
+    int NumChildren,
+    long Pzxid
+)
 {
     public const int Size = 68;
 
@@ -42,11 +53,18 @@ internal readonly record struct TreeStat(
         BinaryPrimitives.WriteInt64BigEndian(s[60..], Pzxid);
     }
 
-    public static TreeStat Read(ReadOnlySpan<byte> s) => new(
-        BinaryPrimitives.ReadInt64LittleEndian(s), BinaryPrimitives.ReadInt64LittleEndian(s[8..]),
-        BinaryPrimitives.ReadInt64LittleEndian(s[16..]), BinaryPrimitives.ReadInt64LittleEndian(s[24..]),
-        BinaryPrimitives.ReadInt32LittleEndian(s[32..]), BinaryPrimitives.ReadInt32LittleEndian(s[36..]), BinaryPrimitives.ReadInt32LittleEndian(s[40..]),
-        BinaryPrimitives.ReadInt64LittleEndian(s[44..]),
-        BinaryPrimitives.ReadInt32LittleEndian(s[52..]), BinaryPrimitives.ReadInt32LittleEndian(s[56..]),
-        BinaryPrimitives.ReadInt64LittleEndian(s[60..]));
+    public static TreeStat Read(ReadOnlySpan<byte> s) =>
+        new(
+            BinaryPrimitives.ReadInt64LittleEndian(s),
+            BinaryPrimitives.ReadInt64LittleEndian(s[8..]),
+            BinaryPrimitives.ReadInt64LittleEndian(s[16..]),
+            BinaryPrimitives.ReadInt64LittleEndian(s[24..]),
+            BinaryPrimitives.ReadInt32LittleEndian(s[32..]),
+            BinaryPrimitives.ReadInt32LittleEndian(s[36..]),
+            BinaryPrimitives.ReadInt32LittleEndian(s[40..]),
+            BinaryPrimitives.ReadInt64LittleEndian(s[44..]),
+            BinaryPrimitives.ReadInt32LittleEndian(s[52..]),
+            BinaryPrimitives.ReadInt32LittleEndian(s[56..]),
+            BinaryPrimitives.ReadInt64LittleEndian(s[60..])
+        );
 }

@@ -14,7 +14,16 @@ internal static class TreeTransactions
         w.Int32(error);
     }
 
-    public static void Create(ByteWriter w, TreeOp op, ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, bool dataIsNull, ReadOnlySpan<byte> acl, long owner, int parentCversion)
+    public static void Create(
+        ByteWriter w,
+        TreeOp op,
+        ReadOnlySpan<byte> path,
+        ReadOnlySpan<byte> data,
+        bool dataIsNull,
+        ReadOnlySpan<byte> acl,
+        long owner,
+        int parentCversion
+    )
     {
         w.Byte((byte)op);
         w.Sized(path);

@@ -23,11 +23,17 @@ internal abstract class AtomicCommitInvariants
         public SortedDictionary<ReplicaId, bool> Outcomes { get; private init; } = [];
         public bool? Answered { get; set; }
 
-        public TransactionHistory Copy() => new()
-        {
-            Participants = Participants, Votes = new(Votes), Prepared = new(Prepared), Committed = new(Committed), IsDecided = IsDecided,
-            Outcomes = new(Outcomes), Answered = Answered,
-        };
+        public TransactionHistory Copy() =>
+            new()
+            {
+                Participants = Participants,
+                Votes = new(Votes),
+                Prepared = new(Prepared),
+                Committed = new(Committed),
+                IsDecided = IsDecided,
+                Outcomes = new(Outcomes),
+                Answered = Answered,
+            };
     }
 
     /// <summary>Observes a member's record becoming durable.</summary>
@@ -53,10 +59,14 @@ internal abstract class AtomicCommitInvariants
         t.Outcomes[by] = commits;
         foreach (var (other, outcome) in t.Outcomes)
             Invariant.That(outcome == commits, "Agreement", $"{id} {Describe(commits)} at {by} and {Describe(outcome)} at {other}");
-        if (commits) AllVoted(t, id);
+        if (commits)
+            AllVoted(t, id);
         bool told = t.Answered ?? commits;
-        Invariant.That(told == commits, "AnswerMatchesOutcome",
-            $"{id} {Describe(commits)} at {by}; its client was told that it {Describe(told)}");
+        Invariant.That(
+            told == commits,
+            "AnswerMatchesOutcome",
+            $"{id} {Describe(commits)} at {by}; its client was told that it {Describe(told)}"
+        );
     }
 
     /// <summary>Checks an outcome that is reported to a client.</summary>
@@ -66,8 +76,11 @@ internal abstract class AtomicCommitInvariants
         bool durable = !commits || t.IsDecided || !t.Votes.ContainsValue(ResourceReply.Yes);
         Invariant.That(durable, "AnswerDurable", $"a client was told that {id} committed before that was durable");
         foreach (var (by, outcome) in t.Outcomes)
-            Invariant.That(outcome == commits, "AnswerMatchesOutcome",
-                $"{id} {Describe(outcome)} at {by}; its client is told that it {Describe(commits)}");
+            Invariant.That(
+                outcome == commits,
+                "AnswerMatchesOutcome",
+                $"{id} {Describe(outcome)} at {by}; its client is told that it {Describe(commits)}"
+            );
         t.Answered = commits;
     }
 
@@ -79,11 +92,19 @@ internal abstract class AtomicCommitInvariants
             id.AddTo(ref print);
             print.Add(t.Participants.Length);
             print.Add(t.IsDecided);
-            print.Add(t.Answered is null ? 0UL : t.Answered.Value ? 1UL : 2UL);
-            foreach (var (by, vote) in t.Votes) print.Add((ulong)by.Value << 8 | (ulong)vote);
-            foreach (var by in t.Prepared) print.Add((ulong)by.Value << 16);
-            foreach (var by in t.Committed) print.Add((ulong)by.Value << 24);
-            foreach (var (by, commits) in t.Outcomes) print.Add((ulong)by.Value << 32 | (commits ? 1UL : 2UL));
+            print.Add(
+                t.Answered is null ? 0UL
+                : t.Answered.Value ? 1UL
+                : 2UL
+            );
+            foreach (var (by, vote) in t.Votes)
+                print.Add((ulong)by.Value << 8 | (ulong)vote);
+            foreach (var by in t.Prepared)
+                print.Add((ulong)by.Value << 16);
+            foreach (var by in t.Committed)
+                print.Add((ulong)by.Value << 24);
+            foreach (var (by, commits) in t.Outcomes)
+                print.Add((ulong)by.Value << 32 | (commits ? 1UL : 2UL));
         }
     }
 
@@ -98,13 +119,15 @@ internal abstract class AtomicCommitInvariants
 
     protected TransactionHistory Of(TransactionId id)
     {
-        if (!_known.TryGetValue(id, out var t)) _known.Add(id, t = new TransactionHistory());
+        if (!_known.TryGetValue(id, out var t))
+            _known.Add(id, t = new TransactionHistory());
         return t;
     }
 
     protected AtomicCommitInvariants CopyTo(AtomicCommitInvariants copy)
     {
-        foreach (var (id, t) in _known) copy._known.Add(id, t.Copy());
+        foreach (var (id, t) in _known)
+            copy._known.Add(id, t.Copy());
         return copy;
     }
 

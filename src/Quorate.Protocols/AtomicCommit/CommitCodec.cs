@@ -8,8 +8,16 @@ internal sealed class CommitCodec : IProtocolCodec
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
     {
-        Prepare = 1, Voted, Decision, Acknowledged, Inquiry,
-        PreCommit, PreAcknowledged, StateRequest, StateReport, AlsoRestarted,
+        Prepare = 1,
+        Voted,
+        Decision,
+        Acknowledged,
+        Inquiry,
+        PreCommit,
+        PreAcknowledged,
+        StateRequest,
+        StateReport,
+        AlsoRestarted,
     }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
@@ -29,7 +37,9 @@ internal sealed class CommitCodec : IProtocolCodec
                 Begin(into, Kind.Decision, m);
                 into.Bool(m.Commits);
                 break;
-            case Acknowledged m: Begin(into, Kind.Acknowledged, m); break;
+            case Acknowledged m:
+                Begin(into, Kind.Acknowledged, m);
+                break;
             case Inquiry m:
                 Begin(into, Kind.Inquiry, m);
                 into.UInt64(m.Run);
@@ -57,7 +67,8 @@ internal sealed class CommitCodec : IProtocolCodec
                 into.Int32(m.Attempt);
                 into.Byte((byte)m.State);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not an atomic commit message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not an atomic commit message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -65,7 +76,8 @@ internal sealed class CommitCodec : IProtocolCodec
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (Kind)r.Byte();
         var id = TransactionId.Read(ref r);
         ProtocolMessage? message = kind switch

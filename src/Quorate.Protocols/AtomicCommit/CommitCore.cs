@@ -4,7 +4,8 @@ namespace Quorate.Protocols.AtomicCommit;
 /// The base class of the two-phase and three-phase commit cores. It dispatches inputs, delivers a member's messages to itself, and orders
 /// the timers.
 /// </summary>
-internal abstract class CommitCore<TState>(TState state) : IProtocolCore where TState : CommitState
+internal abstract class CommitCore<TState>(TState state) : IProtocolCore
+    where TState : CommitState
 {
     private protected readonly TState S = state;
     private protected Outbox _out = null!;
@@ -15,6 +16,7 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     public ClusterConfiguration Configuration => S.Configuration;
     public long NextWake => S.Timers.Count == 0 ? Instant.Never : S.Timers.Min.Micros;
+
     public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, int.MaxValue, Instant.Never, 0, 0, 0);
 
     public abstract IProtocolCore Fork();
@@ -28,7 +30,8 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         Begin(now, outbox);
         S.Self = recovered.Self;
         S.Run = recovered.Run;
-        if (recovered.Configurations.Count > 0) S.Configuration = recovered.Configurations[^1].Configuration;
+        if (recovered.Configurations.Count > 0)
+            S.Configuration = recovered.Configurations[^1].Configuration;
         S.Records.Begin(recovered.FirstRecord);
         Resume(recovered);
         ReceiveLoopback();
@@ -39,8 +42,10 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
         Begin(now, outbox);
         foreach (ref readonly var p in proposals)
         {
-            if (p.Kind == ProposalKind.Command && CommitRequest.Decode(p.Payload.Span) is { } request) BeginVote(p.Id, request);
-            else _out.Answer(p.Id, AnswerKind.Refused, reason: $"{Name} accepts only commit requests");
+            if (p.Kind == ProposalKind.Command && CommitRequest.Decode(p.Payload.Span) is { } request)
+                BeginVote(p.Id, request);
+            else
+                _out.Answer(p.Id, AnswerKind.Refused, reason: $"{Name} accepts only commit requests");
         }
         ReceiveLoopback();
     }
@@ -48,8 +53,10 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         Begin(now, outbox);
-        if (message is Told told && from.Id.IsNone) OnResource(ResourceMessage.Decode(told.Decision.Span));
-        else if (message is CommitMessage m && S.Configuration.Find(from.Id) is not null) OnMessage(from.Id, m);
+        if (message is Told told && from.Id.IsNone)
+            OnResource(ResourceMessage.Decode(told.Decision.Span));
+        else if (message is CommitMessage m && S.Configuration.Find(from.Id) is not null)
+            OnMessage(from.Id, m);
         ReceiveLoopback();
     }
 
@@ -107,15 +114,17 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected void Send(ReplicaId to, CommitMessage message, Ticket after = default)
     {
-        if (to == S.Self) S.Loopback.Add(new LoopbackMessage(message, after));
-        else _out.Send(to, message, after);
+        if (to == S.Self)
+            S.Loopback.Add(new LoopbackMessage(message, after));
+        else
+            _out.Send(to, message, after);
     }
 
     private protected void SendToResource(ResourceCommand command, TransactionId id) => _out.Ask(ResourceMessage.Of(command, id));
 
     private void ReceiveLoopback()
     {
-        for (int i = 0; i < S.Loopback.Count;)
+        for (int i = 0; i < S.Loopback.Count; )
         {
             var (message, after) = S.Loopback[i];
             if (after > S.Durable)
@@ -133,7 +142,8 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
     private protected long Arm(Due former, long at)
     {
         S.Timers.Remove(former);
-        if (at != Instant.Never) S.Timers.Add(former with { Micros = at });
+        if (at != Instant.Never)
+            S.Timers.Add(former with { Micros = at });
         return at;
     }
 
@@ -164,7 +174,8 @@ internal abstract class CommitCore<TState>(TState state) : IProtocolCore where T
 
     private protected static void Add(ref Fingerprint print, ReplicaId[] members)
     {
-        foreach (var member in members) print.Add((ulong)member.Value);
+        foreach (var member in members)
+            print.Add((ulong)member.Value);
         print.Add(members.Length);
     }
 }

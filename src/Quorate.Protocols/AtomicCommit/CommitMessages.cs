@@ -13,7 +13,13 @@ internal sealed class Prepare(TransactionId id, ReplicaId[] participants) : Comm
 }
 
 /// <summary>A participant's vote.</summary>
-internal enum Vote : byte { None, Yes, ReadOnly, No }
+internal enum Vote : byte
+{
+    None,
+    Yes,
+    ReadOnly,
+    No,
+}
 
 /// <summary>Carries a participant's vote to the coordinator.</summary>
 internal sealed class Voted(TransactionId id, Vote vote) : CommitMessage(id)

@@ -6,7 +6,8 @@ internal readonly record struct Due(long Micros, bool Coordinates, TransactionId
     public int CompareTo(Due other)
     {
         int order = Micros.CompareTo(other.Micros);
-        if (order == 0) order = Coordinates.CompareTo(other.Coordinates);
+        if (order == 0)
+            order = Coordinates.CompareTo(other.Coordinates);
         return order == 0 ? Id.CompareTo(other.Id) : order;
     }
 }
@@ -17,9 +18,7 @@ internal readonly record struct LoopbackMessage(CommitMessage Message, Ticket Af
 /// <summary>The state that both commit cores keep in addition to their transactions.</summary>
 internal abstract class CommitState
 {
-    protected CommitState()
-    {
-    }
+    protected CommitState() { }
 
     protected CommitState(CommitState other)
     {

@@ -35,7 +35,8 @@ internal sealed class RecordTracker
     /// <summary>Returns the owner of an old record that should be rewritten to allow truncation, or null.</summary>
     public RecordOwner? FindStale(int dead)
     {
-        foreach (var (number, owner) in _needed) return Next - number > 4L * (dead + _needed.Count) ? owner : null;
+        foreach (var (number, owner) in _needed)
+            return Next - number > 4L * (dead + _needed.Count) ? owner : null;
         return null;
     }
 
@@ -43,14 +44,16 @@ internal sealed class RecordTracker
     public long Truncate(int dead)
     {
         long needed = _needed.Count == 0 ? Next : _needed.Keys.First();
-        if (needed - First < dead) return 0;
+        if (needed - First < dead)
+            return 0;
         return First = needed;
     }
 
     public RecordTracker Copy()
     {
         var copy = new RecordTracker { First = First, Next = Next };
-        foreach (var (number, owner) in _needed) copy._needed.Add(number, owner);
+        foreach (var (number, owner) in _needed)
+            copy._needed.Add(number, owner);
         return copy;
     }
 }

@@ -5,7 +5,8 @@ internal sealed partial class ThreePhaseCore
 {
     private void OnPrepare(Site? t, Prepare m)
     {
-        if (t is not null) return;
+        if (t is not null)
+            return;
         S.Sites.Add(m.Id, new Site { Id = m.Id, Participants = m.Participants });
         SendToResource(ResourceCommand.Prepare, m.Id);
     }
@@ -14,18 +15,22 @@ internal sealed partial class ThreePhaseCore
     {
         if (!S.Sites.TryGetValue(message.Id, out var t))
         {
-            if (message.Reply == ResourceReply.Holds) SendToResource(ResourceCommand.Abort, message.Id); // no Yes vote was sent
+            if (message.Reply == ResourceReply.Holds)
+                SendToResource(ResourceCommand.Abort, message.Id); // no Yes vote was sent
             return;
         }
         if (t.IsDecided)
         {
-            bool ends = message.Reply is ResourceReply.Done or ResourceReply.Undone
+            bool ends =
+                message.Reply is ResourceReply.Done or ResourceReply.Undone
                 || (message.Reply == ResourceReply.NothingHere && t.Ticket <= S.Durable);
-            if (!ends) return;
+            if (!ends)
+                return;
             t.Done = true;
             ForgetIfKnown(t);
         }
-        else if (t.State == SiteState.Asked) OnVote(t, message.Reply);
+        else if (t.State == SiteState.Asked)
+            OnVote(t, message.Reply);
     }
 
     private void OnVote(Site t, ResourceReply reply)
@@ -61,7 +66,8 @@ internal sealed partial class ThreePhaseCore
     {
         bool accepts = m.Attempt >= t.Attempt && !t.Restarted;
         Mutants.Swap(Mutant.ThreePhaseHearsTheDead, ref accepts, !t.Restarted);
-        if (!accepts || t.State is not (SiteState.Waiting or SiteState.Committable)) return;
+        if (!accepts || t.State is not (SiteState.Waiting or SiteState.Committable))
+            return;
         if (t.State == SiteState.Waiting)
         {
             t.State = SiteState.Committable;
@@ -77,7 +83,8 @@ internal sealed partial class ThreePhaseCore
     /// </summary>
     private Site? DropIfUnvoted(Site? t)
     {
-        if (t is not { State: SiteState.Asked, Lead: null }) return t;
+        if (t is not { State: SiteState.Asked, Lead: null })
+            return t;
         S.Sites.Remove(t.Id);
         return null;
     }
@@ -95,16 +102,20 @@ internal sealed partial class ThreePhaseCore
         {
             bool silent = t.Restarted && !m.OfAll;
             Mutants.Swap(Mutant.ThreePhaseRestartedTakesPart, ref silent, false);
-            if (silent || m.Attempt < t.Attempt) return;
+            if (silent || m.Attempt < t.Attempt)
+                return;
             t.Restarted = false;
-            if (from != S.Self) t.Lead = null;
-            if (t.State == SiteState.Asked) Decide(t, false, S.Self);
+            if (from != S.Self)
+                t.Lead = null;
+            if (t.State == SiteState.Asked)
+                Decide(t, false, S.Self);
             else if (m.Attempt > t.Attempt)
             {
                 t.Attempt = m.Attempt;
                 t.Ticket = Write(t);
             }
-            if (!t.IsDecided) ArmTakeover(t);
+            if (!t.IsDecided)
+                ArmTakeover(t);
         }
         Send(from, new StateReport(m.Id, m.Attempt, t.State), t.Ticket);
     }
@@ -116,14 +127,17 @@ internal sealed partial class ThreePhaseCore
         t = DropIfUnvoted(t);
         if (t is null)
         {
-            if (!m.Commits) SendToResource(ResourceCommand.Abort, m.Id);
+            if (!m.Commits)
+                SendToResource(ResourceCommand.Abort, m.Id);
             Send(from, new Acknowledged(m.Id));
             return;
         }
-        if (!t.IsDecided) Decide(t, m.Commits, from);
+        if (!t.IsDecided)
+            Decide(t, m.Commits, from);
         Invariant.That(!m.Commits || t.State == SiteState.Committed, "Agreement", $"{m.Id} aborted here, and committed at {from}"); // AC1
         // A member that has forgotten a commit answers a late inquiry with an abort.
-        if (m.Commits != (t.State == SiteState.Committed)) return;
+        if (m.Commits != (t.State == SiteState.Committed))
+            return;
         Send(from, new Acknowledged(m.Id), t.Ticket);
         OnAcknowledged(t, from);
     }
@@ -131,7 +145,8 @@ internal sealed partial class ThreePhaseCore
     /// <summary>Records an outcome. Even an abort takes effect only once it is durable, because all members may fail at once.</summary>
     private void Decide(Site t, bool commits, ReplicaId by)
     {
-        if (t.IsDecided) return;
+        if (t.IsDecided)
+            return;
         t.State = commits ? SiteState.Committed : SiteState.Aborted;
         t.Unacknowledged = [.. t.Participants.Where(p => p != S.Self && p != by)];
         t.Restarted = false;
@@ -143,19 +158,26 @@ internal sealed partial class ThreePhaseCore
     private void ApplyDecision(Site t)
     {
         bool commits = t.State == SiteState.Committed;
-        if (t.Proposal is { } asked && commits) _out.Answer(asked, AnswerKind.Done);
-        else if (t.Proposal is { } refused) _out.Answer(refused, AnswerKind.Refused, reason: "it was aborted");
-        if (t.IsReadOnly) t.Done = true;
-        else if (!t.Done) SendToResource(commits ? ResourceCommand.Commit : ResourceCommand.Abort, t.Id);
-        if (t.Lead is not null) SendDecision(t);
-        else Arm(t, _now + _options.RepeatMicros);
+        if (t.Proposal is { } asked && commits)
+            _out.Answer(asked, AnswerKind.Done);
+        else if (t.Proposal is { } refused)
+            _out.Answer(refused, AnswerKind.Refused, reason: "it was aborted");
+        if (t.IsReadOnly)
+            t.Done = true;
+        else if (!t.Done)
+            SendToResource(commits ? ResourceCommand.Commit : ResourceCommand.Abort, t.Id);
+        if (t.Lead is not null)
+            SendDecision(t);
+        else
+            Arm(t, _now + _options.RepeatMicros);
         t.Lead = null;
         ForgetIfKnown(t);
     }
 
     private void SendDecision(Site t)
     {
-        foreach (var p in t.Unacknowledged) Send(p, new Decision(t.Id, t.State == SiteState.Committed));
+        foreach (var p in t.Unacknowledged)
+            Send(p, new Decision(t.Id, t.State == SiteState.Committed));
         Arm(t, _now + _options.RepeatMicros);
     }
 
@@ -167,7 +189,8 @@ internal sealed partial class ThreePhaseCore
 
     private void ForgetIfKnown(Site t)
     {
-        if (t.Unacknowledged.Length > 0 || !t.Done || t.Ticket > S.Durable) return;
+        if (t.Unacknowledged.Length > 0 || !t.Done || t.Ticket > S.Durable)
+            return;
         Arm(t, Instant.Never);
         S.Sites.Remove(t.Id);
         Close(t);
@@ -178,7 +201,8 @@ internal sealed partial class ThreePhaseCore
     private void Inquire(Site t)
     {
         foreach (var p in t.Participants)
-            if (p != S.Self) Send(p, new Inquiry(t.Id, S.Run));
+            if (p != S.Self)
+                Send(p, new Inquiry(t.Id, S.Run));
         Arm(t, _now + _options.RepeatMicros);
         TakeOverWithAll(t);
     }
@@ -192,20 +216,24 @@ internal sealed partial class ThreePhaseCore
             SendToResource(ResourceCommand.Abort, id);
             Send(from, new Decision(id, false));
         }
-        else if (t.IsDecided) Send(from, new Decision(id, t.State == SiteState.Committed), t.Ticket);
-        else if (t.Restarted) Send(from, new AlsoRestarted(id, m.Run));
+        else if (t.IsDecided)
+            Send(from, new Decision(id, t.State == SiteState.Committed), t.Ticket);
+        else if (t.Restarted)
+            Send(from, new AlsoRestarted(id, m.Run));
     }
 
     private void OnAlsoRestarted(ReplicaId from, Site t)
     {
-        if (!t.AlsoRestarted.Contains(from)) t.AlsoRestarted = [.. t.AlsoRestarted, from];
+        if (!t.AlsoRestarted.Contains(from))
+            t.AlsoRestarted = [.. t.AlsoRestarted, from];
         TakeOverWithAll(t);
     }
 
     /// <summary>Handles a total failure: if all participants restarted in doubt, none had decided, and the first takes over.</summary>
     private void TakeOverWithAll(Site t)
     {
-        if (t.AlsoRestarted.Length == t.Participants.Length - 1 && t.Participants[0] == S.Self && t.Lead is null) TakeOver(t, ofAll: true);
+        if (t.AlsoRestarted.Length == t.Participants.Length - 1 && t.Participants[0] == S.Self && t.Lead is null)
+            TakeOver(t, ofAll: true);
     }
 
     // ---- Records
@@ -219,8 +247,10 @@ internal sealed partial class ThreePhaseCore
     private void Close(Site t)
     {
         _out.PersistRecord(S.Records.Close(t.Record), new ThreePhaseRecord(t.Id, t.State, t.Attempt, t.IsReadOnly, true, []).Encode());
-        if (S.Records.FindStale(_options.DeadRecords) is { } owner) Write(S.Sites[owner.Id]);
-        if (S.Records.Truncate(_options.DeadRecords) is > 0 and var first) _out.PersistRecordsFrom(first);
+        if (S.Records.FindStale(_options.DeadRecords) is { } owner)
+            Write(S.Sites[owner.Id]);
+        if (S.Records.Truncate(_options.DeadRecords) is > 0 and var first)
+            _out.PersistRecordsFrom(first);
     }
 
     private void Replay(ThreePhaseRecord record)
@@ -233,11 +263,16 @@ internal sealed partial class ThreePhaseCore
         }
         var t = new Site
         {
-            Id = record.Id, Participants = record.Participants, State = record.State, Attempt = record.Attempt,
-            IsReadOnly = record.OnlyRead, Record = S.Records.Put(new RecordOwner(false, record.Id), former),
+            Id = record.Id,
+            Participants = record.Participants,
+            State = record.State,
+            Attempt = record.Attempt,
+            IsReadOnly = record.OnlyRead,
+            Record = S.Records.Put(new RecordOwner(false, record.Id), former),
         };
         t.Restarted = !t.IsDecided;
-        if (t.IsDecided) t.Unacknowledged = [.. t.Participants.Where(p => p != S.Self)];
+        if (t.IsDecided)
+            t.Unacknowledged = [.. t.Participants.Where(p => p != S.Self)];
         S.Sites.Add(t.Id, t);
     }
 }

@@ -5,14 +5,17 @@ internal static class ThreePhaseInvariants
 {
     public static void CheckLocal(ThreePhaseState s)
     {
-        int armed = 0, recorded = 0;
+        int armed = 0,
+            recorded = 0;
         foreach (var t in s.Sites.Values)
         {
             Invariant.That(t.State == SiteState.Asked == (t.Record == 0), "VoteRecorded", $"{t.Id} is {t.State}, its record is {t.Record}");
             bool waits = t.State is SiteState.Waiting or SiteState.Committable;
             Invariant.That(!waits || t.Deadline != Instant.Never, "NobodyWaitsForever", $"{t.Id} is {t.State} without a deadline");
-            if (t.Deadline != Instant.Never) armed++;
-            if (t.Record != 0) recorded++;
+            if (t.Deadline != Instant.Never)
+                armed++;
+            if (t.Record != 0)
+                recorded++;
         }
         Invariant.That(armed == s.Timers.Count, "TimersMatch", $"{armed} deadlines, {s.Timers.Count} timers");
         Invariant.That(recorded == s.Records.Needed, "RecordsMatch", $"{recorded} transactions have a record, {s.Records.Needed} are kept");
@@ -34,14 +37,21 @@ internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : 
     {
         var r = ThreePhaseRecord.Decode(record.Span);
         var t = Of(r.Id);
-        if (r.Closed) return;
-        if (r.State == SiteState.Waiting) t.Prepared.Add(by);
-        if (r.State is SiteState.Committable or SiteState.Committed) AllVoted(t, r.Id);
-        if (r.State != SiteState.Committed || !t.Committed.Add(by)) return;
+        if (r.Closed)
+            return;
+        if (r.State == SiteState.Waiting)
+            t.Prepared.Add(by);
+        if (r.State is SiteState.Committable or SiteState.Committed)
+            AllVoted(t, r.Id);
+        if (r.State != SiteState.Committed || !t.Committed.Add(by))
+            return;
         t.IsDecided = true;
         var uncertain = witness?.Uncertain(r.Id) ?? ReplicaId.None;
-        Invariant.That(uncertain.IsNone, "NoCommitBesideUncertain",
-            $"{by} commits {r.Id}, and {uncertain} does not know how the others voted"); // 3P1
+        Invariant.That(
+            uncertain.IsNone,
+            "NoCommitBesideUncertain",
+            $"{by} commits {r.Id}, and {uncertain} does not know how the others voted"
+        ); // 3P1
     }
 
     public override AtomicCommitInvariants Copy() => CopyTo(new ThreePhaseGlobalInvariants(witness));
@@ -51,7 +61,10 @@ internal sealed class ThreePhaseGlobalInvariants(IThreePhaseWitness? witness) : 
         if (message is Voted { Vote: Vote.Yes } v)
             Invariant.That(Of(v.Id).Prepared.Contains(from), "VoteDurable", $"{from} sent Yes for {v.Id} before the vote was durable");
         if (message is Decision { Commits: true } d)
-            Invariant.That(Of(d.Id).Committed.Contains(from), "DecisionDurable",
-                $"{from} announced the commit of {d.Id} before it was durable");
+            Invariant.That(
+                Of(d.Id).Committed.Contains(from),
+                "DecisionDurable",
+                $"{from} announced the commit of {d.Id} before it was durable"
+            );
     }
 }

@@ -16,7 +16,12 @@ internal enum SiteState : byte
 }
 
 /// <summary>The replies that the leader of an attempt is collecting.</summary>
-internal enum LeadStep : byte { Votes, States, Acknowledgements }
+internal enum LeadStep : byte
+{
+    Votes,
+    States,
+    Acknowledgements,
+}
 
 /// <summary>The volatile state of a member that leads a transaction, as its coordinator (attempt 0) or after a takeover.</summary>
 internal sealed class Lead
@@ -30,7 +35,14 @@ internal sealed class Lead
     /// <summary>The reported states (<see cref="LeadStep.States"/>).</summary>
     public SortedDictionary<ReplicaId, SiteState> States { get; private init; } = [];
 
-    public Lead Copy() => new() { Attempt = Attempt, Step = Step, Missing = Missing, States = new(States) };
+    public Lead Copy() =>
+        new()
+        {
+            Attempt = Attempt,
+            Step = Step,
+            Missing = Missing,
+            States = new(States),
+        };
 }
 
 /// <summary>The state of a transaction at one participant.</summary>
@@ -78,13 +90,13 @@ internal sealed class Site
 /// <summary>The complete state of a three-phase commit core.</summary>
 internal sealed class ThreePhaseState : CommitState
 {
-    public ThreePhaseState()
-    {
-    }
+    public ThreePhaseState() { }
 
-    private ThreePhaseState(ThreePhaseState other) : base(other)
+    private ThreePhaseState(ThreePhaseState other)
+        : base(other)
     {
-        foreach (var (id, t) in other.Sites) Sites.Add(id, t.Copy());
+        foreach (var (id, t) in other.Sites)
+            Sites.Add(id, t.Copy());
     }
 
     public SortedDictionary<TransactionId, Site> Sites { get; } = [];

@@ -11,7 +11,8 @@ internal readonly record struct TransactionId(ReplicaId Coordinator, ulong Run, 
     public int CompareTo(TransactionId other)
     {
         int order = Coordinator.CompareTo(other.Coordinator);
-        if (order == 0) order = Run.CompareTo(other.Run);
+        if (order == 0)
+            order = Run.CompareTo(other.Run);
         return order == 0 ? Number.CompareTo(other.Number) : order;
     }
 
@@ -40,9 +41,11 @@ internal sealed record CommitRequest(TransactionId Id, ReplicaId[] Participants)
     /// <summary>Returns the reason that this member cannot coordinate the transaction, or null if it can.</summary>
     public string? Validate(ReplicaId self, ClusterConfiguration configuration)
     {
-        if (Id.Coordinator != self) return $"{Id} is coordinated by {Id.Coordinator}";
+        if (Id.Coordinator != self)
+            return $"{Id} is coordinated by {Id.Coordinator}";
         foreach (var p in Participants)
-            if (configuration.Find(p) is null) return $"{p} is not a member";
+            if (configuration.Find(p) is null)
+                return $"{p} is not a member";
         return null;
     }
 
@@ -69,13 +72,15 @@ internal static class MemberList
     public static void Write(ByteWriter into, ReadOnlySpan<ReplicaId> members)
     {
         into.Int32(members.Length);
-        foreach (var member in members) into.Byte(member.Value);
+        foreach (var member in members)
+            into.Byte(member.Value);
     }
 
     public static ReplicaId[] Read(ref ByteReader r)
     {
         var members = new ReplicaId[r.Count(1)];
-        for (int i = 0; i < members.Length; i++) members[i] = new ReplicaId(r.Byte());
+        for (int i = 0; i < members.Length; i++)
+            members[i] = new ReplicaId(r.Byte());
         return members;
     }
 }

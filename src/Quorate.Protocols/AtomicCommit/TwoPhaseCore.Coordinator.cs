@@ -7,14 +7,22 @@ internal sealed partial class TwoPhaseCore
     private protected override void BeginVote(long proposal, CommitRequest request)
     {
         var id = request.Id;
-        if (request.Validate(S.Self, S.Configuration) is { } reason) _out.Answer(proposal, AnswerKind.Refused, reason: reason);
+        if (request.Validate(S.Self, S.Configuration) is { } reason)
+            _out.Answer(proposal, AnswerKind.Refused, reason: reason);
         else if (id.Run != S.Run || S.Coordinated.ContainsKey(id))
             _out.Answer(proposal, AnswerKind.Unknown, reason: $"{id} may have been decided before");
-        else if (request.Participants.Length == 0) _out.Answer(proposal, AnswerKind.Done);
+        else if (request.Participants.Length == 0)
+            _out.Answer(proposal, AnswerKind.Done);
         else
         {
             var members = request.Participants.Distinct().Order().ToArray();
-            var t = new CoordinatorTransaction { Id = id, Participants = members, Votes = new Vote[members.Length], Proposal = proposal };
+            var t = new CoordinatorTransaction
+            {
+                Id = id,
+                Participants = members,
+                Votes = new Vote[members.Length],
+                Proposal = proposal,
+            };
             t.GiveUpAt = _now + _options.VoteMicros;
             S.Coordinated.Add(id, t);
             RequestVotes(t);
@@ -24,7 +32,8 @@ internal sealed partial class TwoPhaseCore
     private void RequestVotes(CoordinatorTransaction t)
     {
         for (int i = 0; i < t.Participants.Length; i++)
-            if (t.Votes[i] == Vote.None) Send(t.Participants[i], new Prepare(t.Id, t.Participants));
+            if (t.Votes[i] == Vote.None)
+                Send(t.Participants[i], new Prepare(t.Id, t.Participants));
         Arm(t, Math.Min(t.GiveUpAt, _now + _options.RepeatMicros));
     }
 
@@ -32,19 +41,23 @@ internal sealed partial class TwoPhaseCore
     private void OnVoted(ReplicaId from, Voted m)
     {
         // A participant in doubt will send an inquiry.
-        if (!S.Coordinated.TryGetValue(m.Id, out var t) || t.Phase != CoordinatorPhase.Collecting) return;
+        if (!S.Coordinated.TryGetValue(m.Id, out var t) || t.Phase != CoordinatorPhase.Collecting)
+            return;
         int at = Array.IndexOf(t.Participants, from);
 #if MUTANTS
-        if (Mutants.On(Mutant.CommitVotesCountedTwice) && at >= 0 && t.Votes[at] != Vote.None) at = Array.IndexOf(t.Votes, Vote.None);
+        if (Mutants.On(Mutant.CommitVotesCountedTwice) && at >= 0 && t.Votes[at] != Vote.None)
+            at = Array.IndexOf(t.Votes, Vote.None);
 #endif
-        if (at < 0 || t.Votes[at] != Vote.None) return;
+        if (at < 0 || t.Votes[at] != Vote.None)
+            return;
         if (m.Vote == Vote.No)
         {
             Abort(t, $"resource {from.Value} cannot commit its part");
             return;
         }
         t.Votes[at] = m.Vote;
-        if (!t.Votes.Contains(Vote.None)) Decide(t);
+        if (!t.Votes.Contains(Vote.None))
+            Decide(t);
     }
 
     /// <summary>Rule 4: decides to commit. Read-only participants drop out, and no record is written if none remain.</summary>
@@ -81,7 +94,8 @@ internal sealed partial class TwoPhaseCore
 
     private void SendCommit(CoordinatorTransaction t)
     {
-        foreach (var p in t.Participants) Send(p, new Decision(t.Id, true));
+        foreach (var p in t.Participants)
+            Send(p, new Decision(t.Id, true));
         Arm(t, _now + _options.RepeatMicros);
     }
 
@@ -89,19 +103,23 @@ internal sealed partial class TwoPhaseCore
     private void Abort(CoordinatorTransaction t, string reason)
     {
         _out.Answer(t.Proposal, AnswerKind.Refused, reason: reason);
-        foreach (var p in t.Participants) Send(p, new Decision(t.Id, false));
+        foreach (var p in t.Participants)
+            Send(p, new Decision(t.Id, false));
         Drop(t);
     }
 
     /// <summary>Rule 7: forgets a commit once it is durable at all participants.</summary>
     private void OnAcknowledged(ReplicaId from, TransactionId id)
     {
-        if (!S.Coordinated.TryGetValue(id, out var t) || t.Phase != CoordinatorPhase.Committed) return;
+        if (!S.Coordinated.TryGetValue(id, out var t) || t.Phase != CoordinatorPhase.Committed)
+            return;
         t.Participants = [.. t.Participants.Where(p => p != from)];
 #if MUTANTS
-        if (Mutants.On(Mutant.CommitForgottenByFirst)) t.Participants = [];
+        if (Mutants.On(Mutant.CommitForgottenByFirst))
+            t.Participants = [];
 #endif
-        if (t.Participants.Length > 0) return;
+        if (t.Participants.Length > 0)
+            return;
         Close(RecordKind.Ended, id, t.Record);
         Drop(t);
     }
@@ -114,16 +132,21 @@ internal sealed partial class TwoPhaseCore
     {
         if (S.Coordinated.TryGetValue(id, out var t))
         {
-            if (t.Phase == CoordinatorPhase.Committed) Send(from, new Decision(id, true));
+            if (t.Phase == CoordinatorPhase.Committed)
+                Send(from, new Decision(id, true));
         }
-        else if (!S.RecordsLost || id.Run == S.Run) Send(from, new Decision(id, false));
+        else if (!S.RecordsLost || id.Run == S.Run)
+            Send(from, new Decision(id, false));
     }
 
     private void CoordinatorDue(CoordinatorTransaction t)
     {
-        if (t.Phase == CoordinatorPhase.Committed) SendCommit(t);
-        else if (t.GiveUpAt <= _now) Abort(t, $"resource {t.Participants[Array.IndexOf(t.Votes, Vote.None)].Value} did not answer in time");
-        else RequestVotes(t);
+        if (t.Phase == CoordinatorPhase.Committed)
+            SendCommit(t);
+        else if (t.GiveUpAt <= _now)
+            Abort(t, $"resource {t.Participants[Array.IndexOf(t.Votes, Vote.None)].Value} did not answer in time");
+        else
+            RequestVotes(t);
     }
 
     private void Drop(CoordinatorTransaction t)

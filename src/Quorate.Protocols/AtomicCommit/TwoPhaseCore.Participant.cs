@@ -8,7 +8,8 @@ internal sealed partial class TwoPhaseCore
     {
         if (S.Joined.TryGetValue(m.Id, out var t))
         {
-            if (t.Phase == ParticipantPhase.Prepared) SendYes(t);
+            if (t.Phase == ParticipantPhase.Prepared)
+                SendYes(t);
             return;
         }
         if (S.Outcomes.TryGetValue(m.Id, out var outcome))
@@ -68,7 +69,8 @@ internal sealed partial class TwoPhaseCore
                 break;
             case ResourceReply.Holds when t is null: // rule 13: the resource's vote never arrived, or this member lost its records
 #if MUTANTS
-                if (Mutants.On(Mutant.CommitOrphanIgnored)) break;
+                if (Mutants.On(Mutant.CommitOrphanIgnored))
+                    break;
 #endif
                 S.Joined.Add(message.Id, t = new ParticipantTransaction { Id = message.Id });
                 RecordPrepared(t);
@@ -93,13 +95,17 @@ internal sealed partial class TwoPhaseCore
         {
             bool known = S.Outcomes.TryGetValue(id, out var outcome);
             Invariant.That(outcome != Outcome.Aborted, "Agreement", $"{id} commits but was rolled back here"); // AC1
-            if (known) Send(id.Coordinator, new Acknowledged(id), S.LastCommitted);
-            else SendToResource(ResourceCommand.Commit, id); // finished and forgotten; the resource's reply triggers the acknowledgment
+            if (known)
+                Send(id.Coordinator, new Acknowledged(id), S.LastCommitted);
+            else
+                SendToResource(ResourceCommand.Commit, id); // finished and forgotten; the resource's reply triggers the acknowledgment
             return;
         }
-        if (t.Phase == ParticipantPhase.Asked) return; // a late Prepare arrived first; the coordinator resends the commit if needed
+        if (t.Phase == ParticipantPhase.Asked)
+            return; // a late Prepare arrived first; the coordinator resends the commit if needed
         Invariant.That(t.Phase != ParticipantPhase.Undoing || t.Record == 0, "Agreement", $"{id} commits but is rolling back here"); // AC1
-        if (t.Phase == ParticipantPhase.Undoing) return;
+        if (t.Phase == ParticipantPhase.Undoing)
+            return;
         if (t.Phase == ParticipantPhase.Prepared)
         {
             t.Phase = ParticipantPhase.Committed;
@@ -121,12 +127,14 @@ internal sealed partial class TwoPhaseCore
         if (t is null)
         {
             // The resource may hold work although no Prepare arrived.
-            if (!S.Outcomes.ContainsKey(id)) SendToResource(ResourceCommand.Abort, id);
+            if (!S.Outcomes.ContainsKey(id))
+                SendToResource(ResourceCommand.Abort, id);
             return;
         }
         bool takes = t.Phase is ParticipantPhase.Asked or ParticipantPhase.Prepared;
         Mutants.Swap(Mutant.CommitTakesLateAbort, ref takes, t.Phase != ParticipantPhase.Undoing);
-        if (takes) Undo(t);
+        if (takes)
+            Undo(t);
     }
 
     private void Undo(ParticipantTransaction t)
@@ -147,9 +155,11 @@ internal sealed partial class TwoPhaseCore
     private void Remember(TransactionId id, Outcome outcome)
     {
         Mutants.Swap(Mutant.CommitNothingIsAborted, ref outcome, outcome == Outcome.Unknown ? Outcome.Aborted : outcome);
-        if (outcome == Outcome.Unknown || !S.Outcomes.TryAdd(id, outcome)) return;
+        if (outcome == Outcome.Unknown || !S.Outcomes.TryAdd(id, outcome))
+            return;
         S.OutcomeOrder.Enqueue(id);
-        if (S.OutcomeOrder.Count > _options.Outcomes) S.Outcomes.Remove(S.OutcomeOrder.Dequeue());
+        if (S.OutcomeOrder.Count > _options.Outcomes)
+            S.Outcomes.Remove(S.OutcomeOrder.Dequeue());
     }
 
     // ---- In doubt
@@ -173,7 +183,8 @@ internal sealed partial class TwoPhaseCore
         if (++t.Inquiries > _options.CoordinatorOnlyInquiries)
         {
             foreach (var p in t.Participants)
-                if (p != S.Self && p != t.Id.Coordinator) Send(p, new Inquiry(t.Id, S.Run));
+                if (p != S.Self && p != t.Id.Coordinator)
+                    Send(p, new Inquiry(t.Id, S.Run));
         }
         Arm(t, _now + _options.RepeatMicros);
     }
@@ -187,16 +198,20 @@ internal sealed partial class TwoPhaseCore
     {
         if (S.Joined.TryGetValue(id, out var t))
         {
-            if (t.Phase == ParticipantPhase.Committed) Send(from, new Decision(id, true));
-            else if (t.Phase == ParticipantPhase.Undoing) Send(from, new Decision(id, false));
+            if (t.Phase == ParticipantPhase.Committed)
+                Send(from, new Decision(id, true));
+            else if (t.Phase == ParticipantPhase.Undoing)
+                Send(from, new Decision(id, false));
         }
         else if (!S.Outcomes.TryGetValue(id, out var outcome))
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.CommitUnknownIsAborted)) Send(from, new Decision(id, false));
+            if (Mutants.On(Mutant.CommitUnknownIsAborted))
+                Send(from, new Decision(id, false));
 #endif
             SendToResource(ResourceCommand.Abort, id);
         }
-        else if (outcome != Outcome.ReadOnly) Send(from, new Decision(id, outcome == Outcome.Committed));
+        else if (outcome != Outcome.ReadOnly)
+            Send(from, new Decision(id, outcome == Outcome.Committed));
     }
 }

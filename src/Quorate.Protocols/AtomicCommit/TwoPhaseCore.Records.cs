@@ -19,15 +19,19 @@ internal sealed partial class TwoPhaseCore
     /// <summary>Writes a closing record. Nothing waits for it, because recovery reaches the same result without it.</summary>
     private void Close(RecordKind kind, TransactionId id, long former)
     {
-        if (former == 0) return;
+        if (former == 0)
+            return;
         _out.PersistRecord(S.Records.Close(former), new TwoPhaseRecord(kind, id, []).Encode());
         if (S.Records.FindStale(_options.DeadRecords) is { } owner)
         {
             // The new record repeats the old one, so a message that waits for the old one need not wait for it.
-            if (owner.Coordinates) Write(S.Coordinated[owner.Id]);
-            else Write(S.Joined[owner.Id]);
+            if (owner.Coordinates)
+                Write(S.Coordinated[owner.Id]);
+            else
+                Write(S.Joined[owner.Id]);
         }
-        if (S.Records.Truncate(_options.DeadRecords) is > 0 and var first) _out.PersistRecordsFrom(first);
+        if (S.Records.Truncate(_options.DeadRecords) is > 0 and var first)
+            _out.PersistRecordsFrom(first);
     }
 
     // ---- Start
@@ -37,8 +41,10 @@ internal sealed partial class TwoPhaseCore
         var id = record.Id;
         bool coordinates = record.Kind is RecordKind.Decided or RecordKind.Ended;
         long former = 0;
-        if (coordinates && S.Coordinated.Remove(id, out var coordinated)) former = coordinated.Record;
-        if (!coordinates && S.Joined.Remove(id, out var joined)) former = joined.Record;
+        if (coordinates && S.Coordinated.Remove(id, out var coordinated))
+            former = coordinated.Record;
+        if (!coordinates && S.Joined.Remove(id, out var joined))
+            former = joined.Record;
         if (record.Kind is RecordKind.Ended or RecordKind.Closed)
         {
             S.Records.Close(former);
@@ -48,12 +54,30 @@ internal sealed partial class TwoPhaseCore
         if (coordinates)
         {
             var phase = CoordinatorPhase.Committed;
-            S.Coordinated.Add(id, new CoordinatorTransaction { Id = id, Participants = record.Members, Phase = phase, Record = number });
+            S.Coordinated.Add(
+                id,
+                new CoordinatorTransaction
+                {
+                    Id = id,
+                    Participants = record.Members,
+                    Phase = phase,
+                    Record = number,
+                }
+            );
         }
         else
         {
             var phase = record.Kind == RecordKind.Committed ? ParticipantPhase.Committed : ParticipantPhase.Prepared;
-            S.Joined.Add(id, new ParticipantTransaction { Id = id, Participants = record.Members, Phase = phase, Record = number });
+            S.Joined.Add(
+                id,
+                new ParticipantTransaction
+                {
+                    Id = id,
+                    Participants = record.Members,
+                    Phase = phase,
+                    Record = number,
+                }
+            );
         }
     }
 
@@ -61,15 +85,20 @@ internal sealed partial class TwoPhaseCore
     private protected override void Resume(Recovered recovered)
     {
         S.RecordsLost = recovered.RecordsLost;
-        foreach (var record in recovered.Records) Replay(TwoPhaseRecord.Decode(record.Span));
-        foreach (var t in S.Coordinated.Values) SendCommit(t);
+        foreach (var record in recovered.Records)
+            Replay(TwoPhaseRecord.Decode(record.Span));
+        foreach (var t in S.Coordinated.Values)
+            SendCommit(t);
         foreach (var t in S.Joined.Values)
         {
-            if (t.Phase == ParticipantPhase.Committed) SendToResource(ResourceCommand.Commit, t.Id);
+            if (t.Phase == ParticipantPhase.Committed)
+                SendToResource(ResourceCommand.Commit, t.Id);
 #if MUTANTS
-            else if (Mutants.On(Mutant.CommitDoubtForgottenAtRestart)) Undo(t);
+            else if (Mutants.On(Mutant.CommitDoubtForgottenAtRestart))
+                Undo(t);
 #endif
-            else Inquire(t);
+            else
+                Inquire(t);
         }
     }
 }

@@ -8,9 +8,11 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
 {
     private readonly TwoPhaseOptions _options;
 
-    public TwoPhaseCore(TwoPhaseOptions options) : base(new TwoPhaseState()) => _options = options;
+    public TwoPhaseCore(TwoPhaseOptions options)
+        : base(new TwoPhaseState()) => _options = options;
 
-    private TwoPhaseCore(TwoPhaseCore other) : base(other.S.Copy()) => _options = other._options;
+    private TwoPhaseCore(TwoPhaseCore other)
+        : base(other.S.Copy()) => _options = other._options;
 
     public override IProtocolCore Fork() => new TwoPhaseCore(this);
 
@@ -22,26 +24,43 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
 
     private protected override void OnDecided(TransactionId id)
     {
-        if (S.Coordinated.TryGetValue(id, out var t) && t.Phase == CoordinatorPhase.Deciding) Announce(t);
+        if (S.Coordinated.TryGetValue(id, out var t) && t.Phase == CoordinatorPhase.Deciding)
+            Announce(t);
     }
 
     private protected override void OnDue(Due due)
     {
-        if (due.Coordinates) CoordinatorDue(S.Coordinated[due.Id]);
-        else ParticipantDue(S.Joined[due.Id]);
+        if (due.Coordinates)
+            CoordinatorDue(S.Coordinated[due.Id]);
+        else
+            ParticipantDue(S.Joined[due.Id]);
     }
 
     private protected override void OnMessage(ReplicaId from, CommitMessage message)
     {
         switch (message)
         {
-            case Prepare m: OnPrepare(m); break;
-            case Voted m: OnVoted(from, m); break;
-            case Decision { Commits: true } m: OnCommit(m.Id, S.Joined.GetValueOrDefault(m.Id)); break;
-            case Decision m: OnAbort(m.Id, S.Joined.GetValueOrDefault(m.Id)); break;
-            case Acknowledged m: OnAcknowledged(from, m.Id); break;
-            case Inquiry m when m.Id.Coordinator == S.Self: OnInquiryAsCoordinator(from, m.Id); break;
-            case Inquiry m: OnInquiryAsParticipant(from, m.Id); break;
+            case Prepare m:
+                OnPrepare(m);
+                break;
+            case Voted m:
+                OnVoted(from, m);
+                break;
+            case Decision { Commits: true } m:
+                OnCommit(m.Id, S.Joined.GetValueOrDefault(m.Id));
+                break;
+            case Decision m:
+                OnAbort(m.Id, S.Joined.GetValueOrDefault(m.Id));
+                break;
+            case Acknowledged m:
+                OnAcknowledged(from, m.Id);
+                break;
+            case Inquiry m when m.Id.Coordinator == S.Self:
+                OnInquiryAsCoordinator(from, m.Id);
+                break;
+            case Inquiry m:
+                OnInquiryAsParticipant(from, m.Id);
+                break;
         }
     }
 
@@ -56,7 +75,8 @@ internal sealed partial class TwoPhaseCore : CommitCore<TwoPhaseState>
             t.Id.AddTo(ref print);
             print.Add((ulong)t.Phase);
             Add(ref print, t.Participants);
-            foreach (var vote in t.Votes) print.Add((ulong)vote);
+            foreach (var vote in t.Votes)
+                print.Add((ulong)vote);
             print.Add(PendingTickets(t.Ticket, durable));
         }
         print.Add(S.Coordinated.Count);

@@ -9,8 +9,12 @@ internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
         var t = Of(r.Id);
         switch (r.Kind)
         {
-            case RecordKind.Prepared: t.Prepared.Add(by); break;
-            case RecordKind.Committed: t.Committed.Add(by); break;
+            case RecordKind.Prepared:
+                t.Prepared.Add(by);
+                break;
+            case RecordKind.Committed:
+                t.Committed.Add(by);
+                break;
             case RecordKind.Decided:
                 t.IsDecided = true;
                 AllVoted(t, r.Id);
@@ -23,12 +27,10 @@ internal sealed class TwoPhaseGlobalInvariants : AtomicCommitInvariants
         switch (message)
         {
             case Voted { Vote: Vote.Yes } m:
-                Invariant.That(Of(m.Id).Prepared.Contains(from), "VoteDurable",
-                    $"{from} sent Yes for {m.Id} before the vote was durable");
+                Invariant.That(Of(m.Id).Prepared.Contains(from), "VoteDurable", $"{from} sent Yes for {m.Id} before the vote was durable");
                 break;
             case Decision { Commits: true } m:
-                Invariant.That(Of(m.Id).IsDecided, "DecisionDurable",
-                    $"{from} announced the commit of {m.Id} before it was durable");
+                Invariant.That(Of(m.Id).IsDecided, "DecisionDurable", $"{from} announced the commit of {m.Id} before it was durable");
                 break;
             case Acknowledged m when Of(m.Id) is var t:
                 bool holds = t.Committed.Contains(from) || t.Outcomes.ContainsKey(from);

@@ -86,16 +86,17 @@ internal enum Outcome : byte
 /// <summary>The complete state of a two-phase commit core.</summary>
 internal sealed class TwoPhaseState : CommitState
 {
-    public TwoPhaseState()
-    {
-    }
+    public TwoPhaseState() { }
 
-    private TwoPhaseState(TwoPhaseState other) : base(other)
+    private TwoPhaseState(TwoPhaseState other)
+        : base(other)
     {
         (LastCommitted, RecordsLost) = (other.LastCommitted, other.RecordsLost);
         (Outcomes, OutcomeOrder) = (new(other.Outcomes), new(other.OutcomeOrder));
-        foreach (var (id, t) in other.Coordinated) Coordinated.Add(id, t.Copy());
-        foreach (var (id, t) in other.Joined) Joined.Add(id, t.Copy());
+        foreach (var (id, t) in other.Coordinated)
+            Coordinated.Add(id, t.Copy());
+        foreach (var (id, t) in other.Joined)
+            Joined.Add(id, t.Copy());
     }
 
     /// <summary>The ticket of the newest participant commit record. Acknowledgments of finished commits wait for it.</summary>

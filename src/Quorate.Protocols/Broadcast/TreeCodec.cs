@@ -30,7 +30,8 @@ internal static class TreeCodec
             case TreeHave m:
                 into.Byte((byte)(m.Answers ? Kind.Answer : Kind.Have));
                 into.Int32(m.Ranges.Count);
-                foreach (var range in m.Ranges) Write(into, range);
+                foreach (var range in m.Ranges)
+                    Write(into, range);
                 break;
             case TreeGraft m:
                 Begin(into, Kind.Graft, m.Source, m.Incarnation);
@@ -38,8 +39,11 @@ internal static class TreeCodec
                 into.Int64(m.Before);
                 into.Int64(m.AgeMicros);
                 break;
-            case TreePrune m: Begin(into, Kind.Prune, m.Source, m.Incarnation); break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a broadcast tree message", nameof(message));
+            case TreePrune m:
+                Begin(into, Kind.Prune, m.Source, m.Incarnation);
+                break;
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a broadcast tree message", nameof(message));
         }
     }
 
@@ -47,17 +51,20 @@ internal static class TreeCodec
     public static TreeMessage? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (Kind)r.Byte();
         if (kind is Kind.Have or Kind.Answer)
         {
             var ranges = new TreeRange[r.Count(MinRangeBytes)];
-            for (int i = 0; i < ranges.Length; i++) ranges[i] = ReadRange(ref r);
+            for (int i = 0; i < ranges.Length; i++)
+                ranges[i] = ReadRange(ref r);
             return r.Ok && r.AtEnd ? new TreeHave(ranges, kind == Kind.Answer) : null;
         }
         var source = new ReplicaId(r.Byte());
         ulong incarnation = r.UInt64();
-        if (source.IsNone) r.Fail();
+        if (source.IsNone)
+            r.Fail();
         TreeMessage? message = kind switch
         {
             Kind.Gossip => ReadGossip(ref r, source, incarnation),
@@ -79,7 +86,8 @@ internal static class TreeCodec
     {
         long number = ReadNumber(ref r);
         var reach = ReadReach(ref r);
-        if (number == 0) r.Fail();
+        if (number == 0)
+            r.Fail();
         return r.Failed ? null : new TreeGossip(source, incarnation, number, reach, r.Bytes(r.Remaining).ToArray());
     }
 
@@ -96,14 +104,16 @@ internal static class TreeCodec
     private static TreeRange ReadRange(ref ByteReader r)
     {
         var source = new ReplicaId(r.Byte());
-        if (source.IsNone) r.Fail();
+        if (source.IsNone)
+            r.Fail();
         return new TreeRange(source, r.UInt64(), ReadNumber(ref r), ReadNumber(ref r), ReadReach(ref r), new ReplicaId(r.Byte()));
     }
 
     private static long ReadNumber(ref ByteReader r)
     {
         long number = r.Int64();
-        if (number is < 0 or > TreeGraft.AnyAge) r.Fail(); // no valid number is this large
+        if (number is < 0 or > TreeGraft.AnyAge)
+            r.Fail(); // no valid number is this large
         return number;
     }
 
@@ -118,23 +128,33 @@ internal static class TreeCodec
         {
             byte eight = (byte)(WordOf(reach.Members, i / 8) >> i % 8 * 8);
             into.Byte(eight);
-            if (eight != 0) length = i + 1;
+            if (eight != 0)
+                length = i + 1;
         }
         into.Length = at + 1 + length;
         into.WrittenMutable[at] = (byte)length;
     }
 
-    private static ulong WordOf(in MemberSet set, int word) => word switch { 0 => set.A, 1 => set.B, 2 => set.C, _ => set.D };
+    private static ulong WordOf(in MemberSet set, int word) =>
+        word switch
+        {
+            0 => set.A,
+            1 => set.B,
+            2 => set.C,
+            _ => set.D,
+        };
 
     private static TreeReach ReadReach(ref ByteReader r)
     {
         uint version = r.UInt32();
         int length = r.Byte();
-        if (length > 32) r.Fail();
+        if (length > 32)
+            r.Fail();
         var bytes = r.Bytes(length);
         Span<ulong> words = stackalloc ulong[4];
         words.Clear();
-        for (int i = 0; i < bytes.Length; i++) words[i / 8] |= (ulong)bytes[i] << i % 8 * 8;
+        for (int i = 0; i < bytes.Length; i++)
+            words[i / 8] |= (ulong)bytes[i] << i % 8 * 8;
         return new TreeReach(version, new MemberSet(words[0], words[1], words[2], words[3]));
     }
 }

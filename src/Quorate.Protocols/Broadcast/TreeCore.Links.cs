@@ -7,35 +7,45 @@ internal sealed partial class TreeCore
     public void Up(Instant now, ReplicaId peer, TreeOutbox into)
     {
         Enter(now, into);
-        if (peer == S.Self || peer.IsNone) return;
-        if (S.Up.Has(peer)) RemovePeer(peer); // messages on the old link may have been lost
+        if (peer == S.Self || peer.IsNone)
+            return;
+        if (S.Up.Has(peer))
+            RemovePeer(peer); // messages on the old link may have been lost
         S.Up |= peer;
         UpdateReach();
-        if (HasEagerCapacity(S.Own)) S.Own.Eager |= peer;
+        if (HasEagerCapacity(S.Own))
+            S.Own.Eager |= peer;
         var ranges = new List<TreeRange>();
         foreach (var flow in S.Flows)
-            if (flow == S.Own ? flow.Last > 0 : flow.Kept.Count > 0 && LazyPeers(flow).Has(peer)) ranges.Add(RangeOf(flow, peer));
+            if (flow == S.Own ? flow.Last > 0 : flow.Kept.Count > 0 && LazyPeers(flow).Has(peer))
+                ranges.Add(RangeOf(flow, peer));
 #if MUTANTS
-        if (Mutants.On(Mutant.TreeUpUntold)) return;
+        if (Mutants.On(Mutant.TreeUpUntold))
+            return;
 #endif
-        if (ranges.Count > 0) Send(peer, new TreeHave(ranges)); // rule 8
+        if (ranges.Count > 0)
+            Send(peer, new TreeHave(ranges)); // rule 8
     }
 
     /// <summary>Reports that the outgoing link to a member is down. The last messages sent on it may have been lost.</summary>
     public void Down(Instant now, ReplicaId peer, TreeOutbox into)
     {
         Enter(now, into);
-        if (!S.Up.Has(peer)) return;
+        if (!S.Up.Has(peer))
+            return;
         RemovePeer(peer);
         UpdateReach();
 #if MUTANTS
-        if (Mutants.On(Mutant.TreeDownUntold)) return;
+        if (Mutants.On(Mutant.TreeDownUntold))
+            return;
 #endif
 
         // The peer can now get this member's messages only from others, so they must learn the new reach (rule 3).
-        if (S.Own.Kept.Count > 0) ScheduleAnnouncement(S.Own, S.Up, _options.AnnounceMicros);
+        if (S.Own.Kept.Count > 0)
+            ScheduleAnnouncement(S.Own, S.Up, _options.AnnounceMicros);
         // The peer may have failed after sending a message to only some members.
-        if (S.Find(peer) is { Kept.Count: > 0 } flow) ScheduleAnnouncement(flow, LazyPeers(flow), _options.AnnounceMicros);
+        if (S.Find(peer) is { Kept.Count: > 0 } flow)
+            ScheduleAnnouncement(flow, LazyPeers(flow), _options.AnnounceMicros);
     }
 
     /// <summary>
@@ -45,9 +55,11 @@ internal sealed partial class TreeCore
     public void Unsent(Instant now, ReplicaId to, TreeMessage message, TreeOutbox into)
     {
         Enter(now, into);
-        if (!S.Up.Has(to)) return;
+        if (!S.Up.Has(to))
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.TreeUnsentForgotten)) return;
+        if (Mutants.On(Mutant.TreeUnsentForgotten))
+            return;
 #endif
         switch (message)
         {
@@ -67,11 +79,13 @@ internal sealed partial class TreeCore
     {
         S.Up -= peer;
         S.ToAnnounce -= peer;
-        if (S.ToAnnounce.IsEmpty) S.AnnounceAt = Instant.Never;
+        if (S.ToAnnounce.IsEmpty)
+            S.AnnounceAt = Instant.Never;
         foreach (var flow in S.Flows)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.TreeDownStaysAsked) && flow.Holders.Has(peer)) continue;
+            if (Mutants.On(Mutant.TreeDownStaysAsked) && flow.Holders.Has(peer))
+                continue;
 #endif
             flow.Forget(peer);
         }
@@ -82,7 +96,8 @@ internal sealed partial class TreeCore
     /// <summary>Returns the peers that depend on other members for a source's messages (rule 3).</summary>
     private MemberSet LazyPeers(TreeFlow flow)
     {
-        if (flow == S.Own) return S.Up - flow.Eager;
+        if (flow == S.Own)
+            return S.Up - flow.Eager;
         var reached = S.Up.Has(flow.Source) ? flow.Reach.Members : default;
         Mutants.Swap(Mutant.TreeReachIgnored, ref reached, S.Up);
         return S.Up - reached - flow.Source;
@@ -90,7 +105,8 @@ internal sealed partial class TreeCore
 
     private void ScheduleAnnouncement(TreeFlow flow, MemberSet peers, long delayMicros)
     {
-        if (peers.IsEmpty) return;
+        if (peers.IsEmpty)
+            return;
         flow.ToAnnounce |= peers;
         S.ToAnnounce |= peers;
         S.AnnounceAt = Math.Min(S.AnnounceAt, S.Now + delayMicros);
@@ -107,11 +123,13 @@ internal sealed partial class TreeCore
             var ranges = new List<TreeRange>();
             foreach (var flow in S.Flows)
             {
-                if (!flow.ToAnnounce.Has(peer)) continue;
+                if (!flow.ToAnnounce.Has(peer))
+                    continue;
                 flow.ToAnnounce -= peer;
                 ranges.Add(RangeOf(flow, peer));
             }
-            if (ranges.Count > 0) Send(peer, new TreeHave(ranges));
+            if (ranges.Count > 0)
+                Send(peer, new TreeHave(ranges));
         }
     }
 
@@ -119,17 +137,25 @@ internal sealed partial class TreeCore
     private TreeRange RangeOf(TreeFlow flow, ReplicaId to)
     {
         long first = flow.Kept.Count > 0 ? flow.Kept[0].Number : Math.Max(flow.Next, 1);
-        return new TreeRange(flow.Source, flow.Incarnation, first, Math.Max(flow.Last, 0), flow.Reach,
-            flow == S.Own ? RelayFor(to) : default);
+        return new TreeRange(
+            flow.Source,
+            flow.Incarnation,
+            first,
+            Math.Max(flow.Last, 0),
+            flow.Reach,
+            flow == S.Own ? RelayFor(to) : default
+        );
     }
 
     /// <summary>Returns the eager peer that relays to a member that this source does not send to directly (rule 9).</summary>
     private ReplicaId RelayFor(ReplicaId of)
     {
-        if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MaxDirect) return ReplicaId.None;
+        if (S.Own.Eager.Has(of) || S.Own.Eager.Count < _options.MaxDirect)
+            return ReplicaId.None;
         int turn = of.Value % S.Own.Eager.Count;
         foreach (var peer in S.Own.Eager)
-            if (turn-- == 0) return peer;
+            if (turn-- == 0)
+                return peer;
         return ReplicaId.None;
     }
 }

@@ -56,10 +56,18 @@ internal sealed partial class TreeCore
         Enter(now, into);
         switch (message)
         {
-            case TreeGossip m: OnGossip(from, m); break;
-            case TreeHave m: OnHave(from, m); break;
-            case TreeGraft m: OnGraft(from, m); break;
-            case TreePrune m: OnPrune(from, m); break;
+            case TreeGossip m:
+                OnGossip(from, m);
+                break;
+            case TreeHave m:
+                OnHave(from, m);
+                break;
+            case TreeGraft m:
+                OnGraft(from, m);
+                break;
+            case TreePrune m:
+                OnPrune(from, m);
+                break;
         }
     }
 
@@ -67,9 +75,11 @@ internal sealed partial class TreeCore
     {
         Enter(now, into);
         Expire();
-        if (S.Now >= S.AnnounceAt) SendAnnouncements();
+        if (S.Now >= S.AnnounceAt)
+            SendAnnouncements();
         for (int i = S.Lacking.Count - 1; i >= 0; i--)
-            if (S.Now >= S.Lacking[i].GraftAt) SendGraft(S.Lacking[i]);
+            if (S.Now >= S.Lacking[i].GraftAt)
+                SendGraft(S.Lacking[i]);
     }
 
     /// <summary>The monotonic time of the next deadline in microseconds, or Never if nothing is retained, missing or unannounced.</summary>
@@ -78,7 +88,8 @@ internal sealed partial class TreeCore
         get
         {
             long earliest = S.AnnounceAt;
-            foreach (var flow in S.Lacking) earliest = Math.Min(earliest, flow.GraftAt);
+            foreach (var flow in S.Lacking)
+                earliest = Math.Min(earliest, flow.GraftAt);
             // Wake up late so that messages expire in batches.
             return S.Order.Count == 0 ? earliest : Math.Min(earliest, OldestAt + _options.KeepMicros * 5 / 4);
         }

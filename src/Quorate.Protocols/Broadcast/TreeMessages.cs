@@ -8,7 +8,13 @@ internal readonly record struct TreeReach(uint Version, MemberSet Members);
 /// is the member to request them from, or none for the sender.
 /// </summary>
 internal readonly record struct TreeRange(
-    ReplicaId Source, ulong Incarnation, long First, long Last, TreeReach Reach = default, ReplicaId Ask = default);
+    ReplicaId Source,
+    ulong Incarnation,
+    long First,
+    long Last,
+    TreeReach Reach = default,
+    ReplicaId Ask = default
+);
 
 /// <summary>The base class of broadcast tree messages.</summary>
 internal abstract class TreeMessage : ProtocolMessage;

@@ -39,7 +39,8 @@ internal sealed record TreeOptions
         get
         {
             long micros = WaitMicros;
-            for (int ask = 0; ask < MaxGrafts; ask++) micros += GraftTimeoutMicros << ask / 4;
+            for (int ask = 0; ask < MaxGrafts; ask++)
+                micros += GraftTimeoutMicros << ask / 4;
             return micros;
         }
     }
@@ -47,9 +48,11 @@ internal sealed record TreeOptions
     /// <summary>Throws <see cref="ArgumentException"/> if the settings would violate a guarantee.</summary>
     public void Check()
     {
-        if (MaxDirect < 1) throw new ArgumentException($"{nameof(MaxDirect)} must be at least 1, but is {MaxDirect}");
+        if (MaxDirect < 1)
+            throw new ArgumentException($"{nameof(MaxDirect)} must be at least 1, but is {MaxDirect}");
         if (KeepMicros <= MaxGraftingMicros)
             throw new ArgumentException(
-                $"messages are kept for {KeepMicros} µs but requested for up to {MaxGraftingMicros} µs: keep them longer");
+                $"messages are kept for {KeepMicros} µs but requested for up to {MaxGraftingMicros} µs: keep them longer"
+            );
     }
 }

@@ -25,7 +25,8 @@ internal sealed class TreeMessageBuffer
     {
         var first = _packets[_start];
         _packets[_start++] = default;
-        if (_start * 2 <= _packets.Count) return first;
+        if (_start * 2 <= _packets.Count)
+            return first;
         _packets.RemoveRange(0, _start);
         _start = 0;
         return first;
@@ -34,12 +35,15 @@ internal sealed class TreeMessageBuffer
     /// <summary>Returns the index of the first message with a higher number.</summary>
     public int IndexAfter(long number)
     {
-        int low = 0, high = Count;
+        int low = 0,
+            high = Count;
         while (low < high)
         {
             int middle = (low + high) >>> 1;
-            if (this[middle].Number <= number) low = middle + 1;
-            else high = middle;
+            if (this[middle].Number <= number)
+                low = middle + 1;
+            else
+                high = middle;
         }
         return low;
     }
@@ -109,8 +113,10 @@ internal sealed class TreeFlow(ReplicaId source, ulong incarnation)
         Holders -= peer;
         Asked -= peer;
         Gone -= peer;
-        if (Parent == peer) Parent = ReplicaId.None;
-        if (Hint == peer) Hint = ReplicaId.None;
+        if (Parent == peer)
+            Parent = ReplicaId.None;
+        if (Hint == peer)
+            Hint = ReplicaId.None;
     }
 }
 
@@ -149,8 +155,10 @@ internal sealed class TreeState
     public void Put(TreeFlow flow)
     {
         int at = Find(flow.Source) is { } old ? Flows.IndexOf(old) : Flows.Count;
-        if (at == Flows.Count) Flows.Add(flow);
-        else Flows[at] = flow;
+        if (at == Flows.Count)
+            Flows.Add(flow);
+        else
+            Flows[at] = flow;
         _bySource[flow.Source.Value] = flow;
     }
 }

@@ -14,7 +14,21 @@ internal sealed class CasPaxosCodec : IProtocolCodec
     private const int MaxStateBytes = Limits.MaxRegisterBytes + 64 * 1024;
 
     /// <summary>The message kinds of the wire format.</summary>
-    private enum Kind : byte { Prepare = 1, Promise, Accept, Vote, Conflict, Query, Report, CollectRequest, CollectReply, EpochTold, RescanRequest, RescanReply }
+    private enum Kind : byte
+    {
+        Prepare = 1,
+        Promise,
+        Accept,
+        Vote,
+        Conflict,
+        Query,
+        Report,
+        CollectRequest,
+        CollectReply,
+        EpochTold,
+        RescanRequest,
+        RescanReply,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
@@ -94,7 +108,8 @@ internal sealed class CasPaxosCodec : IProtocolCodec
                     accepted.Write(into);
                 }
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a CASPaxos message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a CASPaxos message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -102,10 +117,12 @@ internal sealed class CasPaxosCodec : IProtocolCodec
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (Kind)r.Byte();
         string key = r.Text();
-        if (r.Failed || key.Length == 0) return null;
+        if (r.Failed || key.Length == 0)
+            return null;
         ProtocolMessage? message = kind switch
         {
             Kind.Prepare => new RegisterPrepare(key, Ballot.Read(ref r), r.Int64()),
@@ -131,17 +148,20 @@ internal sealed class CasPaxosCodec : IProtocolCodec
         var next = Ballot.Read(ref r);
         long age = r.Int64();
         var state = Read(ref r, chunks);
-        if (ballot.IsNone || (!next.IsNone && (next <= ballot || next.Owner != ballot.Owner))) r.Fail();
+        if (ballot.IsNone || (!next.IsNone && (next <= ballot || next.Owner != ballot.Owner)))
+            r.Fail();
         return new RegisterAccept(key, ballot, state, next, age);
     }
 
     private static CollectRequest ReadCollect(string key, ref ByteReader r)
     {
-        long epoch = r.Int64(), token = r.Int64();
+        long epoch = r.Int64(),
+            token = r.Int64();
         var step = (CollectStep)r.Byte();
         var confirmed = Ballot.Read(ref r);
         var ages = RegisterAges.Read(ref r);
-        if (step is < CollectStep.Ask or > CollectStep.Erase) r.Fail();
+        if (step is < CollectStep.Ask or > CollectStep.Erase)
+            r.Fail();
         return new CollectRequest(key, epoch, token, step, confirmed, ages.Min);
     }
 
@@ -150,8 +170,10 @@ internal sealed class CasPaxosCodec : IProtocolCodec
         long token = r.Int64();
         bool more = r.Bool();
         var held = new (string, Ballot)[r.Count(13)];
-        for (int i = 0; i < held.Length; i++) held[i] = (r.Text(), Ballot.Read(ref r));
-        if (more && held.Length == 0) r.Fail();
+        for (int i = 0; i < held.Length; i++)
+            held[i] = (r.Text(), Ballot.Read(ref r));
+        if (more && held.Length == 0)
+            r.Fail();
         return new RescanReply(token, held, more);
     }
 
@@ -171,7 +193,8 @@ internal sealed class CasPaxosCodec : IProtocolCodec
     {
         uint checksum = r.UInt32();
         var span = r.Sized();
-        if (span.Length > MaxStateBytes || Crc32C.Of(span) != checksum) r.Fail();
+        if (span.Length > MaxStateBytes || Crc32C.Of(span) != checksum)
+            r.Fail();
         return r.Failed || span.Length == 0 ? Payload.Empty : chunks.Copy(span, checksum);
     }
 }

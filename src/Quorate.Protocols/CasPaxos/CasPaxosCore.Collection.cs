@@ -13,7 +13,8 @@ internal sealed partial class CasPaxosCore
     /// <summary>Schedules a register without a value for collection. The delay is randomized, and any member may collect it.</summary>
     private void MarkDeleted(string key)
     {
-        if (S.Deleted.ContainsKey(key)) return;
+        if (S.Deleted.ContainsKey(key))
+            return;
         long due = S.LastNow + _options.CollectAfterMicros + S.Rng.Below(_options.CollectAfterMicros);
         S.Deleted.Add(key, due);
         S.Timers.Add(new Due(due, DueKind.Collect, key));
@@ -21,14 +22,16 @@ internal sealed partial class CasPaxosCore
 
     private void UnmarkDeleted(string key)
     {
-        if (!S.Deleted.Remove(key, out long due)) return;
+        if (!S.Deleted.Remove(key, out long due))
+            return;
         S.Timers.Remove(new Due(due, DueKind.Collect, key));
         S.Ready.Remove(key);
     }
 
     private void ForgetDeleted()
     {
-        foreach (string key in S.Deleted.Keys.ToArray()) UnmarkDeleted(key);
+        foreach (string key in S.Deleted.Keys.ToArray())
+            UnmarkDeleted(key);
     }
 
     /// <summary>
@@ -39,7 +42,8 @@ internal sealed partial class CasPaxosCore
 
     private void CollectNext()
     {
-        if (S.Collecting is not null || S.Ready.Count == 0 || S.LastNow < S.CollectAgainAt) return;
+        if (S.Collecting is not null || S.Ready.Count == 0 || S.LastNow < S.CollectAgainAt)
+            return;
         if (!MayCollect)
         {
             // Entering the next epoch triggers an earlier retry.
@@ -49,7 +53,8 @@ internal sealed partial class CasPaxosCore
         string key = S.Ready.Min!;
         S.Ready.Remove(key);
         S.Deleted.Remove(key);
-        if (!S.Registers.ContainsKey(key)) return;
+        if (!S.Registers.ContainsKey(key))
+            return;
         MarkDeleted(key); // stays scheduled until it is erased
         S.Collecting = new Collection { Key = key, Token = ++S.LastToken };
         BeginStep(S.Collecting, CollectStep.Ask);
@@ -74,7 +79,8 @@ internal sealed partial class CasPaxosCore
             SendToOthers(request);
             c.OwnTicket = PerformStep(request);
         }
-        if (c.OwnTicket.IsNone || c.OwnTicket > S.Durable) return;
+        if (c.OwnTicket.IsNone || c.OwnTicket > S.Durable)
+            return;
         c.OwnTicket = Ticket.None; // no local write is pending
         CollectAnswered(S.Self, S.Ages.Age);
     }
@@ -82,7 +88,8 @@ internal sealed partial class CasPaxosCore
     /// <summary>Completes step a: all acceptors voted in this ballot. Collection stops if the register has a value again.</summary>
     private void Confirmed(string key, Attempt attempt)
     {
-        if (S.Collecting is not { Step: CollectStep.Confirm } c || c.Key != key) return;
+        if (S.Collecting is not { Step: CollectStep.Confirm } c || c.Key != key)
+            return;
         if (RegisterState.IsLive(attempt.State))
         {
             CollectFailed();
@@ -96,22 +103,31 @@ internal sealed partial class CasPaxosCore
 
     private void OnCollectReply(ReplicaId from, CollectReply m)
     {
-        if (S.Collecting is { } c && c.Token == m.Token && c.Step == m.Step) CollectAnswered(from, m.Age);
+        if (S.Collecting is { } c && c.Token == m.Token && c.Step == m.Step)
+            CollectAnswered(from, m.Age);
     }
 
     private void CollectAnswered(ReplicaId from, long age)
     {
         var c = S.Collecting!;
         c.Answered.Add(from);
-        if (c.Step == CollectStep.Age) c.Ages[from] = age;
+        if (c.Step == CollectStep.Age)
+            c.Ages[from] = age;
         int enough = S.Voters;
         Mutants.Swap(Mutant.RegisterCollectedByQuorum, ref enough, Quorum);
-        if (c.Answered.Count < enough) return;
+        if (c.Answered.Count < enough)
+            return;
         switch (c.Step)
         {
-            case CollectStep.Ask: BeginStep(c, CollectStep.Confirm); break;
-            case CollectStep.Age: BeginStep(c, CollectStep.Fence); break;
-            case CollectStep.Fence: BeginStep(c, CollectStep.Erase); break;
+            case CollectStep.Ask:
+                BeginStep(c, CollectStep.Confirm);
+                break;
+            case CollectStep.Age:
+                BeginStep(c, CollectStep.Fence);
+                break;
+            case CollectStep.Fence:
+                BeginStep(c, CollectStep.Erase);
+                break;
             case CollectStep.Erase:
                 _out.Log("collected a deleted register");
                 S.Collecting = null;
@@ -126,11 +142,17 @@ internal sealed partial class CasPaxosCore
     /// </summary>
     private void CollectFailed()
     {
-        if (S.Collecting is not { } c) return;
+        if (S.Collecting is not { } c)
+            return;
         S.Collecting = null;
-        S.CollectPause = Math.Clamp(S.CollectPause * 2, _options.RoundTimeoutMicros, Math.Max(_options.RoundTimeoutMicros, _options.CollectPauseMicros));
+        S.CollectPause = Math.Clamp(
+            S.CollectPause * 2,
+            _options.RoundTimeoutMicros,
+            Math.Max(_options.RoundTimeoutMicros, _options.CollectPauseMicros)
+        );
         S.CollectAgainAt = S.LastNow + S.CollectPause / 2 + S.Rng.Below(S.CollectPause);
-        if (!S.Deleted.Remove(c.Key, out long due)) return; // the register has a value again or was erased
+        if (!S.Deleted.Remove(c.Key, out long due))
+            return; // the register has a value again or was erased
         S.Timers.Remove(new Due(due, DueKind.Collect, c.Key));
         S.Deleted.Add(c.Key, S.CollectAgainAt);
         S.Ready.Add(c.Key);
@@ -140,19 +162,21 @@ internal sealed partial class CasPaxosCore
 
     private void OnCollectRequest(ReplicaId from, CollectRequest m)
     {
-        if (S.LogSpaceLow || (m.Step == CollectStep.Ask && !MayCollect)) return;
+        if (S.LogSpaceLow || (m.Step == CollectStep.Ask && !MayCollect))
+            return;
         var after = PerformStep(m);
         _out.Send(from, new CollectReply(m.Key, m.Token, m.Step, S.Ages.Age), after);
     }
 
     /// <summary>Performs a step locally and returns the ticket that makes it durable.</summary>
-    private Ticket PerformStep(CollectRequest m) => m.Step switch
-    {
-        CollectStep.Age => IncrementAge(m.Key, m.Confirmed),
-        CollectStep.Fence => FenceAges(m.Ages),
-        CollectStep.Erase => Erase(m.Key, m.Confirmed),
-        _ => Ticket.None,
-    };
+    private Ticket PerformStep(CollectRequest m) =>
+        m.Step switch
+        {
+            CollectStep.Age => IncrementAge(m.Key, m.Confirmed),
+            CollectStep.Fence => FenceAges(m.Ages),
+            CollectStep.Erase => Erase(m.Key, m.Confirmed),
+            _ => Ticket.None,
+        };
 
     /// <summary>
     /// Step b: raises the age and the floor. A change already proposed for the register ends as Unknown, and one not yet proposed restarts
@@ -162,14 +186,19 @@ internal sealed partial class CasPaxosCore
     {
         S.Ages = S.Ages with { Age = S.Ages.Age + 1, Floor = Math.Max(S.Ages.Floor, confirmed.Round) };
         var ticket = Persist(RegisterRecord.Of(S.Ages));
-        if (!S.Proposers.TryGetValue(key, out var proposer)) return ticket;
+        if (!S.Proposers.TryGetValue(key, out var proposer))
+            return ticket;
 #if MUTANTS
-        if (Mutants.On(Mutant.RegisterCacheKeptOverCollection)) return ticket;
+        if (Mutants.On(Mutant.RegisterCacheKeptOverCollection))
+            return ticket;
 #endif
         proposer.Next = null;
-        if (proposer.Attempt is not { } attempt) return ticket;
-        if (attempt.FirstVersion != 0 || attempt.Wanted.Confirms) GiveUp(key, proposer, attempt);
-        else if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
+        if (proposer.Attempt is not { } attempt)
+            return ticket;
+        if (attempt.FirstVersion != 0 || attempt.Wanted.Confirms)
+            GiveUp(key, proposer, attempt);
+        else if (attempt.Phase != ProposerPhase.Waiting)
+            AbandonBallot(key, proposer, attempt);
         return ticket;
     }
 

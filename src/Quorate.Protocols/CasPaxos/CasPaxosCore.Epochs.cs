@@ -40,7 +40,8 @@ internal sealed partial class CasPaxosCore
             _ => S.Epoch.Number,
         };
 #if MUTANTS
-        if (Mutants.On(Mutant.RegisterOlderEpochAnswered)) return epoch <= S.Epoch.Number;
+        if (Mutants.On(Mutant.RegisterOlderEpochAnswered))
+            return epoch <= S.Epoch.Number;
 #endif
         return epoch == S.Epoch.Number;
     }
@@ -48,10 +49,13 @@ internal sealed partial class CasPaxosCore
     /// <summary>Rule 11: accepts a sender only if the current epoch names its (member, directory) pair.</summary>
     private bool AcceptsSender(in Sender from)
     {
-        if (S.InactiveReason is not null) return false;
-        if (S.Epoch.Configuration.Names(from.Id, from.Directory)) return true;
+        if (S.InactiveReason is not null)
+            return false;
+        if (S.Epoch.Configuration.Names(from.Id, from.Directory))
+            return true;
 #if MUTANTS
-        if (Mutants.On(Mutant.RegisterWipedCounts)) return true;
+        if (Mutants.On(Mutant.RegisterWipedCounts))
+            return true;
 #endif
         _out.Log("message dropped: its sender's directory is not the configuration's", from.Id.Value);
         return false;
@@ -62,21 +66,26 @@ internal sealed partial class CasPaxosCore
     /// <summary>Enters a newer epoch, or replies with the local epoch if the sender's is older.</summary>
     private void OnEpochReceived(ReplicaId from, Epoch epoch)
     {
-        if (epoch.Number < S.Epoch.Number) SendEpoch(from);
-        else Enter(epoch);
+        if (epoch.Number < S.Epoch.Number)
+            SendEpoch(from);
+        else
+            Enter(epoch);
     }
 
     /// <summary>Enters the epoch stored in a chosen state of the reserved register.</summary>
     private void Decided(in Payload state)
     {
-        if (Epoch.Of(RegisterState.Decode(state)) is { } epoch) Enter(epoch);
+        if (Epoch.Of(RegisterState.Decode(state)) is { } epoch)
+            Enter(epoch);
     }
 
     private void Enter(Epoch next)
     {
         var left = S.Epoch;
-        if (next.Number <= left.Number) return;
-        if (Joins(next) && !(Joins(left) && next.Number == left.Number + 1)) ForgetRegisters();
+        if (next.Number <= left.Number)
+            return;
+        if (Joins(next) && !(Joins(left) && next.Number == left.Number + 1))
+            ForgetRegisters();
         S.Epoch = next;
         S.Ages = RegisterAges.None with { Epoch = next.Number };
         S.Listed = null;
@@ -84,16 +93,22 @@ internal sealed partial class CasPaxosCore
         // Every promise in this epoch gets a later ticket.
         S.EpochTicket = Persist(Payload.Of(next.Configuration.Encode()), EntryKind.Configuration);
         foreach (var m in left.Configuration.Members)
-            if (m.Id != S.Self && next.Configuration.Find(m.Id) is null) SendEpoch(m.Id);
+            if (m.Id != S.Self && next.Configuration.Find(m.Id) is null)
+                SendEpoch(m.Id);
         foreach (var m in next.Configuration.Members)
-            if (m.Id != S.Self) SendEpoch(m.Id);
+            if (m.Id != S.Self)
+                SendEpoch(m.Id);
         UpdateRole();
         CollectFailed();
         if (S.Change is { } change)
         {
             bool own = next.Number == left.Number + 1 && change.Next.Members.SequenceEqual(next.Configuration.Members);
-            EndChange(own ? AnswerKind.Done : next.Number == left.Number + 1 ? AnswerKind.Busy : AnswerKind.Unknown,
-                own ? null : "another membership change completed first");
+            EndChange(
+                own ? AnswerKind.Done
+                    : next.Number == left.Number + 1 ? AnswerKind.Busy
+                    : AnswerKind.Unknown,
+                own ? null : "another membership change completed first"
+            );
         }
         LeaveBallots();
         S.GroupCheckBackoff = 0;
@@ -111,7 +126,8 @@ internal sealed partial class CasPaxosCore
     private void ForgetRegisters()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.RegisterNewcomerKeepsState)) return;
+        if (Mutants.On(Mutant.RegisterNewcomerKeepsState))
+            return;
 #endif
         foreach (string key in S.Registers.Keys)
         {
@@ -129,12 +145,17 @@ internal sealed partial class CasPaxosCore
         S.Voters = S.Epoch.Configuration.VoterCount;
         S.Votes = me is { Voter: true } && me.Directory == S.Directory;
         Mutants.Swap(Mutant.RegisterWipedCounts, ref S.Votes, me is { Voter: true });
-        string? aside = S.Votes || me?.Directory == S.Directory ? null : me is null ? "it is not in the group's configuration"
+        string? aside =
+            S.Votes || me?.Directory == S.Directory ? null
+            : me is null ? "it is not in the group's configuration"
             : "the group has not yet added its new data directory";
-        if (aside == S.InactiveReason) return;
+        if (aside == S.InactiveReason)
+            return;
         S.InactiveReason = aside;
-        if (aside is null) _out.Log(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);
-        else _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
+        if (aside is null)
+            _out.Log(S.Votes ? "takes part and votes: epoch" : "joins, and catches up before it votes: epoch", S.Epoch.Number, level: 1);
+        else
+            _out.Log("stands aside, promises nothing and proposes nothing: " + aside, level: 2);
     }
 
     /// <summary>
@@ -145,18 +166,25 @@ internal sealed partial class CasPaxosCore
     {
         foreach (string key in S.Proposers.Keys.ToArray())
         {
-            if (!S.Proposers.TryGetValue(key, out var proposer)) continue;
+            if (!S.Proposers.TryGetValue(key, out var proposer))
+                continue;
             proposer.Next = null;
-            if (S.InactiveReason is not null) Refuse(proposer);
+            if (S.InactiveReason is not null)
+                Refuse(proposer);
             if (proposer.Attempt is { } attempt)
             {
-                if (S.InactiveReason is not null || attempt.Wanted.Decides || attempt.Wanted.Confirms) GiveUp(key, proposer, attempt);
-                else if (attempt.Phase != ProposerPhase.Waiting) AbandonBallot(key, proposer, attempt);
+                if (S.InactiveReason is not null || attempt.Wanted.Decides || attempt.Wanted.Confirms)
+                    GiveUp(key, proposer, attempt);
+                else if (attempt.Phase != ProposerPhase.Waiting)
+                    AbandonBallot(key, proposer, attempt);
             }
-            if (proposer.Round is not null) RetryReads(key, proposer);
-            else if (proposer.IsIdle) S.Proposers.Remove(key);
+            if (proposer.Round is not null)
+                RetryReads(key, proposer);
+            else if (proposer.IsIdle)
+                S.Proposers.Remove(key);
         }
-        if (S.InactiveReason is not null) ForgetDeleted();
+        if (S.InactiveReason is not null)
+            ForgetDeleted();
     }
 
     /// <summary>Fails all queued changes with Busy, because this member is inactive.</summary>
@@ -176,7 +204,8 @@ internal sealed partial class CasPaxosCore
     private void KeepCopy(string key, Ballot accepted, in Payload state)
     {
         var register = RegisterOf(key);
-        if (accepted <= register.Acceptor.Accepted || accepted < register.Acceptor.Promised) return;
+        if (accepted <= register.Acceptor.Accepted || accepted < register.Acceptor.Promised)
+            return;
         register.Acceptor.Vote(accepted, state);
         PersistRegister(key, register);
     }

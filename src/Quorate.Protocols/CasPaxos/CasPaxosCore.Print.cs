@@ -28,7 +28,8 @@ internal sealed partial class CasPaxosCore
             print.Add((ulong)id.Value);
             print.Add(age);
         }
-        foreach (var (key, proposer) in S.Proposers) AddProposer(ref print, key, proposer, durable);
+        foreach (var (key, proposer) in S.Proposers)
+            AddProposer(ref print, key, proposer, durable);
         AddCollection(ref print, durable);
         foreach (var due in S.Timers)
         {
@@ -51,7 +52,8 @@ internal sealed partial class CasPaxosCore
             print.Add(directory);
         }
         print.Add(S.Change is not null);
-        if (S.Change is not { } c) return;
+        if (S.Change is not { } c)
+            return;
         print.Add(c.Next.Encode());
         print.Add(c.Proposal != 0);
         print.Add(c.Decides);
@@ -59,12 +61,14 @@ internal sealed partial class CasPaxosCore
         print.Add(c.ReadFailed);
         Add(ref print, c.After);
         print.Add(Pending(c.OwnTicket, durable));
-        foreach (string key in c.Reading) Add(ref print, key);
+        foreach (string key in c.Reading)
+            Add(ref print, key);
         print.Add(c.ToRead.Count);
         foreach (var (id, page) in c.Pages)
         {
             print.Add((ulong)id.Value);
-            foreach (var (_, accepted) in page.Held) print.Add(accepted.Number);
+            foreach (var (_, accepted) in page.Held)
+                print.Add(accepted.Number);
         }
     }
 
@@ -72,7 +76,8 @@ internal sealed partial class CasPaxosCore
     {
         Add(ref print, key);
         print.Add(proposer.Queue.Count);
-        foreach (var wanted in proposer.Queue) Add(ref print, wanted);
+        foreach (var wanted in proposer.Queue)
+            Add(ref print, wanted);
         print.Add(proposer.RoundSeen);
         print.Add(proposer.Next?.Ballot.Number ?? 0);
         if (proposer.Next is { } next)
@@ -89,7 +94,8 @@ internal sealed partial class CasPaxosCore
             round.Reports.AddTo(ref print);
         }
         print.Add(proposer.Attempt is not null);
-        if (proposer.Attempt is not { } a) return;
+        if (proposer.Attempt is not { } a)
+            return;
         Add(ref print, a.Wanted);
         print.Add((ulong)a.Phase);
         print.Add(a.Ballot.Number);
@@ -103,9 +109,11 @@ internal sealed partial class CasPaxosCore
 
     private void AddCollection(ref Fingerprint print, Ticket durable)
     {
-        foreach (string key in S.Ready) Add(ref print, key);
+        foreach (string key in S.Ready)
+            Add(ref print, key);
         print.Add(S.Collecting is not null);
-        if (S.Collecting is not { } c) return;
+        if (S.Collecting is not { } c)
+            return;
         Add(ref print, c.Key);
         print.Add((ulong)c.Step);
         print.Add(c.Confirmed.Number);
@@ -131,7 +139,8 @@ internal sealed partial class CasPaxosCore
     private static void Add(ref Fingerprint print, string key)
     {
         print.Add(key.Length);
-        foreach (char c in key) print.Add((ulong)c);
+        foreach (char c in key)
+            print.Add((ulong)c);
     }
 
     private static long Pending(Ticket ticket, Ticket durable) => ticket > durable ? ticket.Value - durable.Value : 0;

@@ -13,18 +13,25 @@ internal sealed partial class CasPaxosCore
     {
         var proposer = ProposerOf(key);
         proposer.Reads.Add((proposal, S.LastNow + _options.RequestTimeoutMicros));
-        if (proposer.Round is null) BeginRound(key, proposer);
+        if (proposer.Round is null)
+            BeginRound(key, proposer);
     }
 
     /// <summary>Starts a query for the waiting reads. A read never joins a running query, whose reports may predate it.</summary>
     private void BeginRound(string key, Proposer proposer)
     {
-        var round = proposer.Round = new ReadRound { Token = ++S.LastToken, Reads = proposer.Reads, Deadline = S.LastNow + _options.RoundTimeoutMicros };
+        var round = proposer.Round = new ReadRound
+        {
+            Token = ++S.LastToken,
+            Reads = proposer.Reads,
+            Deadline = S.LastNow + _options.RoundTimeoutMicros,
+        };
         proposer.Reads = [];
         S.Timers.Add(new Due(round.Deadline, DueKind.Reads, key));
         SendToOthers(new RegisterQuery(key, S.Epoch.Number, round.Token));
         round.OwnMissing = S.Votes;
-        if (S.Votes) ReportOwn(key, proposer);
+        if (S.Votes)
+            ReportOwn(key, proposer);
     }
 
     private void ReportOwn(string key, Proposer proposer)
@@ -41,7 +48,8 @@ internal sealed partial class CasPaxosCore
 
     private void OnReport(ReplicaId from, RegisterReport m)
     {
-        if (S.Proposers.TryGetValue(m.Key, out var proposer) && proposer.Round is { } round && round.Token == m.Token) Reported(from, m.Key, proposer, m.Accepted, m.State);
+        if (S.Proposers.TryGetValue(m.Key, out var proposer) && proposer.Round is { } round && round.Token == m.Token)
+            Reported(from, m.Key, proposer, m.Accepted, m.State);
     }
 
     private void Reported(ReplicaId from, string key, Proposer proposer, Ballot accepted, in Payload state)
@@ -54,27 +62,38 @@ internal sealed partial class CasPaxosCore
         {
             int same = 0;
             foreach (var o in round.Reports.Given)
-                if (o.Accepted == g.Accepted) same++;
-            if (same > max) (max, agreed) = (same, g);
+                if (o.Accepted == g.Accepted)
+                    same++;
+            if (same > max)
+                (max, agreed) = (same, g);
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.RegisterReadFromPhaseOne) && round.Reports.Count >= Quorum) (max, agreed) = (Quorum, new PromiseGiven(from, round.Reports.Highest, round.Reports.Value));
+        if (Mutants.On(Mutant.RegisterReadFromPhaseOne) && round.Reports.Count >= Quorum)
+            (max, agreed) = (Quorum, new PromiseGiven(from, round.Reports.Highest, round.Reports.Value));
 #endif
         if (max >= Quorum)
         {
-            if (!S.Votes) KeepCopy(key, agreed.Accepted, agreed.Value);
+            if (!S.Votes)
+                KeepCopy(key, agreed.Accepted, agreed.Value);
             AnswerRound(key, proposer, agreed.Value);
         }
-        else if (max + S.Voters - round.Reports.Count < Quorum) ReadByChange(key, proposer);
+        else if (max + S.Voters - round.Reports.Count < Quorum)
+            ReadByChange(key, proposer);
     }
 
     private void AnswerRound(string key, Proposer proposer, in Payload bytes)
     {
         var state = RegisterState.Decode(bytes);
-        var result = new RegisterResult(state.Live ? RegisterOutcome.Done : RegisterOutcome.NotFound, state.Live ? state.Version : 0, state.Value).Encode();
-        foreach (var (proposal, _) in proposer.Round!.Reads) Answer(key, proposal, result);
+        var result = new RegisterResult(
+            state.Live ? RegisterOutcome.Done : RegisterOutcome.NotFound,
+            state.Live ? state.Version : 0,
+            state.Value
+        ).Encode();
+        foreach (var (proposal, _) in proposer.Round!.Reads)
+            Answer(key, proposal, result);
         EndRound(key, proposer);
-        if (key == Epoch.Key) Decided(bytes);
+        if (key == Epoch.Key)
+            Decided(bytes);
     }
 
     /// <summary>
@@ -99,24 +118,31 @@ internal sealed partial class CasPaxosCore
     {
         S.Timers.Remove(new Due(proposer.Round!.Deadline, DueKind.Reads, key));
         proposer.Round = null;
-        if (proposer.Reads.Count > 0) BeginRound(key, proposer);
-        else if (proposer.IsIdle) S.Proposers.Remove(key);
+        if (proposer.Reads.Count > 0)
+            BeginRound(key, proposer);
+        else if (proposer.IsIdle)
+            S.Proposers.Remove(key);
     }
 
     /// <summary>Handles a query timeout. The reads run as a change if a quorum replied without agreeing, and otherwise retry.</summary>
     private void ReadsDue(string key)
     {
-        if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Round is not { } round) return;
-        if (round.Reports.Count >= Quorum) ReadByChange(key, proposer);
-        else RetryReads(key, proposer);
+        if (!S.Proposers.TryGetValue(key, out var proposer) || proposer.Round is not { } round)
+            return;
+        if (round.Reports.Count >= Quorum)
+            ReadByChange(key, proposer);
+        else
+            RetryReads(key, proposer);
     }
 
     private void RetryReads(string key, Proposer proposer)
     {
         foreach (var (proposal, giveUpAt) in proposer.Round!.Reads)
         {
-            if (giveUpAt <= S.LastNow || S.InactiveReason is not null) Answer(key, proposal, AnswerKind.Busy);
-            else proposer.Reads.Add((proposal, giveUpAt));
+            if (giveUpAt <= S.LastNow || S.InactiveReason is not null)
+                Answer(key, proposal, AnswerKind.Busy);
+            else
+                proposer.Reads.Add((proposal, giveUpAt));
         }
         EndRound(key, proposer);
     }

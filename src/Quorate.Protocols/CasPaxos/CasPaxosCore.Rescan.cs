@@ -19,9 +19,11 @@ internal sealed partial class CasPaxosCore
         change.Reads = false;
         change.Deadline = S.LastNow + _options.RoundTimeoutMicros;
         SendToOthers(new RescanRequest(S.Epoch.Number, change.Token, change.After));
-        if (!S.Votes) return;
+        if (!S.Votes)
+            return;
         change.OwnTicket = _out.LastTicket;
-        if (change.OwnTicket <= S.Durable) OwnPage(change);
+        if (change.OwnTicket <= S.Durable)
+            OwnPage(change);
     }
 
     private void OwnPage(GroupChange change)
@@ -32,18 +34,21 @@ internal sealed partial class CasPaxosCore
 
     private void OnRescanReply(ReplicaId from, RescanReply m)
     {
-        if (S.Change is { Reads: false, Decides: false } change && change.Token == m.Token) TakePage(change, from, m);
+        if (S.Change is { Reads: false, Decides: false } change && change.Token == m.Token)
+            TakePage(change, from, m);
     }
 
     private void TakePage(GroupChange change, ReplicaId from, RescanReply page)
     {
         change.Pages[from] = page;
-        if (change.Pages.Count < Quorum) return;
+        if (change.Pages.Count < Quorum)
+            return;
         change.Reads = true;
         change.OwnTicket = Ticket.None;
         change.Until = null;
         foreach (var p in change.Pages.Values)
-            if (p.More && (change.Until is null || string.CompareOrdinal(p.Held[^1].Key, change.Until) < 0)) change.Until = p.Held[^1].Key;
+            if (p.More && (change.Until is null || string.CompareOrdinal(p.Held[^1].Key, change.Until) < 0))
+                change.Until = p.Held[^1].Key;
         Compare(change);
         change.Deadline = Instant.Never; // reads have their own deadlines
         change.GiveUpAt = S.LastNow + _options.RequestTimeoutMicros;
@@ -55,14 +60,16 @@ internal sealed partial class CasPaxosCore
     {
         var named = new SortedDictionary<string, (Ballot Highest, int Count)>(StringComparer.Ordinal);
         foreach (var page in change.Pages.Values)
-            foreach (var (key, accepted) in page.Held)
-            {
-                if (change.Until is not null && string.CompareOrdinal(key, change.Until) > 0) break;
-                var (highest, count) = named.GetValueOrDefault(key);
-                named[key] = accepted > highest ? (accepted, 1) : (highest, accepted == highest ? count + 1 : count);
-            }
+        foreach (var (key, accepted) in page.Held)
+        {
+            if (change.Until is not null && string.CompareOrdinal(key, change.Until) > 0)
+                break;
+            var (highest, count) = named.GetValueOrDefault(key);
+            named[key] = accepted > highest ? (accepted, 1) : (highest, accepted == highest ? count + 1 : count);
+        }
         foreach (var (key, (highest, count)) in named)
-            if (count < Quorum || (!S.Votes && RegisterOf(key).Acceptor.Accepted != highest)) change.ToRead.Enqueue(key);
+            if (count < Quorum || (!S.Votes && RegisterOf(key).Acceptor.Accepted != highest))
+                change.ToRead.Enqueue(key);
         change.Scanned += named.Count;
     }
 
@@ -73,28 +80,34 @@ internal sealed partial class CasPaxosCore
             change.Reading.Add(key);
             EnqueueRead(key, 0);
         }
-        if (change.Reading.Count > 0) return;
-        if (change.ReadFailed) EndChange(AnswerKind.Busy, "no majority answered in time");
+        if (change.Reading.Count > 0)
+            return;
+        if (change.ReadFailed)
+            EndChange(AnswerKind.Busy, "no majority answered in time");
         else if (change.Until is { } until)
         {
             change.After = until;
             RequestPage(change);
         }
-        else Decide(change);
+        else
+            Decide(change);
     }
 
     /// <summary>Completes one read of the rescan. <paramref name="done"/> is false if no majority replied.</summary>
     private void RescanRead(string key, bool done)
     {
-        if (S.Change is not { Reads: true } change || !change.Reading.Remove(key)) return;
+        if (S.Change is not { Reads: true } change || !change.Reading.Remove(key))
+            return;
         change.ReadFailed |= !done;
         ContinueReads(change);
     }
 
     private void PageDue(GroupChange change)
     {
-        if (change.GiveUpAt <= S.LastNow) EndChange(AnswerKind.Busy, "no majority answered in time");
-        else RequestPage(change);
+        if (change.GiveUpAt <= S.LastNow)
+            EndChange(AnswerKind.Busy, "no majority answered in time");
+        else
+            RequestPage(change);
     }
 
     // ---- The acceptor
@@ -114,13 +127,15 @@ internal sealed partial class CasPaxosCore
     /// </summary>
     private RescanReply PageAfter(string after, long token)
     {
-        if (S.Listed is null || after.Length == 0) S.Listed = [.. S.Registers.Keys];
+        if (S.Listed is null || after.Length == 0)
+            S.Listed = [.. S.Registers.Keys];
         int at = Array.BinarySearch(S.Listed, after, StringComparer.Ordinal);
         at = at < 0 ? ~at : at + 1;
         var held = new List<(string, Ballot)>();
         for (int bytes = 0; at < S.Listed.Length && held.Count < _options.RescanKeys && bytes < Limits.RegisterRescanBytes; at++)
         {
-            if (!S.Registers.TryGetValue(S.Listed[at], out var register) || register.Acceptor.Accepted.IsNone) continue;
+            if (!S.Registers.TryGetValue(S.Listed[at], out var register) || register.Acceptor.Accepted.IsNone)
+                continue;
             held.Add((S.Listed[at], register.Acceptor.Accepted));
             bytes += S.Listed[at].Length;
         }

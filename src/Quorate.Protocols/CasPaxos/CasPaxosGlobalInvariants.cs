@@ -20,7 +20,11 @@ internal interface ICasPaxosWitness
 /// Checks the global invariants of paxos.md §10 against a history of all proposed states and durable votes. The simulator reports sent
 /// messages, durable records, requests and results.
 /// </summary>
-internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, ClusterConfiguration formed, long epochRounds = Limits.RegisterEpochRounds)
+internal sealed class CasPaxosGlobalInvariants(
+    ICasPaxosWitness witness,
+    ClusterConfiguration formed,
+    long epochRounds = Limits.RegisterEpochRounds
+)
 {
     /// <summary>A state that was proposed in some ballot.</summary>
     private readonly record struct Proposed(uint Checksum, RegisterState State);
@@ -46,13 +50,25 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     public Epoch Newest { get; private set; } = new(0, formed);
 
     /// <summary>Copies the history, for explorations that branch.</summary>
-    public CasPaxosGlobalInvariants Copy() => new(witness, formed, epochRounds)
-    {
-        _proposed = new(_proposed), _promises = new(_promises), _votes = new(_votes), _promised = new(_promised), _erased = new(_erased),
-        _collected = new(_collected), _chosen = new(_chosen, StringComparer.Ordinal), _versions = new(_versions), _origins = new(_origins),
-        _acknowledged = new(_acknowledged), _deleted = new(_deleted), _epochs = new(_epochs), Newest = Newest, Erasures = Erasures,
-        _facts = _facts,
-    };
+    public CasPaxosGlobalInvariants Copy() =>
+        new(witness, formed, epochRounds)
+        {
+            _proposed = new(_proposed),
+            _promises = new(_promises),
+            _votes = new(_votes),
+            _promised = new(_promised),
+            _erased = new(_erased),
+            _collected = new(_collected),
+            _chosen = new(_chosen, StringComparer.Ordinal),
+            _versions = new(_versions),
+            _origins = new(_origins),
+            _acknowledged = new(_acknowledged),
+            _deleted = new(_deleted),
+            _epochs = new(_epochs),
+            Newest = Newest,
+            Erasures = Erasures,
+            _facts = _facts,
+        };
 
     /// <summary>Adds a hash of the recorded facts that does not depend on their order.</summary>
     public void AddTo(ref Fingerprint print) => print.Add(_facts);
@@ -61,7 +77,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     {
         var fact = new Fingerprint();
         fact.Add(what);
-        foreach (char ch in key) fact.Add((ulong)ch);
+        foreach (char ch in key)
+            fact.Add((ulong)ch);
         fact.Add(a);
         fact.Add(b);
         fact.Add(c);
@@ -81,22 +98,35 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     {
         if (_epochs.TryGetValue(epoch.Number, out var known))
         {
-            Invariant.That(known.Configuration.Members.SequenceEqual(epoch.Configuration.Members), "EpochUnique", $"epoch {epoch.Number} is {known.Configuration} and {epoch.Configuration}");
+            Invariant.That(
+                known.Configuration.Members.SequenceEqual(epoch.Configuration.Members),
+                "EpochUnique",
+                $"epoch {epoch.Number} is {known.Configuration} and {epoch.Configuration}"
+            );
             return;
         }
         Invariant.That(epoch.Number == Newest.Number + 1, "EpochsInOrder", $"epoch {epoch.Number} after {Newest.Number}");
-        Invariant.That(AlwaysMeet(Newest.Configuration, epoch.Configuration), "QuorumsMeet",
-            $"a majority of {Newest.Configuration} and one of {epoch.Configuration} may not intersect in epoch {epoch.Number}");
+        Invariant.That(
+            AlwaysMeet(Newest.Configuration, epoch.Configuration),
+            "QuorumsMeet",
+            $"a majority of {Newest.Configuration} and one of {epoch.Configuration} may not intersect in epoch {epoch.Number}"
+        );
         _epochs.Add(epoch.Number, epoch);
         Newest = epoch;
         Fact(7, Epoch.Key, epoch.Number);
         foreach (var (key, chosen) in _chosen)
         {
-            if (!chosen.State.Live) continue; // a tombstone may have been collected
+            if (!chosen.State.Live)
+                continue; // a tombstone may have been collected
             int others = 0;
             foreach (var m in epoch.Configuration.Members)
-                if (m.Voter && witness.HeldBy(m.Id, m.Directory, key) is { } held && held < chosen.Ballot) others++;
-            Invariant.That(others < Majorities.Of(epoch.Configuration.VoterCount), "QuorumsMeet", $"{others} of the {epoch.Configuration.VoterCount} voters of epoch {epoch.Number} ({epoch.Configuration}) know nothing of version {chosen.State.Version} of {key}, chosen in {chosen.Ballot}"); // bug 16
+                if (m.Voter && witness.HeldBy(m.Id, m.Directory, key) is { } held && held < chosen.Ballot)
+                    others++;
+            Invariant.That(
+                others < Majorities.Of(epoch.Configuration.VoterCount),
+                "QuorumsMeet",
+                $"{others} of the {epoch.Configuration.VoterCount} voters of epoch {epoch.Number} ({epoch.Configuration}) know nothing of version {chosen.State.Version} of {key}, chosen in {chosen.Ballot}"
+            ); // bug 16
         }
     }
 
@@ -107,7 +137,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     public static bool AlwaysMeet(ClusterConfiguration a, ClusterConfiguration b)
     {
         int both = a.Members.Count(m => m.Voter && b.IsVoter(m.Id, m.Directory));
-        int ofA = Majorities.Of(a.VoterCount) - (a.VoterCount - both), ofB = Majorities.Of(b.VoterCount) - (b.VoterCount - both);
+        int ofA = Majorities.Of(a.VoterCount) - (a.VoterCount - both),
+            ofB = Majorities.Of(b.VoterCount) - (b.VoterCount - both);
         return Math.Max(0, ofA) + Math.Max(0, ofB) > both;
     }
 
@@ -117,13 +148,23 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         switch (message)
         {
             case RegisterPromise m:
-                Invariant.That(witness.DurableAcceptor(from, m.Key) is { } a && a.Promised >= m.Ballot, "PromiseDurable", $"{from} promises {m.Ballot} of {m.Key}, durable is {witness.DurableAcceptor(from, m.Key)?.Promised}"); // bug 1
+                Invariant.That(
+                    witness.DurableAcceptor(from, m.Key) is { } a && a.Promised >= m.Ballot,
+                    "PromiseDurable",
+                    $"{from} promises {m.Ballot} of {m.Key}, durable is {witness.DurableAcceptor(from, m.Key)?.Promised}"
+                ); // bug 1
                 Remember(from, directory, m.Key, m.Ballot);
                 break;
             case RegisterVote m:
-                Invariant.That(witness.DurableAcceptor(from, m.Key) is { } v && v.Accepted >= m.Ballot, "VoteDurable", $"{from} votes in {m.Ballot} of {m.Key}, durable is {witness.DurableAcceptor(from, m.Key)?.Accepted}"); // bug 21
+                Invariant.That(
+                    witness.DurableAcceptor(from, m.Key) is { } v && v.Accepted >= m.Ballot,
+                    "VoteDurable",
+                    $"{from} votes in {m.Ballot} of {m.Key}, durable is {witness.DurableAcceptor(from, m.Key)?.Accepted}"
+                ); // bug 21
                 break;
-            case RegisterAccept m: OnAcceptSent(from, m.Key, m.Ballot, m.State); break;
+            case RegisterAccept m:
+                OnAcceptSent(from, m.Key, m.Ballot, m.State);
+                break;
         }
     }
 
@@ -140,33 +181,53 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
                 _promised.Remove((id, directory, key)); // a joining member starts empty (README rule 14)
                 return;
             }
-            Invariant.That(before.Promised <= before.Accepted, "PromiseDurable", $"{id} erased {key} as of {before.Accepted} and forgot that it had promised {before.Promised}"); // README rule 10 (d)
+            Invariant.That(
+                before.Promised <= before.Accepted,
+                "PromiseDurable",
+                $"{id} erased {key} as of {before.Accepted} and forgot that it had promised {before.Promised}"
+            ); // README rule 10 (d)
             _erased[(id, directory, key)] = before.Accepted;
-            if (before.Accepted > _collected.GetValueOrDefault(key)) _collected[key] = before.Accepted;
+            if (before.Accepted > _collected.GetValueOrDefault(key))
+                _collected[key] = before.Accepted;
             Fact(2, key, before.Accepted.Number, id.Value);
             Erasures++;
             return;
         }
         var gone = _erased.GetValueOrDefault((id, directory, key));
-        Invariant.That(gone.IsNone || acceptor.Promised > gone, "NoResurrection", $"{id} erased {key} as of {gone}, and then took {acceptor.Promised}"); // bug 18
-        if (acceptor.Promised > acceptor.Accepted && MembersOf(acceptor.Promised).IsVoter(id, directory)) Add(key, acceptor.Promised, id, acceptor);
-        if (acceptor.Accepted.IsNone) return;
+        Invariant.That(
+            gone.IsNone || acceptor.Promised > gone,
+            "NoResurrection",
+            $"{id} erased {key} as of {gone}, and then took {acceptor.Promised}"
+        ); // bug 18
+        if (acceptor.Promised > acceptor.Accepted && MembersOf(acceptor.Promised).IsVoter(id, directory))
+            Add(key, acceptor.Promised, id, acceptor);
+        if (acceptor.Accepted.IsNone)
+            return;
         var at = (key, acceptor.Accepted);
         // The proposer's local vote may be durable before any Accept is sent.
-        if (!_proposed.ContainsKey(at)) Propose(key, acceptor.Accepted, acceptor.Value);
-        Invariant.That(_proposed[at].Checksum == acceptor.Value.Checksum, "BallotUnique", $"two states of {key} in ballot {acceptor.Accepted}"); // bug 2
-        if (MembersOf(acceptor.Accepted).IsVoter(id, directory)) Voted(id, directory, key, acceptor.Accepted);
+        if (!_proposed.ContainsKey(at))
+            Propose(key, acceptor.Accepted, acceptor.Value);
+        Invariant.That(
+            _proposed[at].Checksum == acceptor.Value.Checksum,
+            "BallotUnique",
+            $"two states of {key} in ballot {acceptor.Accepted}"
+        ); // bug 2
+        if (MembersOf(acceptor.Accepted).IsVoter(id, directory))
+            Voted(id, directory, key, acceptor.Accepted);
     }
 
     private void Voted(ReplicaId id, ulong directory, string key, Ballot ballot)
     {
         var votes = _votes.TryGetValue((key, ballot), out var counted) ? counted.Copy() : new VoteTally();
-        if (votes.Contains(id)) return;
-        if (_promised.TryGetValue((id, directory, key), out var promised)) Invariant.That(ballot >= promised, "NoVoteBelowPromise", $"{id} promised {promised} of {key} and votes in {ballot}"); // P1a
+        if (votes.Contains(id))
+            return;
+        if (_promised.TryGetValue((id, directory, key), out var promised))
+            Invariant.That(ballot >= promised, "NoVoteBelowPromise", $"{id} promised {promised} of {key} and votes in {ballot}"); // P1a
         votes.Add(id);
         _votes[(key, ballot)] = votes;
         Fact(1, key, ballot.Number, id.Value);
-        if (votes.Count >= QuorumOf(ballot)) Choose(key, ballot, _proposed[(key, ballot)].State);
+        if (votes.Count >= QuorumOf(ballot))
+            Choose(key, ballot, _proposed[(key, ballot)].State);
     }
 
     /// <summary>Returns a register's acknowledged state at the time of a request, to be passed back with the result.</summary>
@@ -177,9 +238,20 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     {
         bool writes = result.Outcome == RegisterOutcome.Done && change.Kind != ChangeKind.Read;
         bool live = writes ? change.Kind is ChangeKind.Write or ChangeKind.WriteIf : result.Version > 0;
-        if (!writes && live) Invariant.That(result.Version >= before.Version, "ReadFresh", $"{change.Key}: saw version {result.Version}, acknowledged before was {before.Version}");
-        if (!writes && !live) Invariant.That(!before.Live || _deleted.GetValueOrDefault(change.Key) > before.Version, "ReadFresh", $"{change.Key}: saw nothing, acknowledged before was {before.Version}, and nobody deleted it");
-        if (result.Version > _acknowledged.GetValueOrDefault(change.Key).Version) Acknowledge(change.Key, result.Version, live);
+        if (!writes && live)
+            Invariant.That(
+                result.Version >= before.Version,
+                "ReadFresh",
+                $"{change.Key}: saw version {result.Version}, acknowledged before was {before.Version}"
+            );
+        if (!writes && !live)
+            Invariant.That(
+                !before.Live || _deleted.GetValueOrDefault(change.Key) > before.Version,
+                "ReadFresh",
+                $"{change.Key}: saw nothing, acknowledged before was {before.Version}, and nobody deleted it"
+            );
+        if (result.Version > _acknowledged.GetValueOrDefault(change.Key).Version)
+            Acknowledge(change.Key, result.Version, live);
     }
 
     private void Acknowledge(string key, long version, bool live)
@@ -190,7 +262,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
 
     private void Remember(ReplicaId from, ulong directory, string key, Ballot ballot)
     {
-        if (_promised.TryGetValue((from, directory, key), out var highest) && highest >= ballot) return;
+        if (_promised.TryGetValue((from, directory, key), out var highest) && highest >= ballot)
+            return;
         _promised[(from, directory, key)] = ballot;
         Fact(4, key, ballot.Number, from.Value);
     }
@@ -199,7 +272,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     private void Add(string key, Ballot ballot, ReplicaId from, in Acceptor acceptor)
     {
         var tally = _promises.TryGetValue((key, ballot), out var counted) ? counted.Copy() : new PromiseTally();
-        if (!tally.Add(from, acceptor.Accepted, acceptor.Value)) return;
+        if (!tally.Add(from, acceptor.Accepted, acceptor.Value))
+            return;
         _promises[(key, ballot)] = tally;
         Fact(5, key, ballot.Number, from.Value, acceptor.Accepted.Number);
     }
@@ -207,27 +281,45 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     private void OnAcceptSent(ReplicaId from, string key, Ballot ballot, in Payload bytes)
     {
         Invariant.That(ballot.Owner == from, "BallotUnique", $"{from} proposes {key} in {ballot}, a foreign ballot");
-        Invariant.That(witness.DurableAcceptor(from, key) is { } own && own.Promised >= ballot, "BallotUnique",
-            $"{from} proposes {key} in {ballot}, above its durable promise, so a restart could reuse the ballot"); // paxos.md §2
-        if (_proposed.TryGetValue((key, ballot), out var other)) Invariant.That(other.Checksum == bytes.Checksum, "BallotUnique", $"two states of {key} in ballot {ballot}"); // bug 2
-        else Propose(key, ballot, bytes);
+        Invariant.That(
+            witness.DurableAcceptor(from, key) is { } own && own.Promised >= ballot,
+            "BallotUnique",
+            $"{from} proposes {key} in {ballot}, above its durable promise, so a restart could reuse the ballot"
+        ); // paxos.md §2
+        if (_proposed.TryGetValue((key, ballot), out var other))
+            Invariant.That(other.Checksum == bytes.Checksum, "BallotUnique", $"two states of {key} in ballot {ballot}"); // bug 2
+        else
+            Propose(key, ballot, bytes);
         var state = _proposed[(key, ballot)].State;
-        Invariant.That(IsBound(key, ballot, state), "P2c", $"{from} proposes version {state.Version} of {key} in {ballot}, which follows from no quorum's promises"); // PMS P2c
-        if (_chosen.TryGetValue(key, out var chosen) && chosen.Ballot < ballot) Invariant.That(DescendsFrom(key, state, chosen.State), "ChosenStable", $"version {state.Version} of {key} in {ballot} does not follow from {chosen.State.Version}, chosen in {chosen.Ballot}"); // P2b
+        Invariant.That(
+            IsBound(key, ballot, state),
+            "P2c",
+            $"{from} proposes version {state.Version} of {key} in {ballot}, which follows from no quorum's promises"
+        ); // PMS P2c
+        if (_chosen.TryGetValue(key, out var chosen) && chosen.Ballot < ballot)
+            Invariant.That(
+                DescendsFrom(key, state, chosen.State),
+                "ChosenStable",
+                $"version {state.Version} of {key} in {ballot} does not follow from {chosen.State.Version}, chosen in {chosen.Ballot}"
+            ); // P2b
     }
 
     /// <summary>Returns whether a quorum promised the ballot and the state is its highest reported vote or one change after it.</summary>
     private bool IsBound(string key, Ballot ballot, RegisterState state)
     {
-        if (!_promises.TryGetValue((key, ballot), out var tally)) return false;
+        if (!_promises.TryGetValue((key, ballot), out var tally))
+            return false;
         foreach (var candidate in tally.Given)
         {
             int quorum = 0;
             foreach (var g in tally.Given)
-                if (g.Accepted <= candidate.Accepted) quorum++;
-            if (quorum < QuorumOf(ballot)) continue;
+                if (g.Accepted <= candidate.Accepted)
+                    quorum++;
+            if (quorum < QuorumOf(ballot))
+                continue;
             long version = candidate.Accepted.IsNone ? 0 : RegisterState.Decode(candidate.Value).Version;
-            if (state.Version == version || (state.Version == ballot.Number && state.Previous == version)) return true;
+            if (state.Version == version || (state.Version == ballot.Number && state.Previous == version))
+                return true;
         }
         return false;
     }
@@ -237,14 +329,22 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
         var state = RegisterState.Decode(bytes);
         _proposed.Add((key, ballot), new Proposed(bytes.Checksum, state));
         Fact(6, key, ballot.Number, bytes.Checksum, state.Version);
-        if (state.Version != ballot.Number) return; // an identity change creates no version
+        if (state.Version != ballot.Number)
+            return; // an identity change creates no version
         _versions.Add((key, state.Version), state);
-        if (!state.Live) _deleted[key] = Math.Max(_deleted.GetValueOrDefault(key), state.Version);
+        if (!state.Live)
+            _deleted[key] = Math.Max(_deleted.GetValueOrDefault(key), state.Version);
         foreach (var c in state.Clients)
         {
-            if (c.Version != state.Version) continue;
+            if (c.Version != state.Version)
+                continue;
             var versions = _origins.GetValueOrDefault((key, c.Client, c.Sequence)) ?? [];
-            foreach (long other in versions) Invariant.That(!Descends(key, state, other), "ExactlyOnce", $"change {c.Sequence} of client {c.Client} made version {other} of {key}, and then {state.Version}"); // bug 9
+            foreach (long other in versions)
+                Invariant.That(
+                    !Descends(key, state, other),
+                    "ExactlyOnce",
+                    $"change {c.Sequence} of client {c.Client} made version {other} of {key}, and then {state.Version}"
+                ); // bug 9
             _origins[(key, c.Client, c.Sequence)] = [.. versions, state.Version];
         }
     }
@@ -252,12 +352,18 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     private void Choose(string key, Ballot ballot, RegisterState state)
     {
         // A late vote from a disk that was unavailable; the register has since been deleted and collected.
-        if (ballot <= _collected.GetValueOrDefault(key)) return;
+        if (ballot <= _collected.GetValueOrDefault(key))
+            return;
         if (_chosen.TryGetValue(key, out var chosen))
         {
             var (older, newer) = chosen.Ballot < ballot ? (chosen.State, state) : (state, chosen.State);
-            Invariant.That(DescendsFrom(key, newer, older), "RegisterChain", $"versions {older.Version} and {newer.Version} of {key} were chosen, and neither follows from the other"); // CAS, appendix
-            if (chosen.Ballot > ballot) return;
+            Invariant.That(
+                DescendsFrom(key, newer, older),
+                "RegisterChain",
+                $"versions {older.Version} and {newer.Version} of {key} were chosen, and neither follows from the other"
+            ); // CAS, appendix
+            if (chosen.Ballot > ballot)
+                return;
         }
         _chosen[key] = (ballot, state);
     }
@@ -268,10 +374,12 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     /// </summary>
     private bool DescendsFrom(string key, RegisterState state, RegisterState ancestor)
     {
-        if (ancestor.Version == 0) return true;
+        if (ancestor.Version == 0)
+            return true;
         var at = state;
         while (at.Version > ancestor.Version)
-            if (at.Previous == 0 || !_versions.TryGetValue((key, at.Previous), out at!)) return !ancestor.Live;
+            if (at.Previous == 0 || !_versions.TryGetValue((key, at.Previous), out at!))
+                return !ancestor.Live;
         return at.Version == ancestor.Version || (at.Version == 0 && !ancestor.Live);
     }
 
@@ -279,7 +387,8 @@ internal sealed class CasPaxosGlobalInvariants(ICasPaxosWitness witness, Cluster
     {
         var at = state;
         while (at.Version > version)
-            if (at.Previous == 0 || !_versions.TryGetValue((key, at.Previous), out at!)) return false;
+            if (at.Previous == 0 || !_versions.TryGetValue((key, at.Previous), out at!))
+                return false;
         return at.Version == version;
     }
 }

@@ -13,8 +13,14 @@ internal sealed class CasPaxosShadow
 
     public CasPaxosShadow Copy()
     {
-        var copy = new CasPaxosShadow { Ages = Ages, Inactive = Inactive, Epoch = Epoch };
-        foreach (var (key, acceptor) in Acceptors) copy.Acceptors.Add(key, acceptor);
+        var copy = new CasPaxosShadow
+        {
+            Ages = Ages,
+            Inactive = Inactive,
+            Epoch = Epoch,
+        };
+        foreach (var (key, acceptor) in Acceptors)
+            copy.Acceptors.Add(key, acceptor);
         copy.Touched.AddRange(Touched);
         return copy;
     }
@@ -36,18 +42,23 @@ internal static class CasPaxosInvariants
             var (promised, accepted) = shadow.Acceptors.GetValueOrDefault(key);
             PaxosInvariants.CheckAcceptor(register.Acceptor, promised, accepted, key);
             shadow.Acceptors[key] = (register.Acceptor.Promised, register.Acceptor.Accepted);
-            if (s.Proposers.TryGetValue(key, out var proposer)) CheckProposer(s, key, proposer, register);
+            if (s.Proposers.TryGetValue(key, out var proposer))
+                CheckProposer(s, key, proposer, register);
         }
         Invariant.That(s.Epoch.Number >= shadow.Epoch, "EpochsInOrder", $"epoch {shadow.Epoch}, then {s.Epoch.Number}");
-        if (s.Epoch.Number > shadow.Epoch) shadow.Ages = RegisterAges.None; // ages restart in each epoch
+        if (s.Epoch.Number > shadow.Epoch)
+            shadow.Ages = RegisterAges.None; // ages restart in each epoch
         shadow.Epoch = s.Epoch.Number;
         Invariant.That(s.Ages.Age >= shadow.Ages.Age && s.Ages.Floor >= shadow.Ages.Floor, "AgesGrow", $"{shadow.Ages}, then {s.Ages}");
-        foreach (var (id, age) in shadow.Ages.Min) Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow",
-            $"the minimum age of {id} fell from {age} to {s.Ages.MinOf(id)}");
+        foreach (var (id, age) in shadow.Ages.Min)
+            Invariant.That(s.Ages.MinOf(id) >= age, "AgesGrow", $"the minimum age of {id} fell from {age} to {s.Ages.MinOf(id)}");
         shadow.Ages = s.Ages;
         Invariant.That(s.Delivered <= s.Log.Last, "DeliverInOrder", $"delivered {s.Delivered}, last {s.Log.Last}");
-        Invariant.That(s.InactiveReason is null || !shadow.Inactive || shadow.Touched.Count == 0, "AsideIsSilent",
-            "an inactive member promised or voted");
+        Invariant.That(
+            s.InactiveReason is null || !shadow.Inactive || shadow.Touched.Count == 0,
+            "AsideIsSilent",
+            "an inactive member promised or voted"
+        );
         shadow.Inactive = s.InactiveReason is not null;
         Invariant.That(s.QueuedBytes >= 0 && s.QueuedBytes <= core.Options.MaxQueuedBytes, "QueueBounded", $"{s.QueuedBytes} bytes wait");
     }
@@ -57,10 +68,23 @@ internal static class CasPaxosInvariants
         if (proposer.Next is { } next)
         {
             Invariant.That(next.Ballot.Owner == s.Self, "BallotUnique", $"{key}: the next ballot {next.Ballot} is not its own");
-            Invariant.That(register.Acceptor.Promised >= next.Ballot, "PromiseDurable", $"{key}: the next ballot {next.Ballot} is above its own promise {register.Acceptor.Promised}");
+            Invariant.That(
+                register.Acceptor.Promised >= next.Ballot,
+                "PromiseDurable",
+                $"{key}: the next ballot {next.Ballot} is above its own promise {register.Acceptor.Promised}"
+            );
         }
-        if (proposer.Attempt is not { } attempt) return;
-        Invariant.That(attempt.Ballot.IsNone || attempt.Ballot.Owner == s.Self, "BallotUnique", $"{key}: proposes in {attempt.Ballot}, which is not its own");
-        Invariant.That(attempt.Phase == ProposerPhase.Waiting || register.Acceptor.Promised >= attempt.Ballot, "PromisedMonotone", $"{key}: proposes in {attempt.Ballot} above its own promise {register.Acceptor.Promised}");
+        if (proposer.Attempt is not { } attempt)
+            return;
+        Invariant.That(
+            attempt.Ballot.IsNone || attempt.Ballot.Owner == s.Self,
+            "BallotUnique",
+            $"{key}: proposes in {attempt.Ballot}, which is not its own"
+        );
+        Invariant.That(
+            attempt.Phase == ProposerPhase.Waiting || register.Acceptor.Promised >= attempt.Ballot,
+            "PromisedMonotone",
+            $"{key}: proposes in {attempt.Ballot} above its own promise {register.Acceptor.Promised}"
+        );
     }
 }

@@ -87,7 +87,14 @@ internal enum CollectStep : byte
 }
 
 /// <summary>Asks every member to perform one collection step. The next step starts when all have replied.</summary>
-internal sealed class CollectRequest(string key, long epoch, long token, CollectStep step, Ballot confirmed, (ReplicaId Id, long Age)[] ages) : RegisterMessage(key)
+internal sealed class CollectRequest(
+    string key,
+    long epoch,
+    long token,
+    CollectStep step,
+    Ballot confirmed,
+    (ReplicaId Id, long Age)[] ages
+) : RegisterMessage(key)
 {
     public long Epoch { get; } = epoch;
 

@@ -27,15 +27,15 @@ internal sealed class Attempt
     public required Wanted Wanted { get; init; }
     public ProposerPhase Phase;
     public Ballot Ballot;
-    public int Ballots;              // the number of ballots started
-    public long FirstVersion;        // the first ballot in which the change was proposed, or 0 if it never was
+    public int Ballots; // the number of ballots started
+    public long FirstVersion; // the first ballot in which the change was proposed, or 0 if it never was
     public PromiseTally Promises = new();
     public VoteTally Votes = new();
     public VoteTally Conflicts = new();
-    public Ballot Next;              // promised along with the votes
+    public Ballot Next; // promised along with the votes
     public Payload State = Payload.Empty;
     public RegisterResult? Result;
-    public Ticket OwnTicket;         // the local promise or vote counts once this ticket is durable
+    public Ticket OwnTicket; // the local promise or vote counts once this ticket is durable
     public long Deadline;
     public long Backoff;
 
@@ -61,7 +61,7 @@ internal sealed class ReadRound
     public long Token;
     public List<(long Proposal, long GiveUpAt)> Reads = [];
     public PromiseTally Reports = new();
-    public bool OwnMissing;          // the local report is waiting for the last vote to become durable
+    public bool OwnMissing; // the local report is waiting for the last vote to become durable
     public long Deadline;
 
     public ReadRound Copy()
@@ -81,19 +81,20 @@ internal sealed class Proposer
     public NextBallot? Next;
     public ReadRound? Round;
     public List<(long Proposal, long GiveUpAt)> Reads = []; // for the next round
-    public long RoundSeen;           // the highest round seen
+    public long RoundSeen; // the highest round seen
 
     public bool IsIdle => Attempt is null && Queue.Count == 0 && Next is null && Round is null && Reads.Count == 0;
 
-    public Proposer Copy() => new()
-    {
-        Attempt = Attempt?.Copy(),
-        Queue = new Queue<Wanted>(Queue),
-        Next = Next,
-        Round = Round?.Copy(),
-        Reads = [.. Reads],
-        RoundSeen = RoundSeen,
-    };
+    public Proposer Copy() =>
+        new()
+        {
+            Attempt = Attempt?.Copy(),
+            Queue = new Queue<Wanted>(Queue),
+            Next = Next,
+            Round = Round?.Copy(),
+            Reads = [.. Reads],
+            RoundSeen = RoundSeen,
+        };
 }
 
 /// <summary>The garbage collection that this replica is driving. At most one runs at a time.</summary>
@@ -125,19 +126,19 @@ internal sealed class GroupChange
     /// <summary>The proposal to answer, or 0 for an automatic change.</summary>
     public long Proposal { get; init; }
     public long GiveUpAt;
-    public bool Decides;             // the rescan is done
+    public bool Decides; // the rescan is done
 
     // ---- Rescan: the current page
     public long Token;
-    public string After = "";        // the page starts after this key
-    public string? Until;            // the page's last key, or null for the final page
+    public string After = ""; // the page starts after this key
+    public string? Until; // the page's last key, or null for the final page
     public SortedDictionary<ReplicaId, RescanReply> Pages = [];
     public Queue<string> ToRead = new(); // keys on which no majority agrees, or which a joining member lacks
     public SortedSet<string> Reading = new(StringComparer.Ordinal);
-    public bool Reads;               // the page's keys are being read
+    public bool Reads; // the page's keys are being read
     public bool ReadFailed;
-    public long Scanned;              // the number of registers scanned so far
-    public Ticket OwnTicket;         // the local page counts once this ticket is durable
+    public long Scanned; // the number of registers scanned so far
+    public Ticket OwnTicket; // the local page counts once this ticket is durable
     public long Deadline = Instant.Never;
 
     public GroupChange Copy()
@@ -180,11 +181,11 @@ internal sealed class CasPaxosState
     // ---- The group, volatile
     public SortedDictionary<ReplicaId, ulong> Linked = []; // the directories of connected peers
     public GroupChange? Change;
-    public string[]? Listed;         // keys for rescans of this epoch, sorted
+    public string[]? Listed; // keys for rescans of this epoch, sorted
     public long GroupCheckAt = Instant.Never;
     public long GroupCheckBackoff;
-    public long RescannedUntil;      // until then, another member is assumed to be changing the membership
-    public bool RoundsSpent;         // some register has no ballot left in this epoch
+    public long RescannedUntil; // until then, another member is assumed to be changing the membership
+    public bool RoundsSpent; // some register has no ballot left in this epoch
     public bool LossLogged;
 
     // ---- Acceptor, durable
@@ -200,7 +201,7 @@ internal sealed class CasPaxosState
 
     // ---- Collection, volatile
     public SortedDictionary<string, long> Deleted = new(StringComparer.Ordinal); // registers without a value, with their collection times
-    public SortedSet<string> Ready = new(StringComparer.Ordinal);                // registers that are due for collection
+    public SortedSet<string> Ready = new(StringComparer.Ordinal); // registers that are due for collection
     public Collection? Collecting;
     public long CollectPause;
     public long CollectAgainAt;
@@ -211,9 +212,11 @@ internal sealed class CasPaxosState
         copy.Log = Log.Copy();
         copy.Written = [.. Written];
         copy.Registers = new(StringComparer.Ordinal);
-        foreach (var (key, register) in Registers) copy.Registers.Add(key, register.Copy());
+        foreach (var (key, register) in Registers)
+            copy.Registers.Add(key, register.Copy());
         copy.Proposers = new(StringComparer.Ordinal);
-        foreach (var (key, proposer) in Proposers) copy.Proposers.Add(key, proposer.Copy());
+        foreach (var (key, proposer) in Proposers)
+            copy.Proposers.Add(key, proposer.Copy());
         copy.Timers = new(Timers);
         copy.Deleted = new(Deleted, StringComparer.Ordinal);
         copy.Ready = new(Ready, StringComparer.Ordinal);
@@ -228,9 +231,16 @@ internal sealed class CasPaxosState
 /// <summary>A deadline of one register. Deadlines are ordered by time, kind and key, so that ties are broken deterministically.</summary>
 internal readonly record struct Due(long Micros, DueKind What, string Key) : IComparable<Due>
 {
-    public int CompareTo(Due other) => Micros != other.Micros ? Micros.CompareTo(other.Micros)
-        : What != other.What ? What.CompareTo(other.What) : string.CompareOrdinal(Key, other.Key);
+    public int CompareTo(Due other) =>
+        Micros != other.Micros ? Micros.CompareTo(other.Micros)
+        : What != other.What ? What.CompareTo(other.What)
+        : string.CompareOrdinal(Key, other.Key);
 }
 
 /// <summary>The kind of a register's deadline.</summary>
-internal enum DueKind : byte { Attempt, Reads, Collect }
+internal enum DueKind : byte
+{
+    Attempt,
+    Reads,
+    Collect,
+}

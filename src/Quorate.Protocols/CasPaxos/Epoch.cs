@@ -19,18 +19,23 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
     {
         if (next.Outgoing.Length > 0 || next.Rule != default || next.Members.Any(m => m.Weight != 1))
             return "registers support only unweighted majority quorums";
-        if (next.VoterCount == 0) return "the last voter cannot be removed";
-        if (next.Members.Length > Limits.MaxVoters) return "the configuration exceeds the maximum number of voters";
+        if (next.VoterCount == 0)
+            return "the last voter cannot be removed";
+        if (next.Members.Length > Limits.MaxVoters)
+            return "the configuration exceeds the maximum number of voters";
         int others = 0;
         foreach (var m in Configuration.Members)
         {
-            if (!m.Voter || next.IsVoter(m.Id, m.Directory)) continue;
+            if (!m.Voter || next.IsVoter(m.Id, m.Directory))
+                continue;
             // A demoted voter would discard its promises while keeping its identity.
-            if (next.Names(m.Id, m.Directory)) return "a voter cannot be demoted: remove it or give it a new data directory";
+            if (next.Names(m.Id, m.Directory))
+                return "a voter cannot be demoted: remove it or give it a new data directory";
             others++;
         }
         foreach (var m in next.Members)
-            if (m.Voter && !Configuration.IsVoter(m.Id, m.Directory)) others++;
+            if (m.Voter && !Configuration.IsVoter(m.Id, m.Directory))
+                others++;
         return others > 1 ? "only one voter can change at a time" : null;
     }
 
@@ -40,7 +45,8 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
         get
         {
             foreach (var m in Configuration.Members)
-                if (m is { Voter: false, Directory: not 0 }) return true;
+                if (m is { Voter: false, Directory: not 0 })
+                    return true;
             return false;
         }
     }
@@ -65,7 +71,8 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
         byte format = from.Byte();
         long number = from.Int64();
         var configuration = ClusterConfiguration.Decode(from.Sized());
-        if (from.Ok && format == Format && number >= 0 && configuration is not null) return new Epoch(number, configuration);
+        if (from.Ok && format == Format && number >= 0 && configuration is not null)
+            return new Epoch(number, configuration);
         from.Fail();
         return null;
     }
@@ -73,7 +80,8 @@ internal sealed record Epoch(long Number, ClusterConfiguration Configuration)
     /// <summary>Returns the epoch in the reserved register, or null if it is empty and the bootstrap configuration applies.</summary>
     public static Epoch? Of(RegisterState state)
     {
-        if (!state.Live) return null;
+        if (!state.Live)
+            return null;
         var r = new ByteReader(state.Value.Span);
         var epoch = Read(ref r);
         Invariant.That(epoch is not null && r.AtEnd, "StatesReadable", "the reserved register does not contain an epoch");

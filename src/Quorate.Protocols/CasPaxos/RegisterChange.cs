@@ -28,7 +28,14 @@ public enum ChangeKind : byte
 /// <param name="Version">The version that a conditional change expects.</param>
 /// <param name="Client">The client ID (below 2^63) used to deduplicate retries (paxos.md, bug 9), or 0 if anonymous.</param>
 /// <param name="Sequence">The client's sequence number. Increase it for each new change and reuse it for a retry.</param>
-public sealed record RegisterChange(ChangeKind Kind, string Key, Payload Value = default, long Version = 0, ulong Client = 0, long Sequence = 0)
+public sealed record RegisterChange(
+    ChangeKind Kind,
+    string Key,
+    Payload Value = default,
+    long Version = 0,
+    ulong Client = 0,
+    long Sequence = 0
+)
 {
     /// <summary>The version of the encoding.</summary>
     public const byte Format = 1;
@@ -57,16 +64,19 @@ public sealed record RegisterChange(ChangeKind Kind, string Key, Payload Value =
     public static RegisterChange? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (ChangeKind)r.Byte();
         long version = r.Int64();
         ulong client = r.UInt64();
         long sequence = r.Int64();
         var key = r.Sized();
         var value = r.Sized();
-        if (!r.Ok || !r.AtEnd || kind is < ChangeKind.Read or > ChangeKind.DeleteIf || version < 0 || client >= FirstProposer) return null;
+        if (!r.Ok || !r.AtEnd || kind is < ChangeKind.Read or > ChangeKind.DeleteIf || version < 0 || client >= FirstProposer)
+            return null;
         // Keys that start with NUL are reserved.
-        if (key.Length is 0 or > Limits.MaxRegisterKeyBytes || key[0] == 0 || value.Length > Limits.MaxRegisterBytes) return null;
+        if (key.Length is 0 or > Limits.MaxRegisterKeyBytes || key[0] == 0 || value.Length > Limits.MaxRegisterBytes)
+            return null;
         return new RegisterChange(kind, System.Text.Encoding.UTF8.GetString(key), Payload.Of(value.ToArray()), version, client, sequence);
     }
 }

@@ -42,8 +42,10 @@ internal static class RegisterRecord
         string key = r.Text();
         acceptor = null;
         ages = null;
-        if (key.Length == 0) ages = RegisterAges.Read(ref r);
-        else if (!r.AtEnd) acceptor = Acceptor.Read(ref r);
+        if (key.Length == 0)
+            ages = RegisterAges.Read(ref r);
+        else if (!r.AtEnd)
+            acceptor = Acceptor.Read(ref r);
         Invariant.That(r.Ok && r.AtEnd, "RecordsReadable", $"the stored record of '{key}' is not a CASPaxos record");
         return key;
     }
@@ -64,7 +66,8 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
     public long MinOf(ReplicaId id)
     {
         foreach (var l in Min)
-            if (l.Id == id) return l.Age;
+            if (l.Id == id)
+                return l.Age;
         return 0;
     }
 
@@ -72,8 +75,10 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
     public RegisterAges WithLeast(IReadOnlyList<(ReplicaId Id, long Age)> ages)
     {
         var all = new SortedDictionary<ReplicaId, long>();
-        foreach (var (id, age) in Min) all[id] = age;
-        foreach (var (id, age) in ages) all[id] = Math.Max(age, all.GetValueOrDefault(id));
+        foreach (var (id, age) in Min)
+            all[id] = age;
+        foreach (var (id, age) in ages)
+            all[id] = Math.Max(age, all.GetValueOrDefault(id));
         return this with { Min = [.. all.Select(p => (p.Key, p.Value))] };
     }
 
@@ -92,9 +97,12 @@ internal sealed record RegisterAges(long Epoch, long Age, long Floor, (ReplicaId
 
     public static RegisterAges Read(ref ByteReader from)
     {
-        long epoch = from.Int64(), age = from.Int64(), floor = from.Int64();
+        long epoch = from.Int64(),
+            age = from.Int64(),
+            floor = from.Int64();
         var min = new (ReplicaId, long)[from.Count(9)];
-        for (int i = 0; i < min.Length; i++) min[i] = (new ReplicaId(from.Byte()), from.Int64());
+        for (int i = 0; i < min.Length; i++)
+            min[i] = (new ReplicaId(from.Byte()), from.Int64());
         return new RegisterAges(epoch, age, floor, min);
     }
 }

@@ -42,10 +42,13 @@ public sealed record RegisterResult(RegisterOutcome Outcome, long Version, Paylo
     public static RegisterResult? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var outcome = (RegisterOutcome)r.Byte();
         long version = r.Int64();
         var value = r.Sized();
-        return r.Ok && r.AtEnd && outcome is >= RegisterOutcome.Done and <= RegisterOutcome.NotFound ? new RegisterResult(outcome, version, Payload.Of(value.ToArray())) : null;
+        return r.Ok && r.AtEnd && outcome is >= RegisterOutcome.Done and <= RegisterOutcome.NotFound
+            ? new RegisterResult(outcome, version, Payload.Of(value.ToArray()))
+            : null;
     }
 }

@@ -67,18 +67,21 @@ internal sealed class RegisterState(bool live, long version, long previous, Payl
         ulong client = change.Client;
         var clients = new List<ClientChange>(Clients.Length + 1);
         foreach (var c in Clients)
-            if (c.Client != client) clients.Add(c);
+            if (c.Client != client)
+                clients.Add(c);
         forgotten = Forgotten;
         if (clients.Count >= maxClients)
         {
             int oldest = 0;
             for (int i = 1; i < clients.Count; i++)
-                if (clients[i].Ballot < clients[oldest].Ballot) oldest = i;
+                if (clients[i].Ballot < clients[oldest].Ballot)
+                    oldest = i;
             forgotten = Math.Max(forgotten, clients[oldest].Ballot);
             clients.RemoveAt(oldest);
         }
         int at = 0;
-        while (at < clients.Count && clients[at].Client < client) at++;
+        while (at < clients.Count && clients[at].Client < client)
+            at++;
         clients.Insert(at, change);
         return [.. clients];
     }
@@ -105,14 +108,18 @@ internal sealed class RegisterState(bool live, long version, long previous, Payl
     /// <summary>Decodes a state whose checksum was verified, so malformed bytes violate an invariant. Empty means no register.</summary>
     public static RegisterState Decode(in Payload payload)
     {
-        if (payload.Length == 0) return None;
+        if (payload.Length == 0)
+            return None;
         var r = new ByteReader(payload.Span);
         byte format = r.Byte();
         bool live = r.Bool();
-        long version = r.Int64(), previous = r.Int64(), forgotten = r.Int64();
+        long version = r.Int64(),
+            previous = r.Int64(),
+            forgotten = r.Int64();
         var value = Payload.Of(r.Sized().ToArray());
         var clients = new ClientChange[r.Count(24)];
-        for (int i = 0; i < clients.Length; i++) clients[i] = new ClientChange(r.UInt64(), r.Int64(), r.Int64());
+        for (int i = 0; i < clients.Length; i++)
+            clients[i] = new ClientChange(r.UInt64(), r.Int64(), r.Int64());
         Invariant.That(format == Format && r.Ok && r.AtEnd, "StatesReadable", "an accepted value is not a register state");
         return new RegisterState(live, version, previous, value, clients, forgotten);
     }

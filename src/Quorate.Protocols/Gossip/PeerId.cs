@@ -31,14 +31,18 @@ internal readonly record struct Incarnation(uint Start, uint Counter) : ICompara
 
     /// <summary>Returns whether a peer could plausibly have advanced from <paramref name="known"/> to this incarnation.</summary>
     public bool CanFollow(Incarnation known) =>
-        Start <= known.Start ? Start < known.Start || Counter <= known.Counter || Counter - known.Counter <= MaxStep
+        Start <= known.Start
+            ? Start < known.Start || Counter <= known.Counter || Counter - known.Counter <= MaxStep
             : Start - known.Start <= MaxStep && Counter <= MaxStep;
 
     public int CompareTo(Incarnation other) => Start != other.Start ? Start.CompareTo(other.Start) : Counter.CompareTo(other.Counter);
 
     public static bool operator <(Incarnation a, Incarnation b) => a.CompareTo(b) < 0;
+
     public static bool operator >(Incarnation a, Incarnation b) => a.CompareTo(b) > 0;
+
     public static bool operator <=(Incarnation a, Incarnation b) => a.CompareTo(b) <= 0;
+
     public static bool operator >=(Incarnation a, Incarnation b) => a.CompareTo(b) >= 0;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Start}.{Counter}");
@@ -71,7 +75,13 @@ internal enum PeerKind : byte
 /// client's as seen by its member. Labels describe the location, such as zone=a. Changes of Load alone are rate-limited (rule 14).
 /// </summary>
 internal sealed record PeerProperties(
-    PeerKind Kind, string Address, string Version = "", string Labels = "", byte Load = 0, string Name = "")
+    PeerKind Kind,
+    string Address,
+    string Version = "",
+    string Labels = "",
+    byte Load = 0,
+    string Name = ""
+)
 {
     /// <summary>The maximum size of each string in UTF-8 bytes.</summary>
     public const int MaxTextBytes = 255;
@@ -80,7 +90,8 @@ internal sealed record PeerProperties(
     public static string Fit(string text)
     {
         int length = Math.Min(text.Length, MaxTextBytes); // a character has at least one byte; this bounds the loop
-        while (Encoding.UTF8.GetByteCount(text.AsSpan(0, length)) > MaxTextBytes) length--;
+        while (Encoding.UTF8.GetByteCount(text.AsSpan(0, length)) > MaxTextBytes)
+            length--;
         return length < text.Length && char.IsHighSurrogate(text[length - 1]) ? text[..(length - 1)] : text[..length];
     }
 

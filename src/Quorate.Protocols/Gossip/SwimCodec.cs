@@ -6,7 +6,9 @@ namespace Quorate.Protocols.Gossip;
 internal static class SwimCodec
 {
     private const byte Format = 1;
-    private const int RumorBytes = 25, SummaryBytes = 17, PropertyBytes = 6;
+    private const int RumorBytes = 25,
+        SummaryBytes = 17,
+        PropertyBytes = 6;
 
     /// <summary>The message kinds of the wire format.</summary>
     private enum Kind : byte
@@ -20,9 +22,17 @@ internal static class SwimCodec
         SyncRows,
     }
 
-    public static int SizeOf(in Rumor rumor) => RumorBytes + (rumor.Properties is not { } p ? 0
-        : PropertyBytes + Encoding.UTF8.GetByteCount(p.Address) + Encoding.UTF8.GetByteCount(p.Version)
-            + Encoding.UTF8.GetByteCount(p.Labels) + Encoding.UTF8.GetByteCount(p.Name));
+    public static int SizeOf(in Rumor rumor) =>
+        RumorBytes
+        + (
+            rumor.Properties is not { } p
+                ? 0
+                : PropertyBytes
+                    + Encoding.UTF8.GetByteCount(p.Address)
+                    + Encoding.UTF8.GetByteCount(p.Version)
+                    + Encoding.UTF8.GetByteCount(p.Labels)
+                    + Encoding.UTF8.GetByteCount(p.Name)
+        );
 
     public static void Encode(SwimMessage message, ByteWriter into)
     {
@@ -43,7 +53,9 @@ internal static class SwimCodec
                 into.UInt32(m.Number);
                 into.Bool(m.Answers);
                 break;
-            case GossipMessage m: Begin(into, Kind.Gossip, m); break;
+            case GossipMessage m:
+                Begin(into, Kind.Gossip, m);
+                break;
             case SyncAsk m:
                 Begin(into, Kind.SyncAsk, m);
                 into.UInt64(m.Print);
@@ -62,18 +74,22 @@ internal static class SwimCodec
                 Begin(into, Kind.SyncRows, m);
                 WriteRumors(into, m.Rows);
                 into.Int32(m.Wanted.Count);
-                foreach (var id in m.Wanted) into.UInt64(id.Value);
+                foreach (var id in m.Wanted)
+                    into.UInt64(id.Value);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a SWIM message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a SWIM message", nameof(message));
         }
     }
 
     public static SwimMessage? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (Kind)r.Byte();
-        PeerId from = new(r.UInt64()), to = new(r.UInt64());
+        PeerId from = new(r.UInt64()),
+            to = new(r.UInt64());
         var rumors = ReadRumors(ref r);
         SwimMessage? message = kind switch
         {
@@ -106,7 +122,8 @@ internal static class SwimCodec
             into.Byte((byte)rumor.State);
             Write(into, rumor.Incarnation);
             into.UInt64(rumor.By.Value);
-            if (rumor.State != PeerState.Alive) continue;
+            if (rumor.State != PeerState.Alive)
+                continue;
             var p = rumor.Properties!;
             into.Byte((byte)p.Kind);
             into.Byte(p.Load);
@@ -133,7 +150,8 @@ internal static class SwimCodec
     private static Rumor[] ReadRumors(ref ByteReader r)
     {
         int count = r.Count(RumorBytes);
-        if (count == 0) return [];
+        if (count == 0)
+            return [];
         var rumors = new Rumor[count];
         for (int i = 0; i < count; i++)
         {
@@ -142,7 +160,8 @@ internal static class SwimCodec
             var incarnation = ReadIncarnation(ref r);
             var by = new PeerId(r.UInt64());
             rumors[i] = new Rumor(id, state, incarnation, by, state == PeerState.Alive ? ReadProperties(ref r) : null);
-            if (id.IsNone || by.IsNone) r.Fail();
+            if (id.IsNone || by.IsNone)
+                r.Fail();
         }
         return rumors;
     }
@@ -150,7 +169,8 @@ internal static class SwimCodec
     private static PeerState ReadState(ref ByteReader r)
     {
         var state = (PeerState)r.Byte();
-        if (state < PeerState.Alive || state > PeerState.Left) r.Fail();
+        if (state < PeerState.Alive || state > PeerState.Left)
+            r.Fail();
         return state;
     }
 
@@ -160,7 +180,8 @@ internal static class SwimCodec
     {
         var kind = (PeerKind)r.Byte();
         byte load = r.Byte();
-        if (kind is not (PeerKind.Member or PeerKind.Client)) r.Fail();
+        if (kind is not (PeerKind.Member or PeerKind.Client))
+            r.Fail();
         return new PeerProperties(kind, ReadText(ref r), ReadText(ref r), ReadText(ref r), load, ReadText(ref r));
     }
 
@@ -173,7 +194,8 @@ internal static class SwimCodec
         for (int i = 0; i < holdings.Length; i++)
         {
             holdings[i] = new PeerSummary(new PeerId(r.UInt64()), ReadState(ref r), ReadIncarnation(ref r));
-            if (holdings[i].Id.CompareTo(i == 0 ? PeerId.None : holdings[i - 1].Id) <= 0) r.Fail();
+            if (holdings[i].Id.CompareTo(i == 0 ? PeerId.None : holdings[i - 1].Id) <= 0)
+                r.Fail();
         }
         return holdings;
     }
@@ -181,7 +203,8 @@ internal static class SwimCodec
     private static PeerId[] ReadIds(ref ByteReader r)
     {
         var ids = new PeerId[r.Count(8)];
-        for (int i = 0; i < ids.Length; i++) ids[i] = new PeerId(r.UInt64());
+        for (int i = 0; i < ids.Length; i++)
+            ids[i] = new PeerId(r.UInt64());
         return ids;
     }
 }

@@ -12,12 +12,17 @@ internal sealed partial class SwimCore
         properties.Check();
         Enter(now, outbox);
         var known = S.Find(client);
-        if (client == S.Self || S.Leaving || known is { Owner.IsNone: false } && known.Owner == client) return;
-        if (known is not { IsLive: true } && IsFull) return;
-        if (known is { IsConnected: true } && known.Incarnation.Start == connection && known.Properties == properties) return;
-        if (known is not null && known.Incarnation.Start > connection) return; // the client has since reconnected
+        if (client == S.Self || S.Leaving || known is { Owner.IsNone: false } && known.Owner == client)
+            return;
+        if (known is not { IsLive: true } && IsFull)
+            return;
+        if (known is { IsConnected: true } && known.Incarnation.Start == connection && known.Properties == properties)
+            return;
+        if (known is not null && known.Incarnation.Start > connection)
+            return; // the client has since reconnected
         var incarnation = known?.Incarnation.Start == connection ? known.Incarnation.Next : new Incarnation(connection, 0);
-        if (known is null) S.Peers.Insert(~S.IndexOf(client), known = new SwimPeer(client));
+        if (known is null)
+            S.Peers.Insert(~S.IndexOf(client), known = new SwimPeer(client));
         known.IsConnected = true;
         MarkAlive(known, new Rumor(client, PeerState.Alive, incarnation, S.Self, properties));
     }
@@ -26,7 +31,8 @@ internal sealed partial class SwimCore
     public void Disconnect(Instant now, PeerId client, uint connection, bool leaves, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (S.Find(client) is not { IsConnected: true } known || known.Incarnation.Start != connection) return;
+        if (S.Find(client) is not { IsConnected: true } known || known.Incarnation.Start != connection)
+            return;
         known.IsConnected = false;
         var state = leaves ? PeerState.Left : PeerState.Suspect;
         OnRumor(new Rumor(client, state, known.Incarnation, S.Self));
@@ -41,7 +47,8 @@ internal sealed partial class SwimCore
         var known = S.Find(rumor.Id);
         if (known is { IsConnected: true })
         {
-            if (rumor.Incarnation < known.Incarnation || rumor == RumorOf(known)) return true;
+            if (rumor.Incarnation < known.Incarnation || rumor == RumorOf(known))
+                return true;
             bool isAccused = rumor.State != PeerState.Alive && rumor.Incarnation.Start == known.Incarnation.Start;
             Mutants.Swap(Mutant.SwimClientUndefended, ref isAccused, false);
             if (isAccused)
@@ -55,9 +62,12 @@ internal sealed partial class SwimCore
         }
         bool isStranger = rumor.State == PeerState.Alive && rumor.By == S.Self && known is not { IsLive: true };
         Mutants.Swap(Mutant.SwimStrangerKept, ref isStranger, false);
-        if (!isStranger) return false;
-        if (known is not null && known.Incarnation >= rumor.Incarnation) Spread(known, S.Self);
-        else OnDeadOrLeft(new Rumor(rumor.Id, PeerState.Dead, rumor.Incarnation, S.Self));
+        if (!isStranger)
+            return false;
+        if (known is not null && known.Incarnation >= rumor.Incarnation)
+            Spread(known, S.Self);
+        else
+            OnDeadOrLeft(new Rumor(rumor.Id, PeerState.Dead, rumor.Incarnation, S.Self));
         return true;
     }
 

@@ -7,16 +7,19 @@ internal sealed partial class SwimCore
 
     private void AdvanceProbe()
     {
-        if (S.Probe is { Answered: false } open && S.Now >= open.AskOthersAt) ProbeIndirectly(open);
+        if (S.Probe is { Answered: false } open && S.Now >= open.AskOthersAt)
+            ProbeIndirectly(open);
         if (S.Probe is { Answered: false } failed && S.Now >= failed.EndsAt)
         {
             S.Probe = null;
             Fail(failed);
         }
-        if (S.Now < S.ProbeAt) return;
+        if (S.Now < S.ProbeAt)
+            return;
         int slower = S.Health + 1;
         S.ProbeAt = S.Now + _options.ProbeMicros * slower;
-        if (NextTarget() is not { IsNone: false } target) return;
+        if (NextTarget() is not { IsNone: false } target)
+            return;
         S.Probe = new Probe(target, ++S.LastNumber)
         {
             AskOthersAt = S.Now + _options.ProbeTimeoutMicros * slower,
@@ -32,14 +35,16 @@ internal sealed partial class SwimCore
         {
             var doubt = S.Doubted[0];
             S.Doubted.RemoveAt(0);
-            if (S.Find(doubt.Id) is { IsParticipant: true } peer && peer.Incarnation <= doubt.Incarnation) return peer.Id;
+            if (S.Find(doubt.Id) is { IsParticipant: true } peer && peer.Incarnation <= doubt.Incarnation)
+                return peer.Id;
         }
         for (int pass = 0; pass < 2; pass++)
         {
             while (S.NextOfRound < S.Round.Count)
             {
                 var id = S.Round[S.NextOfRound++];
-                if (S.Find(id) is { IsParticipant: true }) return id;
+                if (S.Find(id) is { IsParticipant: true })
+                    return id;
             }
             S.NextOfRound = 0;
             ListOtherParticipants(S.Round);
@@ -53,7 +58,8 @@ internal sealed partial class SwimCore
     {
         int at = (int)S.Rng.Below(S.Round.Count + 1);
         S.Round.Insert(at, id);
-        if (at < S.NextOfRound) S.NextOfRound++;
+        if (at < S.NextOfRound)
+            S.NextOfRound++;
     }
 
     /// <summary>Probes through other peers, in case only the direct path has failed (rule 6).</summary>
@@ -73,7 +79,8 @@ internal sealed partial class SwimCore
     private void Fail(Probe probe)
     {
         AdjustHealth(probe.HadHelpers ? probe.Silent : 1);
-        if (S.Find(probe.Target) is not { IsLive: true } peer) return;
+        if (S.Find(probe.Target) is not { IsLive: true } peer)
+            return;
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.ProbeFailed, peer.Id, peer.Incarnation));
         OnSuspect(new Rumor(peer.Id, PeerState.Suspect, peer.Incarnation, S.Self));
         NotifySuspect(peer);
@@ -89,12 +96,14 @@ internal sealed partial class SwimCore
     {
         if (S.Probe is { Answered: false } probe && probe.Number == message.Number)
         {
-            if (message.Answers) AdjustHealth(-1);
+            if (message.Answers)
+                AdjustHealth(-1);
             S.Probe = message.Answers ? probe with { Answered = true } : probe with { Silent = Math.Max(0, probe.Silent - 1) };
             return;
         }
         int at = S.IndirectProbes.FindIndex(e => e.Number == message.Number);
-        if (at < 0) return; // too late
+        if (at < 0)
+            return; // too late
         var indirect = S.IndirectProbes[at];
         S.IndirectProbes.RemoveAt(at);
         Send(new Ack(S.Self, indirect.For, indirect.TheirNumber, true) { Rumors = Piggyback(indirect.For) });

@@ -12,13 +12,15 @@ internal sealed partial class SwimCore
     /// <summary>Starts disseminating a peer's current state, replacing any older rumor about it (rule 16).</summary>
     private void Spread(SwimPeer peer, PeerId by)
     {
-        if (peer.Hot) S.Hot.Remove(peer);
+        if (peer.Hot)
+            S.Hot.Remove(peer);
         peer.By = by;
         peer.Sends = 0;
         peer.Order = ++S.LastOrder;
         S.Hot.Add(peer);
         peer.Hot = true;
-        if (S.GossipAt == Instant.Never) S.GossipAt = Math.Max(S.Now, S.LastGossip + _options.GossipMicros);
+        if (S.GossipAt == Instant.Never)
+            S.GossipAt = Math.Max(S.Now, S.LastGossip + _options.GossipMicros);
     }
 
     private static Rumor RumorOf(SwimPeer peer) =>
@@ -33,22 +35,28 @@ internal sealed partial class SwimCore
         _piggyback.Clear();
         var accused = S.Find(to) is { State: not PeerState.Alive } peer ? peer : null;
         Mutants.Swap(Mutant.SwimAccusedUntold, ref accused, null);
-        if (accused is not null) _piggyback.Add(RumorOf(accused));
-        if (introduces) _piggyback.Add(RumorOf(S.Own));
-        if (accused is null && S.Hot.Count > 0) AddFreshest(introduces ? S.Own : null);
+        if (accused is not null)
+            _piggyback.Add(RumorOf(accused));
+        if (introduces)
+            _piggyback.Add(RumorOf(S.Own));
+        if (accused is null && S.Hot.Count > 0)
+            AddFreshest(introduces ? S.Own : null);
         return _piggyback.Count == 0 ? [] : [.. _piggyback];
     }
 
     private void AddFreshest(SwimPeer? introduced)
     {
-        int room = _options.RumorBytes, max = MaxSends;
+        int room = _options.RumorBytes,
+            max = MaxSends;
         Mutants.Swap(Mutant.SwimRumoursNeverEnd, ref max, int.MaxValue);
         foreach (var peer in S.Hot)
         {
-            if (peer == introduced) continue;
+            if (peer == introduced)
+                continue;
             var rumor = RumorOf(peer);
             room -= SwimCodec.SizeOf(rumor);
-            if (room < 0) break;
+            if (room < 0)
+                break;
             _piggyback.Add(rumor);
             _selected.Add(peer);
         }
@@ -56,7 +64,8 @@ internal sealed partial class SwimCore
         {
             S.Hot.Remove(peer);
             peer.Hot = ++peer.Sends < max;
-            if (peer.Hot) S.Hot.Add(peer);
+            if (peer.Hot)
+                S.Hot.Add(peer);
         }
         _selected.Clear();
     }
@@ -69,12 +78,14 @@ internal sealed partial class SwimCore
         int count = Sample(_sample, _options.GossipPeers);
         for (int i = 0; i < count && S.Hot.Count > 0; i++)
             Send(new GossipMessage(S.Self, _sample[i]) { Rumors = Piggyback(_sample[i]) });
-        if (S.Hot.Count > 0) S.GossipAt = S.Now + _options.GossipMicros;
+        if (S.Hot.Count > 0)
+            S.GossipAt = S.Now + _options.GossipMicros;
     }
 
     /// <summary>Notifies the accused peer directly (rule 8).</summary>
     private void NotifySuspect(SwimPeer peer)
     {
-        if (peer.Owner == peer.Id) Send(new GossipMessage(S.Self, peer.Id) { Rumors = Piggyback(peer.Id) });
+        if (peer.Owner == peer.Id)
+            Send(new GossipMessage(S.Self, peer.Id) { Rumors = Piggyback(peer.Id) });
     }
 }

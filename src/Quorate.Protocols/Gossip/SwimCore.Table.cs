@@ -8,48 +8,62 @@ internal sealed partial class SwimCore
 
     private void OnRumor(in Rumor rumor)
     {
-        if (rumor.Id == S.Self) OnRumorAboutSelf(rumor);
-        else if (AnswerForClient(rumor)) return; // handled on behalf of a local client
-        else if (rumor.State == PeerState.Alive) OnAlive(rumor);
-        else if (rumor.State == PeerState.Suspect) OnSuspect(rumor);
-        else OnDeadOrLeft(rumor);
+        if (rumor.Id == S.Self)
+            OnRumorAboutSelf(rumor);
+        else if (AnswerForClient(rumor))
+            return; // handled on behalf of a local client
+        else if (rumor.State == PeerState.Alive)
+            OnAlive(rumor);
+        else if (rumor.State == PeerState.Suspect)
+            OnSuspect(rumor);
+        else
+            OnDeadOrLeft(rumor);
     }
 
     /// <summary>Refutes a rumor that this peer is suspect or gone, or has an incarnation that it does not remember (rule 3).</summary>
     private void OnRumorAboutSelf(in Rumor rumor)
     {
         var own = S.Own.Incarnation;
-        if (rumor.Incarnation < own || (rumor.Incarnation == own && rumor.State == PeerState.Alive)) return;
+        if (rumor.Incarnation < own || (rumor.Incarnation == own && rumor.State == PeerState.Alive))
+            return;
         bool leaves = S.Leaving;
         Mutants.Swap(Mutant.SwimReturnsWhileLeaving, ref leaves, false);
-        if (leaves || !IsPlausible(rumor, own)) return;
+        if (leaves || !IsPlausible(rumor, own))
+            return;
         var next = rumor.Incarnation.Next;
         Mutants.Swap(Mutant.SwimRefutesAtSame, ref next, own);
         Mutants.Swap(Mutant.SwimRefutesByOne, ref next, own.Next);
 #if MUTANTS
-        if (!S.Own.IsLive) S.Participants++;
+        if (!S.Own.IsLive)
+            S.Participants++;
         S.SetState(S.Own, PeerState.Alive);
 #endif
         AnnounceSelf(next, S.Waiting ?? S.Own.Properties!);
-        if (rumor.State != PeerState.Alive) AdjustHealth(1);
+        if (rumor.State != PeerState.Alive)
+            AdjustHealth(1);
         _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Refuted, rumor.By, next));
     }
 
     private void OnAlive(in Rumor rumor)
     {
-        if (rumor.Properties is null) return;
+        if (rumor.Properties is null)
+            return;
         var peer = S.Find(rumor.Id);
-        if (!IsPlausible(rumor, peer?.Incarnation)) return;
-        if (rumor.By != rumor.Id && peer is not { IsLive: true } && IsFull) return;
+        if (!IsPlausible(rumor, peer?.Incarnation))
+            return;
+        if (rumor.By != rumor.Id && peer is not { IsLive: true } && IsFull)
+            return;
         if (peer is null)
         {
             peer = new SwimPeer(rumor.Id);
             S.Peers.Insert(~S.IndexOf(rumor.Id), peer);
         }
-        else if (IsStaleRumor(peer, rumor)) return;
+        else if (IsStaleRumor(peer, rumor))
+            return;
         bool restarted = peer.IsParticipant && rumor.Incarnation.Start > peer.Incarnation.Start;
         MarkAlive(peer, rumor);
-        if (restarted) LoseClientsOf(peer.Id);
+        if (restarted)
+            LoseClientsOf(peer.Id);
     }
 
     private void MarkAlive(SwimPeer peer, in Rumor rumor)
@@ -68,9 +82,11 @@ internal sealed partial class SwimCore
     private void UpdateProperties(SwimPeer peer, in Rumor rumor, bool tookPart)
     {
         (peer.PropertiesIncarnation, peer.Properties, peer.Owner) = (rumor.Incarnation, rumor.Properties, rumor.By);
-        if (peer.IsParticipant == tookPart) return;
+        if (peer.IsParticipant == tookPart)
+            return;
         S.Participants += tookPart ? -1 : 1;
-        if (!tookPart) EnterRound(peer.Id);
+        if (!tookPart)
+            EnterRound(peer.Id);
     }
 
     /// <summary>Returns whether an alive rumor is outdated. If an accusation overtook it, its properties are still applied.</summary>
@@ -89,8 +105,10 @@ internal sealed partial class SwimCore
     private void OnSuspect(in Rumor rumor)
     {
         // Ignore a suspicion about a peer that is unknown, dead or departed.
-        if (S.Find(rumor.Id) is not { IsLive: true } peer) return;
-        if (rumor.Incarnation < peer.Incarnation || !IsPlausible(rumor, peer.Incarnation)) return;
+        if (S.Find(rumor.Id) is not { IsLive: true } peer)
+            return;
+        if (rumor.Incarnation < peer.Incarnation || !IsPlausible(rumor, peer.Incarnation))
+            return;
         if (peer.State == PeerState.Suspect && rumor.Incarnation == peer.Incarnation)
         {
             Confirm(peer, rumor.By);
@@ -111,7 +129,8 @@ internal sealed partial class SwimCore
     {
         bool counts = peer.IsParticipant && !peer.Accusers.Contains(by);
         Mutants.Swap(Mutant.SwimOneAccuserIsEnough, ref counts, true);
-        if (!counts || peer.Accusers.Count > Confirmations) return;
+        if (!counts || peer.Accusers.Count > Confirmations)
+            return;
         peer.Accusers.Add(by);
         SetDeadline(peer, peer.SuspectedAt + SuspicionMicros(peer.Accusers.Count - 1));
         Spread(peer, by);
@@ -120,16 +139,20 @@ internal sealed partial class SwimCore
     private void OnDeadOrLeft(in Rumor rumor)
     {
         var peer = S.Find(rumor.Id);
-        if (!IsPlausible(rumor, peer?.Incarnation)) return;
+        if (!IsPlausible(rumor, peer?.Incarnation))
+            return;
         if (peer is null)
         {
             // Keep a tombstone even for an unknown peer, because a stale alive rumor may still be in flight (rule 10).
             peer = new SwimPeer(rumor.Id);
             S.Peers.Insert(~S.IndexOf(rumor.Id), peer);
         }
-        else if (rumor.Incarnation < peer.Incarnation) return;
-        else if (rumor.Incarnation == peer.Incarnation && rumor.State <= peer.State) return;
-        bool wasHere = peer.IsLive, tookPart = peer.IsParticipant;
+        else if (rumor.Incarnation < peer.Incarnation)
+            return;
+        else if (rumor.Incarnation == peer.Incarnation && rumor.State <= peer.State)
+            return;
+        bool wasHere = peer.IsLive,
+            tookPart = peer.IsParticipant;
         S.SetState(peer, rumor.State);
         peer.Incarnation = rumor.Incarnation;
         peer.Accusers.Clear();
@@ -137,10 +160,13 @@ internal sealed partial class SwimCore
         Mutants.Swap(Mutant.SwimForgetsTheDead, ref memory, 1);
         SetDeadline(peer, S.Now + memory);
         Spread(peer, rumor.By);
-        if (!wasHere) return;
-        if (tookPart) S.Participants--;
+        if (!wasHere)
+            return;
+        if (tookPart)
+            S.Participants--;
         RaiseEvent(peer);
-        if (tookPart) LoseClientsOf(peer.Id);
+        if (tookPart)
+            LoseClientsOf(peer.Id);
     }
 
     /// <summary>Rejects an implausibly high incarnation, which is corrupt or forged and might never be refuted (rule 13).</summary>
@@ -148,7 +174,8 @@ internal sealed partial class SwimCore
     {
         bool plausible = rumor.Incarnation.CanFollow(known ?? new Incarnation(rumor.Incarnation.Start, 0));
         Mutants.Swap(Mutant.SwimAnyIncarnation, ref plausible, true);
-        if (!plausible) _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Implausible, rumor.Id, rumor.Incarnation));
+        if (!plausible)
+            _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Implausible, rumor.Id, rumor.Incarnation));
         return plausible;
     }
 
@@ -172,7 +199,8 @@ internal sealed partial class SwimCore
     {
         long min = _options.ShortestSuspicionMicros(S.Participants);
         int wanted = Confirmations;
-        if (wanted == 0 || confirmed >= wanted) return min;
+        if (wanted == 0 || confirmed >= wanted)
+            return min;
         long max = min * _options.LongestSuspicionFactor;
         return max - (max - min) * Logarithm.Log10(confirmed + 1) / Logarithm.Log10(wanted + 1);
     }
@@ -185,12 +213,14 @@ internal sealed partial class SwimCore
 
     private void ExpirePeers()
     {
-        if (S.Now < S.PeerAt) return;
+        if (S.Now < S.PeerAt)
+            return;
         S.PeerAt = Instant.Never;
         for (int i = S.Peers.Count - 1; i >= 0; i--)
         {
             var peer = S.Peers[i];
-            if (peer.Deadline > S.Now) S.PeerAt = Math.Min(S.PeerAt, peer.Deadline);
+            if (peer.Deadline > S.Now)
+                S.PeerAt = Math.Min(S.PeerAt, peer.Deadline);
             else if (peer.State == PeerState.Suspect)
             {
                 OnDeadOrLeft(new Rumor(peer.Id, PeerState.Dead, peer.Incarnation, S.Self));
@@ -199,7 +229,8 @@ internal sealed partial class SwimCore
             else
             {
                 S.Peers.RemoveAt(i);
-                if (peer.Hot) S.Hot.Remove(peer);
+                if (peer.Hot)
+                    S.Hot.Remove(peer);
             }
         }
     }

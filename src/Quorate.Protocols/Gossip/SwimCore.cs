@@ -51,7 +51,8 @@ internal sealed partial class SwimCore
         S.ProbeAt = S.Now + S.Rng.Below(_options.ProbeMicros);
         S.SyncAt = S.Now + _options.JoinMicros;
         foreach (var seed in S.Seeds)
-            if (seed != S.Self) RequestSync(seed);
+            if (seed != S.Self)
+                RequestSync(seed);
     }
 
     public void Receive(Instant now, SwimMessage message, SwimOutbox outbox)
@@ -64,15 +65,28 @@ internal sealed partial class SwimCore
             _out.Diagnostics.Add(new SwimDiagnostic(SwimDiagnosticKind.Misdirected, message.To, default)); // rule 5
             return;
         }
-        foreach (var rumor in message.Rumors) OnRumor(rumor);
+        foreach (var rumor in message.Rumors)
+            OnRumor(rumor);
         switch (message)
         {
-            case Ping m: Send(new Ack(S.Self, m.From, m.Number, true) { Rumors = Piggyback(m.From) }); break;
-            case PingRequest m: OnPingRequest(m); break;
-            case Ack m: OnAck(m); break;
-            case SyncAsk m: OnSyncAsk(m); break;
-            case SyncDigest m: OnSyncDigest(m); break;
-            case SyncRows m: OnSyncRows(m); break;
+            case Ping m:
+                Send(new Ack(S.Self, m.From, m.Number, true) { Rumors = Piggyback(m.From) });
+                break;
+            case PingRequest m:
+                OnPingRequest(m);
+                break;
+            case Ack m:
+                OnAck(m);
+                break;
+            case SyncAsk m:
+                OnSyncAsk(m);
+                break;
+            case SyncDigest m:
+                OnSyncDigest(m);
+                break;
+            case SyncRows m:
+                OnSyncRows(m);
+                break;
         }
     }
 
@@ -80,7 +94,8 @@ internal sealed partial class SwimCore
     public void Unsent(Instant now, PeerId to, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (S.Probe is not { Answered: false } probe || probe.Target != to || probe.AskOthersAt == Instant.Never) return;
+        if (S.Probe is not { Answered: false } probe || probe.Target != to || probe.AskOthersAt == Instant.Never)
+            return;
 #if MUTANTS
         if (Mutants.On(Mutant.SwimUnsentForgiven))
         {
@@ -95,7 +110,8 @@ internal sealed partial class SwimCore
     public void OnLinkDown(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (S.Leaving || S.Find(id) is not { IsParticipant: true } peer) return;
+        if (S.Leaving || S.Find(id) is not { IsParticipant: true } peer)
+            return;
         S.Doubted.Insert(0, new PeerSummary(id, PeerState.Suspect, peer.Incarnation));
         S.ProbeAt = Math.Min(S.ProbeAt, S.Probe is { Answered: false } open ? Math.Max(S.Now, open.EndsAt) : S.Now);
     }
@@ -104,7 +120,8 @@ internal sealed partial class SwimCore
     public void OnLinkUp(Instant now, PeerId id, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (!S.Leaving) RequestSync(id);
+        if (!S.Leaving)
+            RequestSync(id);
     }
 
     /// <summary>Updates this peer's properties.</summary>
@@ -112,8 +129,10 @@ internal sealed partial class SwimCore
     {
         properties.Check();
         Enter(now, outbox);
-        if (S.Leaving) return;
-        if (S.Own.Properties! with { Load = properties.Load } != properties) AnnounceSelf(S.Own.Incarnation.Next, properties);
+        if (S.Leaving)
+            return;
+        if (S.Own.Properties! with { Load = properties.Load } != properties)
+            AnnounceSelf(S.Own.Incarnation.Next, properties);
         else
         {
             // The load changes constantly and every update reaches all peers, so updates are rate-limited (rule 14).
@@ -127,7 +146,8 @@ internal sealed partial class SwimCore
     public void Leave(Instant now, SwimOutbox outbox)
     {
         Enter(now, outbox);
-        if (S.Leaving) return;
+        if (S.Leaving)
+            return;
         S.Leaving = true;
         S.LeaveBy = S.Now + _options.LeaveMicros;
         S.SetState(S.Own, PeerState.Left);
@@ -143,10 +163,14 @@ internal sealed partial class SwimCore
         ExpireIndirectProbes();
         AdvanceProbe();
         ExpirePeers();
-        if (S.Now >= S.LoadAt) AnnounceSelf(S.Own.Incarnation.Next, S.Waiting!);
-        if (S.Now >= S.GossipAt) SpreadRumors();
-        if (S.Now >= S.SyncAt) Sync();
-        if (S.Now >= S.LeaveBy) StopAnnouncingLeave();
+        if (S.Now >= S.LoadAt)
+            AnnounceSelf(S.Own.Incarnation.Next, S.Waiting!);
+        if (S.Now >= S.GossipAt)
+            SpreadRumors();
+        if (S.Now >= S.SyncAt)
+            Sync();
+        if (S.Now >= S.LeaveBy)
+            StopAnnouncingLeave();
     }
 
     /// <summary>The monotonic time of the next deadline, in microseconds.</summary>
@@ -156,9 +180,12 @@ internal sealed partial class SwimCore
         {
             long earliest = Math.Min(Math.Min(S.ProbeAt, S.PeerAt), Math.Min(S.GossipAt, S.SyncAt));
             earliest = Math.Min(earliest, Math.Min(S.LoadAt, S.LeaveBy));
-            if (S.Probe is { Answered: false } probe) earliest = Math.Min(earliest, Math.Min(probe.AskOthersAt, probe.EndsAt));
-            if (S.IndirectProbes.Count > 0) earliest = Math.Min(earliest, S.IndirectProbes[0].NackAt);
-            if (earliest == Instant.Never) return Instant.Never;
+            if (S.Probe is { Answered: false } probe)
+                earliest = Math.Min(earliest, Math.Min(probe.AskOthersAt, probe.EndsAt));
+            if (S.IndirectProbes.Count > 0)
+                earliest = Math.Min(earliest, S.IndirectProbes[0].NackAt);
+            if (earliest == Instant.Never)
+                return Instant.Never;
 
             // A gap between inputs counts only up to a limit, so a later deadline needs an intermediate wake-up.
             return S.LastMicros + Math.Clamp(earliest - S.Now, 0, _options.MaxCountedGapMicros * 3 / 4);
@@ -170,7 +197,8 @@ internal sealed partial class SwimCore
     private void Enter(Instant now, SwimOutbox outbox)
     {
         _out = outbox;
-        long micros = Math.Max(now.Micros, S.LastMicros), max = _options.MaxCountedGapMicros;
+        long micros = Math.Max(now.Micros, S.LastMicros),
+            max = _options.MaxCountedGapMicros;
         Mutants.Swap(Mutant.SwimSleepCounts, ref max, long.MaxValue);
         S.Now += Math.Min(micros - S.LastMicros, max); // rule 15
         S.LastMicros = micros;
@@ -201,7 +229,8 @@ internal sealed partial class SwimCore
     {
         into.Clear();
         foreach (var peer in S.Peers)
-            if (peer.IsParticipant && peer.Id != S.Self) into.Add(peer.Id);
+            if (peer.IsParticipant && peer.Id != S.Self)
+                into.Add(peer.Id);
     }
 
     /// <summary>Moves up to <paramref name="count"/> random peers to the front of the list and returns their number.</summary>

@@ -125,9 +125,11 @@ internal sealed class SwimState
 
     public void SetState(SwimPeer peer, PeerState state)
     {
-        if (peer.IsLive) Live--;
+        if (peer.IsLive)
+            Live--;
         peer.State = state;
-        if (peer.IsLive) Live++;
+        if (peer.IsLive)
+            Live++;
     }
 
     public SwimPeer? Find(PeerId id)
@@ -139,14 +141,18 @@ internal sealed class SwimState
     /// <summary>Returns a peer's index, or the bitwise complement of its insertion point.</summary>
     public int IndexOf(PeerId id)
     {
-        int low = 0, high = Peers.Count - 1;
+        int low = 0,
+            high = Peers.Count - 1;
         while (low <= high)
         {
             int middle = (low + high) >>> 1;
             int order = Peers[middle].Id.CompareTo(id);
-            if (order == 0) return middle;
-            if (order < 0) low = middle + 1;
-            else high = middle - 1;
+            if (order == 0)
+                return middle;
+            if (order < 0)
+                low = middle + 1;
+            else
+                high = middle - 1;
         }
         return ~low;
     }

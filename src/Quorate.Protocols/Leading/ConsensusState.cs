@@ -48,7 +48,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
         {
             long whole = Log.Last;
             foreach (var d in Damaged)
-                if (d.Index <= whole) whole = d.Index - 1;
+                if (d.Index <= whole)
+                    whole = d.Index - 1;
             return whole;
         }
     }
@@ -56,7 +57,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     public bool IsDamaged(long index)
     {
         foreach (var d in Damaged)
-            if (d.Index == index) return true;
+            if (d.Index == index)
+                return true;
         return false;
     }
 
@@ -64,7 +66,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     public ConfigurationAt ConfigurationAsOf(long index)
     {
         for (int i = Configurations.Count - 1; i > 0; i--)
-            if (Configurations[i].Index <= index) return Configurations[i];
+            if (Configurations[i].Index <= index)
+                return Configurations[i];
         return Configurations[0];
     }
 
@@ -93,14 +96,16 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     public bool RollBackConfigurations(long first)
     {
         int count = Configurations.Count;
-        while (Configurations.Count > 1 && Configurations[^1].Index >= first) Configurations.RemoveAt(Configurations.Count - 1);
+        while (Configurations.Count > 1 && Configurations[^1].Index >= first)
+            Configurations.RemoveAt(Configurations.Count - 1);
         return Configurations.Count < count;
     }
 
     /// <summary>Removes the configurations that were replaced at or before the start of the log.</summary>
     public void ForgetConfigurations()
     {
-        while (Configurations.Count > 1 && Configurations[1].Index <= Log.BeginIndex) Configurations.RemoveAt(0);
+        while (Configurations.Count > 1 && Configurations[1].Index <= Log.BeginIndex)
+            Configurations.RemoveAt(0);
     }
 
     /// <summary>Starts the log at a received snapshot, which brings its configuration and restores a lost base.</summary>
@@ -132,7 +137,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     /// </summary>
     public ulong TermAboveLosses(ulong term)
     {
-        foreach (var d in Damaged) term = Math.Max(term, d.Term);
+        foreach (var d in Damaged)
+            term = Math.Max(term, d.Term);
         return term + 1;
     }
 
@@ -159,13 +165,17 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     /// <summary>Returns why an operator may not accept the loss of these entries, or null.</summary>
     public string? ValidateAcceptedLoss(IReadOnlyList<long> indexes, bool hasLeader)
     {
-        if (Damaged.Count == 0) return "nothing is damaged at this member";
-        if (indexes.Count == 0) return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
-        if (hasLeader) return $"member {Leader.Value} is the leader and will repair the damage, so there is no loss to accept";
+        if (Damaged.Count == 0)
+            return "nothing is damaged at this member";
+        if (indexes.Count == 0)
+            return "no index was specified; the damaged indexes are " + FormatDamagedIndexes();
+        if (hasLeader)
+            return $"member {Leader.Value} is the leader and will repair the damage, so there is no loss to accept";
         long lowest = indexes.Min();
         foreach (long index in indexes)
         {
-            if (!IsDamaged(index)) return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
+            if (!IsDamaged(index))
+                return $"index {index} is not damaged; the damaged indexes are {FormatDamagedIndexes()}";
             if (BaseLost && index == Log.BeginIndex)
                 return $"index {index} is the snapshot that the log begins on: only a leader's snapshot can restore it";
         }
@@ -178,7 +188,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     /// <summary>Answers the operator's request to accept a loss, if there is one and its truncation is durable.</summary>
     public void AnswerAcceptedLoss(Outbox outbox)
     {
-        if (AcceptedLoss == 0 || AcceptedTicket > Durable) return;
+        if (AcceptedLoss == 0 || AcceptedTicket > Durable)
+            return;
         outbox.Answer(AcceptedLoss, AnswerKind.Done);
         AcceptedLoss = 0;
     }
@@ -191,11 +202,15 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
         for (int i = 0; i < Damaged.Count; ranges++)
         {
             int last = i;
-            while (last + 1 < Damaged.Count && Damaged[last + 1].Index == Damaged[last].Index + 1) last++;
-            if (ranges > 0) text.Append(", ");
-            if (ranges == 8) return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestDamagedIndex}").ToString();
+            while (last + 1 < Damaged.Count && Damaged[last + 1].Index == Damaged[last].Index + 1)
+                last++;
+            if (ranges > 0)
+                text.Append(", ");
+            if (ranges == 8)
+                return text.Append(CultureInfo.InvariantCulture, $"... up to {HighestDamagedIndex}").ToString();
             text.Append(Damaged[i].Index);
-            if (last > i) text.Append('-').Append(Damaged[last].Index);
+            if (last > i)
+                text.Append('-').Append(Damaged[last].Index);
             i = last + 1;
         }
         return text.ToString();
@@ -226,7 +241,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     protected bool IsOutgoingVoter(ClusterConfiguration configuration)
     {
         foreach (var m in configuration.Outgoing)
-            if (m.Id == Self && m.Directory == Directory && m.Voter) return true;
+            if (m.Id == Self && m.Directory == Directory && m.Voter)
+                return true;
         return false;
     }
 
@@ -234,7 +250,8 @@ internal abstract class ConsensusState(ReadRounds reads) : ReplicaState(reads)
     protected bool IsAlone(ConfiguredMember[] members)
     {
         foreach (var m in members)
-            if (m.Voter && m.Id != Self) return false;
+            if (m.Voter && m.Id != Self)
+                return false;
         return true;
     }
 

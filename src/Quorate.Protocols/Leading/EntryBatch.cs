@@ -10,7 +10,8 @@ internal sealed class EntryBatch
 
     public void Add(in Entry entry)
     {
-        if (_count == _entries.Length) Array.Resize(ref _entries, Math.Max(64, _count * 2));
+        if (_count == _entries.Length)
+            Array.Resize(ref _entries, Math.Max(64, _count * 2));
         _entries[_count++] = entry;
     }
 

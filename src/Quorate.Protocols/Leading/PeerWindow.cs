@@ -18,6 +18,7 @@ internal readonly record struct WindowLimits(int MaxMessages, long MaxBytes, int
 internal abstract class PeerWindow(ReplicaId id, ulong directory)
 {
     public ReplicaId Id { get; } = id;
+
     /// <summary>The peer's data directory according to the configuration. Messages from any other directory are ignored.</summary>
     public ulong Directory { get; } = directory;
 
@@ -61,7 +62,8 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
     public bool TryReserve(LogMap log, long end, in WindowLimits limits, out long first, out long last)
     {
         first = last = Next;
-        if (Next > end || Flights.Count >= limits.MaxMessages || FlightBytes >= limits.MaxBytes) return false;
+        if (Next > end || Flights.Count >= limits.MaxMessages || FlightBytes >= limits.MaxBytes)
+            return false;
         last = limits.LastOfMessage(log, first, end);
         long bytes = log.BytesOf(first, last);
         Flights.Add(new Flight(last, bytes));
@@ -76,8 +78,10 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
         Match = Math.Max(Match, match);
         Next = Math.Max(Next, Match + 1);
         int covered = 0;
-        while (covered < Flights.Count && Flights[covered].Last <= Match) FlightBytes -= Flights[covered++].Bytes;
-        if (covered > 0) Flights.RemoveRange(0, covered);
+        while (covered < Flights.Count && Flights[covered].Last <= Match)
+            FlightBytes -= Flights[covered++].Bytes;
+        if (covered > 0)
+            Flights.RemoveRange(0, covered);
     }
 
     /// <summary>Empties the window. Both counters must be reset together (raft.md §6.2).</summary>
@@ -90,7 +94,8 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
     /// <summary>Records a sign of life from the peer, unless the host flagged the message as old.</summary>
     public void RecordContact(in Sender from, long now, long sentMicros)
     {
-        if (from.Old) return;
+        if (from.Old)
+            return;
         Contact = now;
         NewestSent = Math.Max(NewestSent, sentMicros);
     }
@@ -106,19 +111,26 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
     public void CheckFlights(int maxMessages, string invariant)
     {
         long bytes = 0;
-        foreach (var f in Flights) bytes += f.Bytes;
-        Invariant.That(bytes == FlightBytes && Flights.Count <= maxMessages, invariant,
-            $"{Id}: {FlightBytes} bytes counted, {bytes} in flight in {Flights.Count} messages");
+        foreach (var f in Flights)
+            bytes += f.Bytes;
+        Invariant.That(
+            bytes == FlightBytes && Flights.Count <= maxMessages,
+            invariant,
+            $"{Id}: {FlightBytes} bytes counted, {bytes} in flight in {Flights.Count} messages"
+        );
     }
 
-    public static T? Find<T>(T[] peers, ReplicaId id) where T : PeerWindow
+    public static T? Find<T>(T[] peers, ReplicaId id)
+        where T : PeerWindow
     {
         foreach (var p in peers)
-            if (p.Id == id) return p;
+            if (p.Id == id)
+                return p;
         return null;
     }
 
-    public static T[] CopyAll<T>(T[] peers) where T : PeerWindow => peers.Length == 0 ? peers : [.. peers.Select(p => (T)p.Copy())];
+    public static T[] CopyAll<T>(T[] peers)
+        where T : PeerWindow => peers.Length == 0 ? peers : [.. peers.Select(p => (T)p.Copy())];
 
     private PeerWindow Copy()
     {

@@ -68,16 +68,18 @@ internal abstract class ProbingWindow(ReplicaId id, ulong directory) : PeerWindo
             Paused = false;
             ClearFlights();
         }
-        else if (State == ProgressState.Snapshot && Match >= Math.Min(SnapshotIndex, log.BeginIndex)) BecomeProbe(Match + 1);
+        else if (State == ProgressState.Snapshot && Match >= Math.Min(SnapshotIndex, log.BeginIndex))
+            BecomeProbe(Match + 1);
     }
 
     /// <summary>Returns whether a rejection refers to an outdated message and must be ignored (raft.md §5.4.4, bug 5).</summary>
-    public bool IsStaleRejection(long rejectedPrev, LogMap log) => State switch
-    {
-        ProgressState.Snapshot => true,
-        ProgressState.Replicate => rejectedPrev <= Match,
-        _ => rejectedPrev != HeartbeatPrev(log), // a peer below the start of the log may only ever reject heartbeats
-    };
+    public bool IsStaleRejection(long rejectedPrev, LogMap log) =>
+        State switch
+        {
+            ProgressState.Snapshot => true,
+            ProgressState.Replicate => rejectedPrev <= Match,
+            _ => rejectedPrev != HeartbeatPrev(log), // a peer below the start of the log may only ever reject heartbeats
+        };
 
     /// <summary>
     /// Probes again after the leader's last entry whose index and term do not exceed the peer's hint (raft.md §5.4.3). Returns false if

@@ -15,7 +15,12 @@ internal readonly record struct PendingRead(long Proposal, ReplicaId From, ulong
 internal readonly record struct ForwardedRead(long Proposal, long Token);
 
 /// <summary>Whether a follower refused a read, added it to a request of the same step, or sent a new request for it.</summary>
-internal enum ForwardResult : byte { Refused, Joined, Sent }
+internal enum ForwardResult : byte
+{
+    Refused,
+    Joined,
+    Sent,
+}
 
 /// <summary>
 /// Provides linearizable read indexes and the permission to serve clients, both from numbered heartbeat rounds (Raft thesis §6.4;
@@ -68,7 +73,8 @@ internal abstract class ReadRounds
     {
         int slot = (int)(++Round % History);
         _starts[slot] = now;
-        foreach (var p in peers) p.SentAtRound[slot] = p.NewestSent;
+        foreach (var p in peers)
+            p.SentAtRound[slot] = p.NewestSent;
     }
 
     /// <summary>Gets the time at which a round started. Returns false if the round is too old to be remembered.</summary>
@@ -85,11 +91,14 @@ internal abstract class ReadRounds
     /// </summary>
     public bool Confirm(long round, PeerWindow[] peers, long serveMicros, ref long mayServeUntil)
     {
-        if (round <= Confirmed) return false;
+        if (round <= Confirmed)
+            return false;
         Confirmed = round;
-        if (!TryGetStart(round, out long start)) return true;
+        if (!TryGetStart(round, out long start))
+            return true;
         mayServeUntil = Math.Max(mayServeUntil, start + serveMicros);
-        foreach (var p in peers) p.Proven = Math.Max(p.Proven, p.SentAtRound[(int)(round % History)]);
+        foreach (var p in peers)
+            p.Proven = Math.Max(p.Proven, p.SentAtRound[(int)(round % History)]);
         return true;
     }
 
@@ -111,7 +120,8 @@ internal abstract class ReadRounds
         bool any = false;
         for (int i = 0; i < Pending.Count; i++)
         {
-            if (Pending[i].Index >= 0) continue;
+            if (Pending[i].Index >= 0)
+                continue;
             Pending[i] = Pending[i] with { Index = commit, Round = Round + 1 };
             any = true;
         }
@@ -131,7 +141,8 @@ internal abstract class ReadRounds
                 needsRound |= read.Index >= 0 && read.Round > Round;
                 Pending[kept++] = read;
             }
-            else Answer(read, read.Index, outbox);
+            else
+                Answer(read, read.Index, outbox);
         }
         Pending.RemoveRange(kept, Pending.Count - kept);
         return needsRound;
@@ -139,27 +150,33 @@ internal abstract class ReadRounds
 
     public void Answer(in PendingRead read, long index, Outbox outbox)
     {
-        if (read.From.IsNone) outbox.Answer(read.Proposal, AnswerKind.ReadAt, index);
-        else outbox.Send(read.From, NewReply(read.Run, read.Token, index, true));
+        if (read.From.IsNone)
+            outbox.Answer(read.Proposal, AnswerKind.ReadAt, index);
+        else
+            outbox.Send(read.From, NewReply(read.Run, read.Token, index, true));
     }
 
     public void Refuse(in PendingRead read, Outbox outbox)
     {
-        if (read.From.IsNone) outbox.Answer(read.Proposal, AnswerKind.Busy);
-        else outbox.Send(read.From, NewReply(read.Run, read.Token, 0, false));
+        if (read.From.IsNone)
+            outbox.Answer(read.Proposal, AnswerKind.Busy);
+        else
+            outbox.Send(read.From, NewReply(read.Run, read.Token, 0, false));
     }
 
     /// <summary>Refuses the read and returns true if <paramref name="max"/> reads are already queued.</summary>
     public bool RefuseIfFull(in PendingRead read, int max, Outbox outbox)
     {
-        if (Pending.Count < max) return false;
+        if (Pending.Count < max)
+            return false;
         Refuse(read, outbox);
         return true;
     }
 
     public void RefusePending(Outbox outbox)
     {
-        foreach (var read in Pending) Refuse(read, outbox);
+        foreach (var read in Pending)
+            Refuse(read, outbox);
         Pending.Clear();
     }
 
@@ -172,7 +189,8 @@ internal abstract class ReadRounds
     {
         // A lost request is never answered, and the host retries it as a new proposal. Such reads must not fill the list forever.
         bool full = Forwarded.Count >= max;
-        if (full) RefuseForwarded(outbox);
+        if (full)
+            RefuseForwarded(outbox);
         if (full || leader.IsNone)
         {
             outbox.Answer(proposal, AnswerKind.Busy);
@@ -197,15 +215,18 @@ internal abstract class ReadRounds
         for (int i = 0; i < Forwarded.Count; i++)
         {
             var read = Forwarded[i];
-            if (read.Token != token) Forwarded[kept++] = read;
-            else outbox.Answer(read.Proposal, granted ? AnswerKind.ReadAt : AnswerKind.Busy, index);
+            if (read.Token != token)
+                Forwarded[kept++] = read;
+            else
+                outbox.Answer(read.Proposal, granted ? AnswerKind.ReadAt : AnswerKind.Busy, index);
         }
         Forwarded.RemoveRange(kept, Forwarded.Count - kept);
     }
 
     public void RefuseForwarded(Outbox outbox)
     {
-        foreach (var read in Forwarded) outbox.Answer(read.Proposal, AnswerKind.Busy);
+        foreach (var read in Forwarded)
+            outbox.Answer(read.Proposal, AnswerKind.Busy);
         Forwarded.Clear();
     }
 

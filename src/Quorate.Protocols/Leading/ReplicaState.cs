@@ -74,7 +74,8 @@ internal abstract class ReplicaState(ReadRounds reads)
     /// <summary>Restarts a recovered log at the snapshot if it ends before it or conflicts with it (raft.md, bug 14).</summary>
     public bool TryRestartLogAtSnapshot(Outbox outbox)
     {
-        if (Snapshot.Index <= 0 || Log.Matches(Snapshot.Index, Snapshot.Term) || Snapshot.Index < Log.BeginIndex) return false;
+        if (Snapshot.Index <= 0 || Log.Matches(Snapshot.Index, Snapshot.Term) || Snapshot.Index < Log.BeginIndex)
+            return false;
         Log.Reset(Snapshot.Index, Snapshot.Term);
         outbox.PersistLogBegin(Snapshot.Index, Snapshot.Term, Snapshot);
         return true;
@@ -97,10 +98,13 @@ internal abstract class ReplicaState(ReadRounds reads)
         long bound = Log.TrailingBegin(stored.Index, 4 * trailingBytes);
         foreach (var p in responsive)
         {
-            if (p.IsReceivingSnapshot) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
-            else if (keepsAfterPrevious && p.SnapshotIndex == previous && p.Match >= bound) begin = Math.Min(begin, p.Match);
+            if (p.IsReceivingSnapshot)
+                begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            else if (keepsAfterPrevious && p.SnapshotIndex == previous && p.Match >= bound)
+                begin = Math.Min(begin, p.Match);
         }
-        if (begin > Log.BeginIndex) Log.BeginAt(begin);
+        if (begin > Log.BeginIndex)
+            Log.BeginAt(begin);
         outbox.PersistLogBegin(Log.BeginIndex, Log.BeginTerm, stored);
         outbox.Log("log begins behind, snapshot", Log.BeginIndex, stored.Index);
     }
@@ -111,8 +115,10 @@ internal abstract class ReplicaState(ReadRounds reads)
     /// </summary>
     public void SwitchTo(in SnapshotIdentity snapshot, bool keepTail, Ticket ticket)
     {
-        if (keepTail) Log.BeginAt(snapshot.Index);
-        else Log.Reset(snapshot.Index, snapshot.Term);
+        if (keepTail)
+            Log.BeginAt(snapshot.Index);
+        else
+            Log.Reset(snapshot.Index, snapshot.Term);
         Spans.Clear();
         Spans.Add(new WriteSpan(1, Log.Last, ticket)); // nothing is durable until the switch is: a crash restores the old log
         Snapshot = snapshot;
@@ -132,7 +138,8 @@ internal abstract class ReplicaState(ReadRounds reads)
         {
             int earlier = 0;
             foreach (long other in deadlines)
-                if (other < mine) earlier++;
+                if (other < mine)
+                    earlier++;
             print.Add(mine == Instant.Never ? -1L : earlier);
         }
     }

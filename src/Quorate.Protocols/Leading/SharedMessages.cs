@@ -43,16 +43,20 @@ internal abstract class AppendMessage : ProtocolMessage
     public required long PrevIndex { get; init; }
     public required ulong PrevTerm { get; init; }
     public required long Last { get; init; }
+
     /// <summary>The leader's commit index. The receiver adopts it only as far as this message verifies (raft.md §5.2.8).</summary>
     public required long Commit { get; init; }
+
     /// <summary>The leader's latest round, an increasing number that the reply echoes (raft.md §8.2).</summary>
     public required long Round { get; init; }
+
     /// <summary>
     /// The receiver's latest timestamp (on its own clock, in run <see cref="ProvenRun"/>) after which the sender is proven to have been the
     /// leader, or 0 (sessions.md §6.2).
     /// </summary>
     public long ProvenMicros { get; init; }
     public ulong ProvenRun { get; init; }
+
     /// <summary>The received entries. To avoid allocation, they are in the codec's buffer, valid until it decodes again.</summary>
     public ReadOnlyMemory<TermedEntry> Entries { get; init; }
 

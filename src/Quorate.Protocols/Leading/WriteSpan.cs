@@ -12,15 +12,18 @@ internal static class WriteSpans
     public static Ticket Covering(this List<WriteSpan> spans, long index)
     {
         for (int i = spans.Count - 1; i >= 0; i--)
-            if (spans[i].First <= index) return spans[i].Ticket;
+            if (spans[i].First <= index)
+                return spans[i].Ticket;
         return Ticket.None;
     }
 
     public static void RemoveDurable(this List<WriteSpan> spans, Ticket upTo)
     {
         int done = 0;
-        while (done < spans.Count && spans[done].Ticket <= upTo) done++;
-        if (done > 0) spans.RemoveRange(0, done);
+        while (done < spans.Count && spans[done].Ticket <= upTo)
+            done++;
+        if (done > 0)
+            spans.RemoveRange(0, done);
     }
 
     /// <summary>Removes the indexes from <paramref name="first"/> on. The list must also be in index order.</summary>
@@ -28,15 +31,18 @@ internal static class WriteSpans
     {
         for (int i = spans.Count - 1; i >= 0 && spans[i].Last >= first; i--)
         {
-            if (spans[i].First >= first) spans.RemoveAt(i);
-            else spans[i] = spans[i] with { Last = first - 1 };
+            if (spans[i].First >= first)
+                spans.RemoveAt(i);
+            else
+                spans[i] = spans[i] with { Last = first - 1 };
         }
     }
 
     /// <summary>Checks that the writes are in index and ticket order, and that the last one ends where the log does.</summary>
     public static void Check(this List<WriteSpan> spans, long logLast, string invariant)
     {
-        if (spans.Count == 0) return;
+        if (spans.Count == 0)
+            return;
         Ticket ticket = default;
         long last = -1;
         foreach (ref readonly var w in CollectionsMarshal.AsSpan(spans))

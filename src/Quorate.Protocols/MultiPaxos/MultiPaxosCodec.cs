@@ -12,26 +12,51 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
 {
     public const byte Format = 1;
     private const byte NewStamp = 0x80;
-    private const int MinEntryBytes = 9, RunBytes = 25;
+    private const int MinEntryBytes = 9,
+        RunBytes = 25;
     private StampedEntry[] _entries = [];
     private int _used;
 
-    private enum Kind : byte { PrePrepare = 1, PrePrepareReply, Prepare, Promised, Rejected, Fetch, Values, Accept, Accepted, Install, Installed, HandOver, ReadIndex, ReadIndexReply }
+    private enum Kind : byte
+    {
+        PrePrepare = 1,
+        PrePrepareReply,
+        Prepare,
+        Promised,
+        Rejected,
+        Fetch,
+        Values,
+        Accept,
+        Accepted,
+        Install,
+        Installed,
+        HandOver,
+        ReadIndex,
+        ReadIndexReply,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
         into.Byte(Format);
         switch (message)
         {
-            case Accept m: return WriteAccept(into, m, entries);
-            case Accepted m: WriteAccepted(into, m); break;
-            case Values m: return WriteValues(into, m, entries);
-            case Promised m: WritePromised(into, m); break;
+            case Accept m:
+                return WriteAccept(into, m, entries);
+            case Accepted m:
+                WriteAccepted(into, m);
+                break;
+            case Values m:
+                return WriteValues(into, m, entries);
+            case Promised m:
+                WritePromised(into, m);
+                break;
             case Install m:
                 Begin(into, Kind.Install, m.Ballot);
                 into.WriteSnapshot(m.Body.Snapshot, m.Configuration);
                 break;
-            case PrePrepare m: Begin(into, Kind.PrePrepare, m.Ballot); break;
+            case PrePrepare m:
+                Begin(into, Kind.PrePrepare, m.Ballot);
+                break;
             case PrePrepareReply m:
                 Begin(into, Kind.PrePrepareReply, m.Ballot);
                 into.Bool(m.Granted);
@@ -62,10 +87,17 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
                 into.Int64(m.SentMicros);
                 into.Bool(m.TooOld);
                 break;
-            case HandOver m: Begin(into, Kind.HandOver, m.Ballot); break;
-            case ReadIndex m: m.Write(into, (byte)Kind.ReadIndex); break;
-            case ReadIndexReply m: m.Write(into, (byte)Kind.ReadIndexReply); break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a Multi-Paxos message", nameof(message));
+            case HandOver m:
+                Begin(into, Kind.HandOver, m.Ballot);
+                break;
+            case ReadIndex m:
+                m.Write(into, (byte)Kind.ReadIndex);
+                break;
+            case ReadIndexReply m:
+                m.Write(into, (byte)Kind.ReadIndexReply);
+                break;
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a Multi-Paxos message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -73,7 +105,8 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.Accept => ReadAccept(ref r, chunks),
@@ -106,14 +139,16 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private static Ballot ReadBallot(ref ByteReader r)
     {
         var ballot = Ballot.Of(r.UInt64());
-        if (ballot.Round >= Ballot.MaxRound || ballot.Round == 0 != ballot.Owner.IsNone) r.Fail();
+        if (ballot.Round >= Ballot.MaxRound || ballot.Round == 0 != ballot.Owner.IsNone)
+            r.Fail();
         return ballot;
     }
 
     private static long ReadIndex(ref ByteReader r)
     {
         long index = r.Int64();
-        if (index < 0) r.Fail();
+        if (index < 0)
+            r.Fail();
         return index;
     }
 
@@ -141,13 +176,16 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private static AcceptedRun[] ReadRuns(ref ByteReader r)
     {
         int count = r.Count(RunBytes);
-        if (count > Limits.MaxPromiseRuns) r.Fail();
-        if (r.Failed || count == 0) return [];
+        if (count > Limits.MaxPromiseRuns)
+            r.Fail();
+        if (r.Failed || count == 0)
+            return [];
         var runs = new AcceptedRun[count];
         for (int i = 0; i < count; i++)
         {
             runs[i] = new AcceptedRun(r.Int64(), r.Int64(), r.UInt64(), r.Bool());
-            if (runs[i].First <= 0 || runs[i].Last < runs[i].First || (i > 0 && runs[i].First != runs[i - 1].Last + 1)) r.Fail();
+            if (runs[i].First <= 0 || runs[i].Last < runs[i].First || (i > 0 && runs[i].First != runs[i - 1].Last + 1))
+                r.Fail();
         }
         return runs;
     }
@@ -167,7 +205,16 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
 
     private static Promised? ReadPromised(ref ByteReader r)
     {
-        var m = new Promised { Ballot = ReadBallot(ref r), Chosen = ReadKnown(ref r), Feeds = r.Bool(), Last = ReadIndex(ref r), Run = r.UInt64(), SentMicros = r.Int64(), Runs = ReadRuns(ref r) };
+        var m = new Promised
+        {
+            Ballot = ReadBallot(ref r),
+            Chosen = ReadKnown(ref r),
+            Feeds = r.Bool(),
+            Last = ReadIndex(ref r),
+            Run = r.UInt64(),
+            SentMicros = r.Int64(),
+            Runs = ReadRuns(ref r),
+        };
         bool sound = m.Chosen.Index <= m.Last && (m.Runs.Length == 0 || m.Runs[^1].Last <= m.Last);
         return sound ? m : null;
     }
@@ -180,10 +227,13 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         ulong stamp = 0;
         for (long i = first; i <= last; i++)
         {
-            if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > max) return EntryRead.Gone; // the slot has since been overwritten in a higher ballot
+            if (entries.Read(i, out var e) is var read and not EntryRead.Here)
+                return read;
+            if (e.Term > max)
+                return EntryRead.Gone; // the slot has since been overwritten in a higher ballot
             w.Byte((byte)((byte)e.Kind | (e.Term == stamp ? 0 : NewStamp)));
-            if (e.Term != stamp) w.UInt64(stamp = e.Term);
+            if (e.Term != stamp)
+                w.UInt64(stamp = e.Term);
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }
@@ -193,8 +243,10 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     /// <summary>Returns the buffer for decoded entries, clearing leftover ones so that their chunks can be freed.</summary>
     private StampedEntry[] EnsureCapacity(int count)
     {
-        if (_entries.Length < count) _entries = new StampedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count) Array.Clear(_entries, count, _used - count);
+        if (_entries.Length < count)
+            _entries = new StampedEntry[Math.Max(count, _entries.Length * 2)];
+        else if (_used > count)
+            Array.Clear(_entries, count, _used - count);
         _used = count;
         return _entries;
     }
@@ -202,17 +254,24 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private ReadOnlyMemory<StampedEntry> ReadEntries(ref ByteReader r, PayloadChunks chunks, ulong max)
     {
         int count = r.Count(MinEntryBytes);
-        if (r.Failed) return default;
+        if (r.Failed)
+            return default;
         var entries = EnsureCapacity(count);
         ulong stamp = 0;
         for (int i = 0; i < count; i++)
         {
             byte kind = r.Byte();
-            if ((kind & NewStamp) != 0) stamp = r.UInt64();
+            if ((kind & NewStamp) != 0)
+                stamp = r.UInt64();
             uint checksum = r.UInt32();
             var payload = r.Sized();
             var entryKind = (EntryKind)(kind & ~NewStamp);
-            bool sound = r.Ok && stamp > 0 && stamp <= max && payload.Length <= maxEntryBytes && entryKind is >= EntryKind.Command and <= EntryKind.Noop
+            bool sound =
+                r.Ok
+                && stamp > 0
+                && stamp <= max
+                && payload.Length <= maxEntryBytes
+                && entryKind is >= EntryKind.Command and <= EntryKind.Noop
                 && Crc32C.Of(payload) == checksum; // an end-to-end checksum, so corrupt data is never passed on
             if (!sound)
             {
@@ -236,12 +295,24 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private Values ReadValues(ref ByteReader r, PayloadChunks chunks)
     {
         var promised = ReadBallot(ref r);
-        long token = r.Int64(), first = ReadIndex(ref r), chosen = ReadIndex(ref r);
+        long token = r.Int64(),
+            first = ReadIndex(ref r),
+            chosen = ReadIndex(ref r);
         var entries = ReadEntries(ref r, chunks, promised.Term);
-        return new Values { Promised = promised, Token = token, First = first, Last = first + entries.Length - 1, Chosen = chosen, Entries = entries };
+        return new Values
+        {
+            Promised = promised,
+            Token = token,
+            First = first,
+            Last = first + entries.Length - 1,
+            Chosen = chosen,
+            Entries = entries,
+        };
     }
 
-    private const byte HasKnown = 1, HasRestamped = 2, IsConnected = 4;
+    private const byte HasKnown = 1,
+        HasRestamped = 2,
+        IsConnected = 4;
 
     private static EntryRead WriteAccept(ByteWriter w, Accept m, IEntrySource entries)
     {
@@ -252,8 +323,10 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         w.Int64(m.Round);
         w.Int64(m.ProvenMicros);
         w.UInt64(m.ProvenLife);
-        if (m.Known.Index > 0) Write(w, m.Known);
-        if (m.Restamped.Length > 0) Write(w, m.Restamped);
+        if (m.Known.Index > 0)
+            Write(w, m.Known);
+        if (m.Restamped.Length > 0)
+            Write(w, m.Restamped);
         return WriteEntries(w, entries, m.First, m.Last, m.Ballot.Term);
     }
 
@@ -261,19 +334,33 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     {
         var ballot = ReadBallot(ref r);
         byte flags = r.Byte();
-        long behind = ReadIndex(ref r), chosen = ReadIndex(ref r), round = r.Int64(), proven = r.Int64();
+        long behind = ReadIndex(ref r),
+            chosen = ReadIndex(ref r),
+            round = r.Int64(),
+            proven = r.Int64();
         ulong provenLife = r.UInt64();
         var known = (flags & HasKnown) != 0 ? ReadKnown(ref r) : default;
         AcceptedRun[] restamped = (flags & HasRestamped) != 0 ? ReadRuns(ref r) : [];
         var entries = ReadEntries(ref r, chunks, ballot.Term);
-        if (r.Failed || flags > 7 || ballot.IsNone) return null;
+        if (r.Failed || flags > 7 || ballot.IsNone)
+            return null;
         var span = entries.Span;
         for (int i = 0; i < span.Length; i++)
-            if (span[i].Ballot != ballot.Term && behind + 1 + i > chosen) return null; // only a chosen entry keeps an older stamp
+            if (span[i].Ballot != ballot.Term && behind + 1 + i > chosen)
+                return null; // only a chosen entry keeps an older stamp
         return new Accept
         {
-            Ballot = ballot, Behind = behind, Last = behind + entries.Length, Chosen = chosen, Known = known, Restamped = restamped, Round = round,
-            Connected = (flags & IsConnected) != 0, ProvenMicros = proven, ProvenLife = provenLife, Entries = entries,
+            Ballot = ballot,
+            Behind = behind,
+            Last = behind + entries.Length,
+            Chosen = chosen,
+            Known = known,
+            Restamped = restamped,
+            Round = round,
+            Connected = (flags & IsConnected) != 0,
+            ProvenMicros = proven,
+            ProvenLife = provenLife,
+            Entries = entries,
         };
     }
 
@@ -289,17 +376,18 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         w.Int64(m.SentMicros);
     }
 
-    private static Accepted ReadAccepted(ref ByteReader r) => new()
-    {
-        Ballot = ReadBallot(ref r),
-        UpTo = ReadIndex(ref r),
-        Missed = ReadIndex(ref r),
-        Ruling = ReadIndex(ref r),
-        Round = r.Int64(),
-        LeaseMicros = ReadIndex(ref r),
-        Run = r.UInt64(),
-        SentMicros = r.Int64(),
-    };
+    private static Accepted ReadAccepted(ref ByteReader r) =>
+        new()
+        {
+            Ballot = ReadBallot(ref r),
+            UpTo = ReadIndex(ref r),
+            Missed = ReadIndex(ref r),
+            Ruling = ReadIndex(ref r),
+            Round = r.Int64(),
+            LeaseMicros = ReadIndex(ref r),
+            Run = r.UInt64(),
+            SentMicros = r.Int64(),
+        };
 
     // ---- Snapshots
 
@@ -307,7 +395,8 @@ internal sealed class MultiPaxosCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private static Install? ReadInstall(ref ByteReader r, BodyHandle body)
     {
         var ballot = ReadBallot(ref r);
-        if (MessageFields.ReadSnapshot(ref r) is not { } offered || offered.Snapshot.Term > ballot.Term) return null;
+        if (MessageFields.ReadSnapshot(ref r) is not { } offered || offered.Snapshot.Term > ballot.Term)
+            return null;
         return new Install(ballot, offered.Configuration, body with { Snapshot = offered.Snapshot });
     }
 }

@@ -13,7 +13,8 @@ internal sealed partial class MultiPaxosCore
 
     private void OnPrepare(Sender from, Prepare m)
     {
-        if (m.Ballot.Owner != from.Id) return;
+        if (m.Ballot.Owner != from.Id)
+            return;
         if (m.Ballot < S.Promised)
         {
             _out.Send(from.Id, new Rejected(m.Ballot, S.Promised));
@@ -23,7 +24,11 @@ internal sealed partial class MultiPaxosCore
         if (m.Ballot > S.Promised)
         {
             bool handedOver = !m.HandedOverBy.IsNone && m.HandedOverBy == S.Promised;
-            if ((IsSticky(from.Id) && !handedOver) || IsLeased(from.Id, m.HandedOverBy) || m.Ballot.Round - S.Promised.Round > Limits.MaxRoundJump)
+            if (
+                (IsSticky(from.Id) && !handedOver)
+                || IsLeased(from.Id, m.HandedOverBy)
+                || m.Ballot.Round - S.Promised.Round > Limits.MaxRoundJump
+            )
             {
                 Rules.Reached(Rule.PrepareIgnored);
                 _out.Log("prepare ignored: a leader was heard", m.Ballot.Round, from.Id.Value);
@@ -31,7 +36,8 @@ internal sealed partial class MultiPaxosCore
             }
             BecomeFollower(ReplicaId.None, "a higher ballot");
             PromiseTo(m.Ballot);
-            if (!from.Old) YieldToCandidate();
+            if (!from.Old)
+                YieldToCandidate();
         }
         SendPromise(from.Id, m);
     }
@@ -44,16 +50,20 @@ internal sealed partial class MultiPaxosCore
         long first = m.More ? m.From : Math.Min(m.From, S.Chosen + 1);
         var after = _out.LastTicket;
         Mutants.Swap(Mutant.SlotsPromiseUngated, ref after, Ticket.None);
-        _out.Send(to, new Promised
-        {
-            Ballot = m.Ballot,
-            Chosen = Known,
-            Feeds = !S.BaseLost,
-            Last = S.Log.Last,
-            Runs = RunsFrom(first, _options.MaxPromiseRuns),
-            Run = S.Run,
-            SentMicros = S.ClaimedMicros,
-        }, after);
+        _out.Send(
+            to,
+            new Promised
+            {
+                Ballot = m.Ballot,
+                Chosen = Known,
+                Feeds = !S.BaseLost,
+                Last = S.Log.Last,
+                Runs = RunsFrom(first, _options.MaxPromiseRuns),
+                Run = S.Run,
+                SentMicros = S.ClaimedMicros,
+            },
+            after
+        );
     }
 
     /// <summary>Lists the accepted ranges from a slot on. Damaged entries are included, because they are still votes.</summary>
@@ -61,14 +71,17 @@ internal sealed partial class MultiPaxosCore
     {
         var runs = new List<AcceptedRun>();
         int mark = 0;
-        for (long slot = Math.Max(first, S.Log.First); slot <= S.Log.Last && runs.Count < max;)
+        for (long slot = Math.Max(first, S.Log.First); slot <= S.Log.Last && runs.Count < max; )
         {
             S.Log.TryTermOf(slot, out ulong ballot);
             long last = S.Log.LastOfTermAt(slot);
-            while (mark < S.Damaged.Count && S.Damaged[mark].Index < slot) mark++;
+            while (mark < S.Damaged.Count && S.Damaged[mark].Index < slot)
+                mark++;
             bool lost = mark < S.Damaged.Count && S.Damaged[mark].Index == slot;
-            if (lost) last = slot;
-            else if (mark < S.Damaged.Count) last = Math.Min(last, S.Damaged[mark].Index - 1);
+            if (lost)
+                last = slot;
+            else if (mark < S.Damaged.Count)
+                last = Math.Min(last, S.Damaged[mark].Index - 1);
             Mutants.Swap(Mutant.SlotsPromiseReportsPromised, ref ballot, S.Promised.Term);
             runs.Add(new AcceptedRun(slot, last, ballot, lost));
             slot = last + 1;
@@ -81,14 +94,28 @@ internal sealed partial class MultiPaxosCore
     {
         long whole = S.Log.Last;
         foreach (var d in S.Damaged)
-            if (d.Index >= m.First) whole = Math.Min(whole, d.Index - 1);
-        if (S.BaseLost || m.First > whole) return;
+            if (d.Index >= m.First)
+                whole = Math.Min(whole, d.Index - 1);
+        if (S.BaseLost || m.First > whole)
+            return;
         Rules.Reached(Rule.ValuesHandedOver);
         bool forgotten = m.First <= S.Log.BeginIndex;
-        if (forgotten && S.Snapshot.Index < m.First) return;
+        if (forgotten && S.Snapshot.Index < m.First)
+            return;
         long last = forgotten ? m.First - 1 : _options.Window.LastOfMessage(S.Log, m.First, Math.Min(m.Last, whole));
-        _out.Send(from.Id, new Values { Token = m.Token, Promised = S.Promised, First = m.First, Last = last, Chosen = S.Chosen });
-        if (forgotten) _out.Send(from.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
+        _out.Send(
+            from.Id,
+            new Values
+            {
+                Token = m.Token,
+                Promised = S.Promised,
+                First = m.First,
+                Last = last,
+                Chosen = S.Chosen,
+            }
+        );
+        if (forgotten)
+            _out.Send(from.Id, new Install(S.Promised, S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
     }
 
     // ---- Phase 2b
@@ -97,7 +124,8 @@ internal sealed partial class MultiPaxosCore
     {
         bool stale = m.Ballot < S.Promised;
         Mutants.Swap(Mutant.SlotsAcceptBelowPromise, ref stale, m.Ballot.Term < S.Log.LastTerm);
-        if (m.Ballot.Owner != from.Id) return;
+        if (m.Ballot.Owner != from.Id)
+            return;
         if (stale)
         {
             Rules.Reached(Rule.OldBallotRejected);
@@ -110,7 +138,8 @@ internal sealed partial class MultiPaxosCore
             S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
             S.ProvenChosen = Math.Max(S.ProvenChosen, m.Chosen);
         }
-        if (!S.BaseLost) TakeHeld(m);
+        if (!S.BaseLost)
+            TakeHeld(m);
         long upTo = S.AcceptedUpTo;
         bool follows = m.Behind <= upTo && !S.BaseLost;
         Mutants.Swap(Mutant.SlotsGapsAccepted, ref follows, follows || m.Behind <= S.Log.Last);
@@ -138,16 +167,20 @@ internal sealed partial class MultiPaxosCore
 #if MUTANTS
             if (!Mutants.On(Mutant.SlotsAcceptKeepsPromise))
 #endif
-            PromiseTo(ballot);
+                PromiseTo(ballot);
             Rules.Reached(Rule.PromisedByAccepting);
         }
         // Session activity was reported to the previous leader (sessions.md §6.1).
-        if (S.Leader != from.Id) S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
-        if (S.Role != Role.Follower || S.Leader != from.Id) BecomeFollower(from.Id, "a leader speaks");
-        if (from.Old) return;
+        if (S.Leader != from.Id)
+            S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
+        if (S.Role != Role.Follower || S.Leader != from.Id)
+            BecomeFollower(from.Id, "a leader speaks");
+        if (from.Old)
+            return;
         if (!connected)
         {
-            if (!S.LeaderSuspected) SuspectLeader();
+            if (!S.LeaderSuspected)
+                SuspectLeader();
             return;
         }
         S.LeaderContactAt = S.CountedNow;
@@ -162,12 +195,16 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void TakeHeld(Accept m)
     {
-        if (m.Known.Index > S.Chosen && m.Known.Index <= m.Chosen) TakeKnown(m.Ballot, m.Known);
+        if (m.Known.Index > S.Chosen && m.Known.Index <= m.Chosen)
+            TakeKnown(m.Ballot, m.Known);
         foreach (var run in m.Restamped)
         {
-            long slot = S.AcceptedUpTo + 1, whole = S.IntactUpTo;
-            if (run.Last < slot) continue;
-            if (run.First > slot) return;
+            long slot = S.AcceptedUpTo + 1,
+                whole = S.IntactUpTo;
+            if (run.Last < slot)
+                continue;
+            if (run.First > slot)
+                return;
             while (slot <= Math.Min(run.Last, whole))
             {
                 S.Log.TryTermOf(slot, out ulong stamp);
@@ -175,8 +212,11 @@ internal sealed partial class MultiPaxosCore
                 if (stamp != S.Promised.Term)
                 {
                     // Only this ballot has written here since the report.
-                    Invariant.That(stamp == run.Ballot, "RestampedTruth",
-                        $"{m.Ballot} counts on ({slot}, {Ballot.Of(run.Ballot)}), which is {Ballot.Of(stamp)} here");
+                    Invariant.That(
+                        stamp == run.Ballot,
+                        "RestampedTruth",
+                        $"{m.Ballot} counts on ({slot}, {Ballot.Of(run.Ballot)}), which is {Ballot.Of(stamp)} here"
+                    );
                     Restamp(slot, last);
                 }
                 slot = last + 1;
@@ -189,7 +229,7 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void TakeEntries(long first, ReadOnlySpan<StampedEntry> entries)
     {
-        for (int at = 0; at < entries.Length;)
+        for (int at = 0; at < entries.Length; )
         {
             if (IsHeld(first + at, entries[at].Ballot))
             {
@@ -209,7 +249,8 @@ internal sealed partial class MultiPaxosCore
     /// any stamp at least as high has the same value.
     /// </summary>
     private bool IsHeld(long index, ulong ballot) =>
-        index <= S.Chosen || (S.Log.TryTermOf(index, out ulong own) && !S.IsDamaged(index) && (own == ballot || (own > ballot && ballot != S.Promised.Term)));
+        index <= S.Chosen
+        || (S.Log.TryTermOf(index, out ulong own) && !S.IsDamaged(index) && (own == ballot || (own > ballot && ballot != S.Promised.Term)));
 
     /// <summary>Returns the stamp to write. It never decreases, even when a damaged value is restored from an older ballot.</summary>
     private ulong StampFor(long index, ulong ballot) => S.Log.TryTermOf(index, out ulong own) && own > ballot ? own : ballot;
@@ -219,7 +260,8 @@ internal sealed partial class MultiPaxosCore
     {
         var entries = _batch.Entries;
 #if MUTANTS
-        if (Mutants.On(Mutant.SlotsAppendedOverVotes)) ForgetFrom(first);
+        if (Mutants.On(Mutant.SlotsAppendedOverVotes))
+            ForgetFrom(first);
 #endif
         int over = (int)Math.Clamp(S.Log.Last - first + 1, 0, entries.Length);
         if (over > 0)
@@ -227,14 +269,20 @@ internal sealed partial class MultiPaxosCore
             Rules.Reached(Rule.PutOverAnOlderVote);
             S.Spans.Add(new WriteSpan(first, first + over - 1, _out.PersistPut(first, stamp, entries[..over])));
         }
-        if (over < entries.Length) S.Spans.Add(new WriteSpan(first + over, first + entries.Length - 1, _out.PersistAppend(first + over, stamp, entries[over..])));
-        if (over > 0 && S.Damaged.Count > 0) Repaired(first, first + over - 1);
-        if (over > 0) S.Configurations.RemoveAll(c => c.Index >= first && c.Index < first + over);
+        if (over < entries.Length)
+            S.Spans.Add(new WriteSpan(first + over, first + entries.Length - 1, _out.PersistAppend(first + over, stamp, entries[over..])));
+        if (over > 0 && S.Damaged.Count > 0)
+            Repaired(first, first + over - 1);
+        if (over > 0)
+            S.Configurations.RemoveAll(c => c.Index >= first && c.Index < first + over);
         for (int i = 0; i < entries.Length; i++)
         {
-            if (i < over) S.Log.Put(first + i, stamp, entries[i].Payload.Length);
-            else S.Log.Append(stamp, entries[i].Payload.Length);
-            if (entries[i].Kind == EntryKind.Configuration) TrackConfiguration(first + i, entries[i].Payload);
+            if (i < over)
+                S.Log.Put(first + i, stamp, entries[i].Payload.Length);
+            else
+                S.Log.Append(stamp, entries[i].Payload.Length);
+            if (entries[i].Kind == EntryKind.Configuration)
+                TrackConfiguration(first + i, entries[i].Payload);
         }
         _batch.Clear();
     }
@@ -254,29 +302,36 @@ internal sealed partial class MultiPaxosCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         if (gate.IsNone)
         {
-            if (!newRound && m.Count == 0 && upTo == S.AckedUpTo) return; // a commit notification needs no reply
+            if (!newRound && m.Count == 0 && upTo == S.AckedUpTo)
+                return; // a commit notification needs no reply
             S.AckedUpTo = upTo;
             _out.Send(from.Id, AcceptedOf(m, upTo));
             return;
         }
-        if (newRound) _out.Send(from.Id, AcceptedOf(m, S.PromisePending ? 0 : Math.Min(upTo, S.DurableIndex)));
-        if (m.Count == 0 && upTo <= S.AckedUpTo && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
+        if (newRound)
+            _out.Send(from.Id, AcceptedOf(m, S.PromisePending ? 0 : Math.Min(upTo, S.DurableIndex)));
+        if (m.Count == 0 && upTo <= S.AckedUpTo && gate <= S.AckedGate)
+            return; // an earlier reply waits for the same ticket
         S.AckedUpTo = upTo;
         S.AckedGate = gate;
         _out.Send(from.Id, AcceptedOf(m, upTo, ruling: S.ActiveConfigSlot), gate);
     }
 
-    private Accepted AcceptedOf(Accept m, long upTo, long missed = 0, long ruling = -1) => new()
-    {
-        Ballot = m.Ballot,
-        UpTo = upTo,
-        Missed = missed,
-        Ruling = ruling >= 0 ? ruling : S.PromisePending ? 0 : S.ActiveConfigSlot,
-        Round = m.Round,
-        LeaseMicros = GrantLease(m.Ballot),
-        Run = S.Run,
-        SentMicros = S.ClaimedMicros,
-    };
+    private Accepted AcceptedOf(Accept m, long upTo, long missed = 0, long ruling = -1) =>
+        new()
+        {
+            Ballot = m.Ballot,
+            UpTo = upTo,
+            Missed = missed,
+            Ruling =
+                ruling >= 0 ? ruling
+                : S.PromisePending ? 0
+                : S.ActiveConfigSlot,
+            Round = m.Round,
+            LeaseMicros = GrantLease(m.Ballot),
+            Run = S.Run,
+            SentMicros = S.ClaimedMicros,
+        };
 
     // ---- Leases (paxos.md §4.6.2)
 
@@ -285,7 +340,8 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private long GrantLease(Ballot ballot)
     {
-        if (_options.LeaseMicros == 0 || S.PromisePending || S.LeaseRecorded < _options.LeaseMicros) return 0;
+        if (_options.LeaseMicros == 0 || S.PromisePending || S.LeaseRecorded < _options.LeaseMicros)
+            return 0;
         S.LeasedUntil = S.LastNow + _options.LeaseMicros;
         S.LeaseOf = ballot;
         return _options.LeaseMicros;
@@ -297,7 +353,8 @@ internal sealed partial class MultiPaxosCore
     private bool IsLeased(ReplicaId asker, Ballot handedOverBy)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.SlotsLeaseIgnored)) return false;
+        if (Mutants.On(Mutant.SlotsLeaseIgnored))
+            return false;
 #endif
         return S.LastNow < S.LeasedUntil && S.LeaseOf.Owner != asker && (handedOverBy.IsNone || handedOverBy != S.LeaseOf);
     }

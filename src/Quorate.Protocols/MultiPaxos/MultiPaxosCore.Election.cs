@@ -17,15 +17,18 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void ArmElection(long min = -1)
     {
-        if (min < 0) min = _options.ElectionTimeoutMicros;
-        if (S.LogSpaceLow || S.Damaged.Count > 0) min += _options.ElectionSpreadMicros;
+        if (min < 0)
+            min = _options.ElectionTimeoutMicros;
+        if (S.LogSpaceLow || S.Damaged.Count > 0)
+            min += _options.ElectionSpreadMicros;
         S.ElectionDeadline = S.SelfVotes ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>Backs off after a failed ballot. The random range doubles, so that candidates do not duel forever.</summary>
     private void ArmBackoff()
     {
-        if (!S.SelfVotes) return;
+        if (!S.SelfVotes)
+            return;
         Rules.Reached(Rule.BallotBackedOff);
         long width = Math.Min(_options.BackoffMaxMicros, _options.BackoffMinMicros << Math.Min(S.LostBallots, 20));
         S.LostBallots++;
@@ -39,7 +42,8 @@ internal sealed partial class MultiPaxosCore
     private void YieldToCandidate()
     {
         long min = S.CountedNow + _options.ElectionTimeoutMicros / 2 + S.Rng.Below(_options.ElectionSpreadMicros);
-        if (S.SelfVotes) S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
+        if (S.SelfVotes)
+            S.ElectionDeadline = S.ElectionDeadline == Instant.Never ? min : Math.Max(S.ElectionDeadline, min);
     }
 
     private bool MayCampaign => S.SelfVotes && !S.BaseLost && !S.Retiring;
@@ -47,13 +51,17 @@ internal sealed partial class MultiPaxosCore
     private void BecomeFollower(ReplicaId leader, string reason)
     {
         bool changed = S.Role != Role.Follower;
-        if (S.Role == Role.Leader) ReleaseLeadership();
-        if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
-        if (changed) _out.Log("follower: " + reason, S.Promised.Round, S.Promised.Owner.Value);
+        if (S.Role == Role.Leader)
+            ReleaseLeadership();
+        if (S.Leader != leader)
+            S.Reads.RefuseForwarded(_out);
+        if (changed)
+            _out.Log("follower: " + reason, S.Promised.Round, S.Promised.Owner.Value);
         S.Role = Role.Follower;
         S.Leader = leader;
         ForgetCandidacy();
-        if (changed) ArmElection();
+        if (changed)
+            ArmElection();
     }
 
     private void ForgetCandidacy()
@@ -69,8 +77,10 @@ internal sealed partial class MultiPaxosCore
     private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
-        if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
-        if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, S.TransferSent ? AnswerKind.Done : AnswerKind.Unknown);
+        if (S.ChangeProposal != 0)
+            _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
+        if (S.TransferProposal != 0)
+            _out.Answer(S.TransferProposal, S.TransferSent ? AnswerKind.Done : AnswerKind.Unknown);
         S.ChangeProposal = S.TransferProposal = 0;
         S.TransferTarget = ReplicaId.None;
         S.TransferSent = false;
@@ -82,11 +92,15 @@ internal sealed partial class MultiPaxosCore
 
     private void OnElectionTimeout()
     {
-        if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
+        if (S.Role == Role.Leader)
+            S.ElectionDeadline = Instant.Never;
         // The local acceptor is bound by its lease too.
-        else if (IsLeased(S.Self, Ballot.None)) S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow;
-        else if (MayCampaign) BecomePreCandidate();
-        else ArmElection();
+        else if (IsLeased(S.Self, Ballot.None))
+            S.ElectionDeadline = S.CountedNow + S.LeasedUntil - S.LastNow;
+        else if (MayCampaign)
+            BecomePreCandidate();
+        else
+            ArmElection();
     }
 
     // ---- PrePrepare: finding the reachable acceptors that have no leader
@@ -110,7 +124,8 @@ internal sealed partial class MultiPaxosCore
             S.HintedTries++;
             S.ElectionDeadline = S.CountedNow + 4 * _options.HintStaggerMicros + S.Rng.Below(2 * _options.HintStaggerMicros);
         }
-        else ArmElection();
+        else
+            ArmElection();
         _out.Log("asks before it stands, for round", NextBallot.Round);
         S.Answers.Add(new Answer(S.Self, S.Directory, true)); // a pre-vote is not a promise, so it is not persisted
         SendToVoters(new PrePrepare(NextBallot), Ticket.None);
@@ -123,8 +138,10 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private bool IsSticky(ReplicaId asker)
     {
-        if (S.Role == Role.Leader) return true;
-        if (S.LeaderSuspected || asker == S.Leader) return false;
+        if (S.Role == Role.Leader)
+            return true;
+        if (S.LeaderSuspected || asker == S.Leader)
+            return false;
         return S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
     }
 
@@ -141,7 +158,8 @@ internal sealed partial class MultiPaxosCore
     private void OnPrePrepareReply(Sender from, PrePrepareReply m)
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Promised.Round);
-        if (S.Role != Role.PreCandidate) return;
+        if (S.Role != Role.PreCandidate)
+            return;
         long ruling = S.ActiveConfigSlot;
         bool behind = !TakeKnown(m.Promised, m.Chosen);
         if (S.ActiveConfigSlot != ruling)
@@ -150,8 +168,10 @@ internal sealed partial class MultiPaxosCore
             return;
         }
         Count(new Answer(from.Id, from.Directory, m.Granted, behind && m.Feeds ? m.Chosen.Index : 0));
-        if (m.Granted) CampaignIfConnected();
-        else AbortIfDefeated();
+        if (m.Granted)
+            CampaignIfConnected();
+        else
+            AbortIfDefeated();
     }
 
     /// <summary>Records a response, counting each voter once. A later refusal does not replace a grant.</summary>
@@ -159,7 +179,8 @@ internal sealed partial class MultiPaxosCore
     {
         for (int i = 0; i < S.Answers.Count; i++)
         {
-            if (S.Answers[i].Id != answer.Id || S.Answers[i].Directory != answer.Directory) continue;
+            if (S.Answers[i].Id != answer.Id || S.Answers[i].Directory != answer.Directory)
+                continue;
             S.Answers[i] = answer with { Granted = answer.Granted || S.Answers[i].Granted };
             return;
         }
@@ -172,33 +193,43 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void CampaignIfConnected()
     {
-        if (S.Role != Role.PreCandidate || !Reaches(new AnswerValues(S, true))) return;
+        if (S.Role != Role.PreCandidate || !Reaches(new AnswerValues(S, true)))
+            return;
         Answer ahead = default;
         foreach (var a in S.Answers)
-            if (a.Granted && a.Chosen > Math.Max(S.Chosen, ahead.Chosen)) ahead = a;
-        if (ahead.Chosen > 0) FetchValues(ahead.Id, S.Chosen + 1, ahead.Chosen);
-        else BecomeCandidate(Ballot.None);
+            if (a.Granted && a.Chosen > Math.Max(S.Chosen, ahead.Chosen))
+                ahead = a;
+        if (ahead.Chosen > 0)
+            FetchValues(ahead.Id, S.Chosen + 1, ahead.Chosen);
+        else
+            BecomeCandidate(Ballot.None);
     }
 
     private bool Reaches(in AnswerValues answers) =>
-        QuorumSystem.Reached(S.Configuration, QuorumPhase.Election, answers) >= 1 && QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, answers) >= 1;
+        QuorumSystem.Reached(S.Configuration, QuorumPhase.Election, answers) >= 1
+        && QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, answers) >= 1;
 
     /// <summary>Abandons the campaign without waiting for the timeout if too many voters have refused.</summary>
     private void AbortIfDefeated()
     {
-        if (Reaches(new AnswerValues(S, false))) return;
+        if (Reaches(new AnswerValues(S, false)))
+            return;
         Rules.Reached(Rule.HopelessGivenUp);
         long deadline = S.ElectionDeadline;
         BecomeFollower(ReplicaId.None, "refused by too many");
-        if (S.LeaderSuspected && S.HintedTries < 3) S.ElectionDeadline = deadline;
-        else ArmElection(_options.ElectionTimeoutMicros / 3);
+        if (S.LeaderSuspected && S.HintedTries < 3)
+            S.ElectionDeadline = deadline;
+        else
+            ArmElection(_options.ElectionTimeoutMicros / 3);
     }
 
     /// <summary>Restarts the campaign, because the active configuration has changed since it began.</summary>
     private void CampaignAgain()
     {
-        if (MayCampaign) BecomePreCandidate();
-        else BecomeFollower(ReplicaId.None, "no voter");
+        if (MayCampaign)
+            BecomePreCandidate();
+        else
+            BecomeFollower(ReplicaId.None, "no voter");
     }
 
     // ---- Prepare
@@ -226,16 +257,19 @@ internal sealed partial class MultiPaxosCore
     private void SendToVoters(MultiPaxosMessage message, Ticket after)
     {
         foreach (var m in S.Configuration.Members)
-            if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);
+            if (m.Voter && m.Id != S.Self)
+                _out.Send(m.Id, message, after);
         foreach (var m in S.Configuration.Outgoing)
-            if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true }) _out.Send(m.Id, message, after);
+            if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true })
+                _out.Send(m.Id, message, after);
     }
 
     /// <summary>Abandons the ballot because a higher one was promised, and retries after a backoff unless a leader appears.</summary>
     private void OnRejected(Rejected m)
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Promised.Round);
-        if (m.Ballot != S.Promised || S.Role is not (Role.Candidate or Role.Leader)) return;
+        if (m.Ballot != S.Promised || S.Role is not (Role.Candidate or Role.Leader))
+            return;
         Rules.Reached(Rule.BallotGivenUp);
         BecomeFollower(ReplicaId.None, "a higher ballot was promised");
         ArmBackoff();
@@ -261,18 +295,23 @@ internal sealed partial class MultiPaxosCore
 
     private void OnLinkDown(ReplicaId peer)
     {
-        if (S.Fetching.From == peer) S.Fetching = default;
-        if (S.Role == Role.Leader) RequestLogLater(peer);
-        else if (S.Role == Role.Follower && peer == S.Leader) SuspectLeader();
+        if (S.Fetching.From == peer)
+            S.Fetching = default;
+        if (S.Role == Role.Leader)
+            RequestLogLater(peer);
+        else if (S.Role == Role.Follower && peer == S.Leader)
+            SuspectLeader();
     }
 
     /// <summary>Schedules a pre-prepare, staggered by rank. A suspicion is not proof of failure, so it raises no ballot.</summary>
     private void SuspectLeader()
     {
         int rank = Succession.RankOf(S.Self, S.Configuration, S.Leader, _options.Rotation);
-        if (!S.LeaderSuspected) S.HintedTries = 0;
+        if (!S.LeaderSuspected)
+            S.HintedTries = 0;
         S.LeaderSuspected = true;
-        if (S.SelfVotes && S.Damaged.Count == 0) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
+        if (S.SelfVotes && S.Damaged.Count == 0)
+            S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LeaderSuspected);
         _out.Log("the leader is suspected", S.Leader.Value, rank);
     }
@@ -281,9 +320,12 @@ internal sealed partial class MultiPaxosCore
 
     private void ProposeTransfer(in Proposal p)
     {
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (S.Transferring || S.StopAt > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "a transfer or a change is under way");
-        else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (S.Transferring || S.StopAt > 0)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "a transfer or a change is under way");
+        else if (p.Target == S.Self)
+            _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseTarget(p.Target) is not { } target)
             _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
@@ -296,7 +338,8 @@ internal sealed partial class MultiPaxosCore
     private void OnRetire()
     {
         S.Retiring = true;
-        if (S.Role == Role.Leader && !S.Transferring && S.StopAt == 0 && ChooseTarget(ReplicaId.None) is { } target) BeginTransfer(target);
+        if (S.Role == Role.Leader && !S.Transferring && S.StopAt == 0 && ChooseTarget(ReplicaId.None) is { } target)
+            BeginTransfer(target);
     }
 
     /// <summary>Returns the named voter or, if none is named, the most up-to-date voter, preferring those that replied recently.</summary>
@@ -305,9 +348,12 @@ internal sealed partial class MultiPaxosCore
         PeerProgress? best = null;
         foreach (var p in S.Peers)
         {
-            if (!S.Configuration.IsVoter(p.Id, p.Directory)) continue;
-            if (p.Id == named) return p;
-            if (named.IsNone && (best is null || Better(p, best))) best = p;
+            if (!S.Configuration.IsVoter(p.Id, p.Directory))
+                continue;
+            if (p.Id == named)
+                return p;
+            if (named.IsNone && (best is null || Better(p, best)))
+                best = p;
         }
         return best;
 
@@ -325,7 +371,8 @@ internal sealed partial class MultiPaxosCore
 
     private void HandOverIfCaughtUp(PeerProgress p)
     {
-        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.LastProposed) return;
+        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.LastProposed)
+            return;
         S.TransferSent = true;
         SendHandOver(p.Id);
     }
@@ -341,17 +388,20 @@ internal sealed partial class MultiPaxosCore
     private void AbortTransfer()
     {
         Rules.Reached(Rule.HandOverGivenUp);
-        if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not take over in time");
+        if (S.TransferProposal != 0)
+            _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not take over in time");
         S.TransferProposal = 0;
         S.TransferTarget = ReplicaId.None;
         S.TransferSent = false;
         S.TransferDeadline = Instant.Never;
-        if (S.Retiring) OnRetire();
+        if (S.Retiring)
+            OnRetire();
     }
 
     private void OnHandOver(Sender from, HandOver m)
     {
-        if (m.Ballot != S.Promised || m.Ballot.Owner != from.Id || from.Old || S.Role == Role.Leader || !MayCampaign || S.Damaged.Count > 0) return;
+        if (m.Ballot != S.Promised || m.Ballot.Owner != from.Id || from.Old || S.Role == Role.Leader || !MayCampaign || S.Damaged.Count > 0)
+            return;
         BecomeCandidate(m.Ballot);
     }
 }

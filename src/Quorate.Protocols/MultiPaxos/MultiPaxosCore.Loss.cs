@@ -14,7 +14,11 @@ internal sealed partial class MultiPaxosCore
     {
         if (S.Snapshot.Index >= S.Log.BeginIndex)
         {
-            Invariant.That(S.Snapshot.IsNone || S.Log.Matches(S.Snapshot.Index, S.Snapshot.Term), "BoundaryKnown", $"the log does not reach its snapshot ({S.Snapshot.Index}, {S.Snapshot.Term})");
+            Invariant.That(
+                S.Snapshot.IsNone || S.Log.Matches(S.Snapshot.Index, S.Snapshot.Term),
+                "BoundaryKnown",
+                $"the log does not reach its snapshot ({S.Snapshot.Index}, {S.Snapshot.Term})"
+            );
             return;
         }
         Rules.Reached(Rule.StateLost);
@@ -32,7 +36,8 @@ internal sealed partial class MultiPaxosCore
         S.LeasedUntil = S.LastNow + S.LeaseRecorded;
         S.LeaseOf = S.Promised;
         S.SeenRound = S.Promised.Round;
-        if (S.LeaseRecorded < _options.LeaseMicros) PersistPromise();
+        if (S.LeaseRecorded < _options.LeaseMicros)
+            PersistPromise();
     }
 
     /// <summary>
@@ -42,7 +47,8 @@ internal sealed partial class MultiPaxosCore
     private void DeliverKnown()
     {
         long known = Math.Min(S.ActiveConfigSlot, S.IntactUpTo);
-        if (S.BaseLost || known <= S.Chosen) return;
+        if (S.BaseLost || known <= S.Chosen)
+            return;
         Rules.Reached(Rule.ChosenByAnEarlierLife);
         DeliverTo(known);
     }
@@ -54,7 +60,8 @@ internal sealed partial class MultiPaxosCore
         for (int i = S.Damaged.Count - 1; i >= 0; i--)
         {
             var d = S.Damaged[i];
-            if (d.Index < first || d.Index > last) continue;
+            if (d.Index < first || d.Index > last)
+                continue;
             Rules.Reached(Rule.LostValueHealed);
             _out.Log("damaged entry brought back: index, round", d.Index, (long)(d.Term >> 8), level: 1);
             S.Damaged.RemoveAt(i);
@@ -83,14 +90,21 @@ internal sealed partial class MultiPaxosCore
     private void DiscardFrom(long index)
     {
         foreach (var d in S.Damaged)
-            if (d.Index >= index) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, round", d.Index, (long)(d.Term >> 8), level: 2);
+            if (d.Index >= index)
+                _out.Log(
+                    "damaged entry leaves the mark, an operator accepts its loss: index, round",
+                    d.Index,
+                    (long)(d.Term >> 8),
+                    level: 2
+                );
         if (S.Log.Last > S.HighestDamagedIndex)
             _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
         ForgetFrom(index);
         S.Spans.RemoveAll(w => w.First >= index);
         S.AckedUpTo = 0;
         _out.PersistCut(index - 1);
-        if (S.ActiveConfigSlot < index) return;
+        if (S.ActiveConfigSlot < index)
+            return;
         S.ActiveConfigSlot = S.ConfigurationAsOf(index - 1).Index;
         PersistPromise();
         OnConfigurationChanged();

@@ -12,7 +12,8 @@ internal sealed partial class MultiPaxosCore : ICoreMetricsSource
         metrics.Gauge("log.begin", "the slot just before the first log entry", S.Log.BeginIndex);
         metrics.Gauge("log.last", "the last slot of the log", S.Log.Last);
         metrics.Gauge("log.durable", "the last slot that is durable on this member", S.DurableIndex);
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         metrics.Gauge("proposed", "the last slot that was proposed", S.LastProposed);
         metrics.Gauge("round", "the latest heartbeat round that the leader started", S.Round);
         metrics.Gauge("round.confirmed", "the latest round that a quorum acknowledged", S.Reads.Confirmed);

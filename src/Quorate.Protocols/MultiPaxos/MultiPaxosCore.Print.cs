@@ -17,15 +17,18 @@ internal sealed partial class MultiPaxosCore
         print.Add(S.Chosen);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         S.Spans.AddTo(ref print, durable);
-        foreach (var d in S.Damaged) print.Add(d.Index);
+        foreach (var d in S.Damaged)
+            print.Add(d.Index);
         print.Add(S.BaseLost);
         print.Add(S.LeaderSuspected);
         print.Add(S.Reads.Forwarded.Count);
         print.Add(S.LastNow < S.LeasedUntil);
         ReplicaState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
-        if (S.Role is Role.PreCandidate or Role.Candidate) AddCandidate(ref print);
-        if (S.Role == Role.Leader) AddLeader(ref print);
+        if (S.Role is Role.PreCandidate or Role.Candidate)
+            AddCandidate(ref print);
+        if (S.Role == Role.Leader)
+            AddLeader(ref print);
     }
 
     private void AddCandidate(ref Fingerprint print)

@@ -26,10 +26,13 @@ internal sealed partial class MultiPaxosCore
     private void TakeRound(PeerProgress p, Accepted m)
     {
         p.AckedRound = Math.Max(p.AckedRound, m.Round);
-        if (m.LeaseMicros == 0 || !S.Reads.TryGetStart(m.Round, out long start)) return;
+        if (m.LeaseMicros == 0 || !S.Reads.TryGetStart(m.Round, out long start))
+            return;
 
         // Measure from the start of the round, before the peer received it, and subtract the drift of both clocks.
-        long counted = m.LeaseMicros - m.LeaseMicros / 1_000_000 * 2 * _options.ClockDriftPpm
+        long counted =
+            m.LeaseMicros
+            - m.LeaseMicros / 1_000_000 * 2 * _options.ClockDriftPpm
             - m.LeaseMicros % 1_000_000 * 2 * _options.ClockDriftPpm / 1_000_000;
         Mutants.Swap(Mutant.SlotsLeaseWithoutBound, ref counted, m.LeaseMicros);
         Mutants.Swap(Mutant.SlotsLeaseFromReply, ref p.LeaseEnd, S.LastNow + counted);
@@ -42,23 +45,28 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private void ConfirmRounds()
     {
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         if (_options.LeaseMicros > 0 && !S.LeaseGivenUp)
             S.LeaseEnd = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, VoterValue.LeaseEnd, long.MaxValue));
         long round = QuorumSystem.Reached(S.Configuration, WritePhase, new PeerValues(S, VoterValue.Round, S.Round));
-        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
+        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil))
+            return;
         Rules.Reached(Rule.RoundAnsweredByAQuorum);
-        if (S.Reads.AnswerConfirmed(_out)) StartReadRound();
+        if (S.Reads.AnswerConfirmed(_out))
+            StartReadRound();
     }
 
     /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out)) return false;
+        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out))
+            return false;
         bool open = S.TermIsOpen; // every inherited slot is chosen (paxos.md §4.3.7, bug 23)
         Mutants.Swap(Mutant.SlotsReadBeforeOpen, ref open, true);
         Rules.Reached(Rule.ReadWaitsForTheInherited, !open);
-        if (!open || !HoldsLease) return S.Reads.Enqueue(read, open, S.Chosen);
+        if (!open || !HoldsLease)
+            return S.Reads.Enqueue(read, open, S.Chosen);
         Rules.Reached(Rule.ReadByLease);
         S.Reads.Answer(read, S.Chosen, _out);
         return false;
@@ -67,28 +75,39 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
     private void StartReadRound()
     {
-        if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter)) return;
+        if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter))
+            return;
         StartRound();
-        if (S.SoleVoter) ConfirmRounds();
-        else Broadcast();
+        if (S.SoleVoter)
+            ConfirmRounds();
+        else
+            Broadcast();
     }
 
     private void OnReadIndex(Sender from, ReadIndex m)
     {
         var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (S.Role != Role.Leader) S.Reads.Refuse(read, _out);
-        else if (QueueRead(read)) StartReadRound();
+        if (S.Role != Role.Leader)
+            S.Reads.Refuse(read, _out);
+        else if (QueueRead(read))
+            StartReadRound();
     }
 
     private void ForwardRead(long proposal)
     {
-        var result = S.Reads.Forward(proposal, S.LeaderSuspected ? ReplicaId.None : S.Leader, S.Incarnation, _options.MaxPendingReads,
-            _out);
+        var result = S.Reads.Forward(
+            proposal,
+            S.LeaderSuspected ? ReplicaId.None : S.Leader,
+            S.Incarnation,
+            _options.MaxPendingReads,
+            _out
+        );
         Rules.Reached(Rule.ReadAskedOfTheLeader, result == ForwardResult.Sent);
     }
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Run == S.Incarnation) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
+        if (m.Run == S.Incarnation)
+            S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

@@ -29,10 +29,13 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private bool TakeKnown(Ballot promised, KnownChosen known)
     {
-        if (known.Index <= S.Chosen) return true;
-        if (S.BaseLost || S.IntactUpTo < known.Index || !S.Log.Matches(known.Index, known.Ballot)) return false;
+        if (known.Index <= S.Chosen)
+            return true;
+        if (S.BaseLost || S.IntactUpTo < known.Index || !S.Log.Matches(known.Index, known.Ballot))
+            return false;
         Rules.Reached(Rule.ChosenByEqualStamp);
-        if (promised > S.Promised) PromiseTo(promised);
+        if (promised > S.Promised)
+            PromiseTo(promised);
         DeliverTo(known.Index);
         return true;
     }
@@ -44,19 +47,26 @@ internal sealed partial class MultiPaxosCore
         bool current = m.Ballot == S.Promised && m.Ballot.Owner == S.Self;
         Mutants.Swap(Mutant.SlotsStalePromiseCounted, ref current, true);
         Rules.Reached(Rule.PromiseOfAnotherBallotDropped, !current);
-        if (!current) return;
+        if (!current)
+            return;
         if (S.Role == Role.Leader)
         {
             ReceiveLogReport(from, m);
             return;
         }
-        if (S.Role != Role.Candidate) return;
+        if (S.Role != Role.Candidate)
+            return;
         int at = S.Reports.FindIndex(r => r.From == from.Id && r.Directory == from.Directory);
-        if (Assemble(at < 0 ? null : S.Reports[at], from, m) is not { } report) return;
-        if (at < 0) S.Reports.Add(report);
-        else S.Reports[at] = report;
-        if (IsComplete(report)) LeadIfPromised();
-        else RequestRestOfReport(report);
+        if (Assemble(at < 0 ? null : S.Reports[at], from, m) is not { } report)
+            return;
+        if (at < 0)
+            S.Reports.Add(report);
+        else
+            S.Reports[at] = report;
+        if (IsComplete(report))
+            LeadIfPromised();
+        else
+            RequestRestOfReport(report);
     }
 
     /// <summary>
@@ -68,7 +78,8 @@ internal sealed partial class MultiPaxosCore
         var runs = m.Runs;
         if (runs.Length > 0 && runs[0].First > m.Chosen.Index + 1)
         {
-            if (before is not { Runs.Length: > 0 } || runs[0].First != before.Runs[^1].Last + 1) return null;
+            if (before is not { Runs.Length: > 0 } || runs[0].First != before.Runs[^1].Last + 1)
+                return null;
             Rules.Reached(Rule.ReportInParts);
             runs = [.. before.Runs, .. runs];
         }
@@ -78,19 +89,22 @@ internal sealed partial class MultiPaxosCore
     private static bool IsComplete(Report r)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.SlotsPartOfReportCounted)) return true;
+        if (Mutants.On(Mutant.SlotsPartOfReportCounted))
+            return true;
 #endif
         return r.Last <= r.Chosen.Index || (r.Runs.Length > 0 && r.Runs[^1].Last >= r.Last);
     }
 
-    private void RequestRestOfReport(Report r) => _out.Send(r.From, new Prepare(S.Promised, r.Runs.Length == 0 ? r.Chosen.Index + 1 : r.Runs[^1].Last + 1, true, Ballot.None));
+    private void RequestRestOfReport(Report r) =>
+        _out.Send(r.From, new Prepare(S.Promised, r.Runs.Length == 0 ? r.Chosen.Index + 1 : r.Runs[^1].Last + 1, true, Ballot.None));
 
     /// <summary>Returns the local acceptor's report, which counts once its promise is durable (paxos.md §3.3.7).</summary>
     private Report OwnReport() => new(S.Self, S.Directory, S.Run, Known, !S.BaseLost, S.Log.Last, RunsFrom(S.Chosen + 1, int.MaxValue));
 
     private void LeadIfPromised()
     {
-        if (S.Role != Role.Candidate || S.PromisePending) return;
+        if (S.Role != Role.Candidate || S.PromisePending)
+            return;
         if (S.Choices.Count > 0)
         {
             TakeChoices();
@@ -99,7 +113,8 @@ internal sealed partial class MultiPaxosCore
         long ruling = S.ActiveConfigSlot;
         Report? ahead = null;
         foreach (var r in S.Reports)
-            if (IsComplete(r) && !TakeKnown(S.Promised, r.Chosen) && r.Feeds && r.Chosen.Index > (ahead?.Chosen.Index ?? 0)) ahead = r;
+            if (IsComplete(r) && !TakeKnown(S.Promised, r.Chosen) && r.Feeds && r.Chosen.Index > (ahead?.Chosen.Index ?? 0))
+                ahead = r;
         if (S.ActiveConfigSlot != ruling)
         {
             CampaignAgain();
@@ -119,7 +134,8 @@ internal sealed partial class MultiPaxosCore
             S.Fetching = default;
             TakeChoices();
         }
-        else if (ahead is not null) FetchValues(ahead.From, S.Chosen + 1, ahead.Chosen.Index);
+        else if (ahead is not null)
+            FetchValues(ahead.From, S.Chosen + 1, ahead.Chosen.Index);
     }
 
     // ---- Accepting the selected values in the new ballot
@@ -135,10 +151,13 @@ internal sealed partial class MultiPaxosCore
                 FetchValues(c.Holder, c.First, c.Last);
                 return;
             }
-            if (c.Ballot == 0) FillWithNoops(c.First, c.Last);
-            else Restamp(c.First, StopIn(c.First, c.Last) is var stop and > 0 ? stop : c.Last);
+            if (c.Ballot == 0)
+                FillWithNoops(c.First, c.Last);
+            else
+                Restamp(c.First, StopIn(c.First, c.Last) is var stop and > 0 ? stop : c.Last);
             S.ChoicesTaken++;
-            if (EndAtStop(c.First, c.Last)) break;
+            if (EndAtStop(c.First, c.Last))
+                break;
         }
         BecomeLeader();
     }
@@ -147,7 +166,8 @@ internal sealed partial class MultiPaxosCore
     private long StopIn(long first, long last)
     {
         foreach (var c in S.Configurations)
-            if (c.Index >= first && c.Index <= last) return c.Index;
+            if (c.Index >= first && c.Index <= last)
+                return c.Index;
         return 0;
     }
 
@@ -159,7 +179,8 @@ internal sealed partial class MultiPaxosCore
     {
         long stop = StopIn(first, last);
         Mutants.Swap(Mutant.SlotsStopPassed, ref stop, 0);
-        if (stop == 0) return false;
+        if (stop == 0)
+            return false;
         Rules.Reached(Rule.StopFound);
         S.StopAt = stop;
         S.Choices.RemoveRange(S.ChoicesTaken, S.Choices.Count - S.ChoicesTaken);
@@ -183,7 +204,8 @@ internal sealed partial class MultiPaxosCore
     {
         Rules.Reached(Rule.HoleClosed);
         _out.Log("a hole is closed: from, to", first, last, level: 1);
-        for (long i = first; i <= last; i++) _batch.Add(new Entry(EntryKind.Noop, Payload.Empty));
+        for (long i = first; i <= last; i++)
+            _batch.Add(new Entry(EntryKind.Noop, Payload.Empty));
         PersistBatch(first, S.Promised.Term);
     }
 
@@ -191,7 +213,8 @@ internal sealed partial class MultiPaxosCore
 
     private void FetchValues(ReplicaId holder, long first, long last)
     {
-        if (S.Fetching.From == holder && S.Fetching.First == first && S.CountedNow < S.Fetching.Deadline) return;
+        if (S.Fetching.From == holder && S.Fetching.First == first && S.CountedNow < S.Fetching.Deadline)
+            return;
         Rules.Reached(Rule.ValuesAskedFor);
         S.Fetching = new Fetching(S.Reads.NextToken(), holder, first, S.CountedNow + _options.FetchMicros);
         _out.Send(holder, new Fetch(S.Reads.LastToken, first, last));
@@ -199,7 +222,8 @@ internal sealed partial class MultiPaxosCore
 
     private void OnValues(Sender from, Values m)
     {
-        if (m.Token != S.Fetching.Token || from.Id != S.Fetching.From || S.Role is not (Role.PreCandidate or Role.Candidate)) return;
+        if (m.Token != S.Fetching.Token || from.Id != S.Fetching.From || S.Role is not (Role.PreCandidate or Role.Candidate))
+            return;
         if (m.Count == 0)
         {
             S.Fetching = S.Fetching with { Deadline = S.CountedNow + 100 * _options.FetchMicros }; // a snapshot follows instead
@@ -207,26 +231,33 @@ internal sealed partial class MultiPaxosCore
         }
         S.Fetching = default;
         bool chosen = S.Choices.Count == 0;
-        if (chosen ? !TakeChosen(m) : !TakeAccepted(m)) return;
+        if (chosen ? !TakeChosen(m) : !TakeAccepted(m))
+            return;
         ArmElection(); // the campaign is making progress
-        if (S.Role == Role.Candidate) LeadIfPromised();
-        else CampaignIfConnected();
+        if (S.Role == Role.Candidate)
+            LeadIfPromised();
+        else
+            CampaignIfConnected();
     }
 
     /// <summary>Stores and delivers fetched chosen values. Returns false if they are unusable or the campaign cannot continue.</summary>
     private bool TakeChosen(Values m)
     {
-        long last = Math.Min(m.Last, m.Chosen), ruling = S.ActiveConfigSlot;
-        if (m.First != S.Chosen + 1 || last < m.First) return false;
+        long last = Math.Min(m.Last, m.Chosen),
+            ruling = S.ActiveConfigSlot;
+        if (m.First != S.Chosen + 1 || last < m.First)
+            return false;
         if (m.Promised > S.Promised)
         {
             PromiseTo(m.Promised);
-            if (S.Role == Role.Candidate) BecomeFollower(ReplicaId.None, "a higher ballot was promised");
+            if (S.Role == Role.Candidate)
+                BecomeFollower(ReplicaId.None, "a higher ballot was promised");
         }
         TakeEntries(m.First, m.Entries.Span[..(int)(last - m.First + 1)]);
         DeliverTo(last);
         DeliverKnown();
-        if (S.ActiveConfigSlot == ruling) return S.Role != Role.Follower;
+        if (S.ActiveConfigSlot == ruling)
+            return S.Role != Role.Follower;
         CampaignAgain();
         return false;
     }
@@ -235,19 +266,24 @@ internal sealed partial class MultiPaxosCore
     private bool TakeAccepted(Values m)
     {
         var c = S.Choices[S.ChoicesTaken];
-        if (m.First != c.First || m.Last > c.Last || S.Role != Role.Candidate) return false;
+        if (m.First != c.First || m.Last > c.Last || S.Role != Role.Candidate)
+            return false;
         var values = m.Entries.Span;
         int count = 0;
         while (count < values.Length)
         {
-            if (values[count].Ballot != c.Ballot) return false;
-            if (values[count++].Entry.Kind == EntryKind.Configuration) break; // nothing follows a stop
+            if (values[count].Ballot != c.Ballot)
+                return false;
+            if (values[count++].Entry.Kind == EntryKind.Configuration)
+                break; // nothing follows a stop
         }
-        foreach (ref readonly var e in values[..count]) _batch.Add(e.Entry);
+        foreach (ref readonly var e in values[..count])
+            _batch.Add(e.Entry);
         PersistBatch(c.First, S.Promised.Term);
         long last = c.First + count - 1;
         S.Choices[S.ChoicesTaken++] = c with { Last = last };
-        if (!EndAtStop(c.First, last) && last < c.Last) S.Choices.Insert(S.ChoicesTaken, c with { First = last + 1 });
+        if (!EndAtStop(c.First, last) && last < c.Last)
+            S.Choices.Insert(S.ChoicesTaken, c with { First = last + 1 });
         return true;
     }
 }

@@ -12,9 +12,12 @@ internal sealed partial class MultiPaxosCore
 
     private void ProposeCommand(in Proposal p, ref int room)
     {
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (room < p.Payload.Length || room == 0 || S.StopAt > 0) _out.Answer(p.Id, AnswerKind.Busy);
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (p.Payload.Length > _options.MaxEntryBytes)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
+        else if (room < p.Payload.Length || room == 0 || S.StopAt > 0)
+            _out.Answer(p.Id, AnswerKind.Busy);
         else
         {
             room -= p.Payload.Length;
@@ -40,14 +43,19 @@ internal sealed partial class MultiPaxosCore
         S.Connected = true;
         SyncPeers();
         _out.Log("leader in round", S.Promised.Round);
-        if (S.StopAt == 0) OpenTerm();
+        if (S.StopAt == 0)
+            OpenTerm();
         foreach (var r in S.Reports)
-            if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && TrackRun(p, r.Run)) StartStreaming(p, r);
+            if (IsComplete(r) && S.Peer(r.From) is { } p && p.Directory == r.Directory && TrackRun(p, r.Run))
+                StartStreaming(p, r);
         foreach (var p in S.Peers)
         {
-            if (p.State != PeerMode.Asked) continue;
-            if (S.Configuration.IsVoter(p.Id, p.Directory)) p.AskedRound = S.Round + 1; // its promise may be on the way
-            else RequestLog(p);
+            if (p.State != PeerMode.Asked)
+                continue;
+            if (S.Configuration.IsVoter(p.Id, p.Directory))
+                p.AskedRound = S.Round + 1; // its promise may be on the way
+            else
+                RequestLog(p);
         }
         StartRound();
         Broadcast();
@@ -78,7 +86,8 @@ internal sealed partial class MultiPaxosCore
         StartRound();
         foreach (var p in S.Peers)
         {
-            if (p.State == PeerMode.Asked && p.AskedRound < 0) RequestLog(p);
+            if (p.State == PeerMode.Asked && p.AskedRound < 0)
+                RequestLog(p);
             SendHeartbeat(p);
         }
     }
@@ -89,7 +98,8 @@ internal sealed partial class MultiPaxosCore
         foreach (var p in S.Peers)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendHeartbeat(p);
+            if (p.RoundSent < S.Round)
+                SendHeartbeat(p);
         }
     }
 
@@ -97,13 +107,16 @@ internal sealed partial class MultiPaxosCore
 
     private void SendEntries(PeerProgress p)
     {
-        if (p.Delayed || p.State != PeerMode.Fed) return;
+        if (p.Delayed || p.State != PeerMode.Fed)
+            return;
         if (RequiresSnapshot(p))
         {
-            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
+            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot)
+                SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
-        while (p.TryReserve(S.Log, S.LastProposed, _options.Window, out long first, out long last)) SendAccept(p, first - 1, last);
+        while (p.TryReserve(S.Log, S.LastProposed, _options.Window, out long first, out long last))
+            SendAccept(p, first - 1, last);
     }
 
     /// <summary>Sends an empty Accept with the chosen slot and the round. It also detects lost messages when the window is full.</summary>
@@ -118,19 +131,22 @@ internal sealed partial class MultiPaxosCore
     {
         p.RoundSent = S.Round;
         p.CommitSent = S.Chosen;
-        _out.Send(p.Id, new Accept
-        {
-            Ballot = S.Promised,
-            Behind = behind,
-            Last = last,
-            Chosen = S.Chosen,
-            Known = p.Known,
-            Restamped = p.Restamped,
-            Round = S.Round,
-            Connected = S.Connected,
-            ProvenMicros = p.Proven,
-            ProvenLife = p.Incarnation,
-        });
+        _out.Send(
+            p.Id,
+            new Accept
+            {
+                Ballot = S.Promised,
+                Behind = behind,
+                Last = last,
+                Chosen = S.Chosen,
+                Known = p.Known,
+                Restamped = p.Restamped,
+                Round = S.Round,
+                Connected = S.Connected,
+                ProvenMicros = p.Proven,
+                ProvenLife = p.Incarnation,
+            }
+        );
         p.Known = default;
         p.Restamped = [];
     }
@@ -162,12 +178,14 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat requests the peer's promise.</summary>
     private void RequestLogLater(ReplicaId peer)
     {
-        if (S.Role == Role.Leader && S.Peer(peer) is { } p) StopStreaming(p);
+        if (S.Role == Role.Leader && S.Peer(peer) is { } p)
+            StopStreaming(p);
     }
 
     private void OnUndelivered(ReplicaId to)
     {
-        if (S.Fetching.From == to) S.Fetching = default;
+        if (S.Fetching.From == to)
+            S.Fetching = default;
         RequestLogLater(to);
     }
 
@@ -183,7 +201,8 @@ internal sealed partial class MultiPaxosCore
         }
         StartStreaming(p, p.LogReport);
         SendEntries(p);
-        if (p.Known.Index > 0 || p.Restamped.Length > 0) SendHeartbeat(p);
+        if (p.Known.Index > 0 || p.Restamped.Length > 0)
+            SendHeartbeat(p);
         AdvanceChosen();
     }
 
@@ -197,14 +216,17 @@ internal sealed partial class MultiPaxosCore
         p.State = PeerMode.Fed;
         p.NeedsSnapshot = !r.Feeds;
         long known = HighestEqual(r);
-        if (known > r.Chosen.Index && S.Log.TryTermOf(known, out ulong stamp)) p.Known = new KnownChosen(known, stamp);
+        if (known > r.Chosen.Index && S.Log.TryTermOf(known, out ulong stamp))
+            p.Known = new KnownChosen(known, stamp);
         long next = Math.Max(known, r.Chosen.Index) + 1;
         var restamped = new List<AcceptedRun>();
         while (next <= S.LastProposed && r.TryRunAt(next, out var run, out long until) && !run.Lost)
         {
             long end = Math.Min(Math.Min(until, S.LastProposed), LastOfSource(next, out ulong source));
-            if (run.Ballot != S.Promised.Term && run.Ballot != source) break;
-            if (restamped.Count == _options.MaxPromiseRuns) break;
+            if (run.Ballot != S.Promised.Term && run.Ballot != source)
+                break;
+            if (restamped.Count == _options.MaxPromiseRuns)
+                break;
             restamped.Add(new AcceptedRun(next, end, run.Ballot));
             next = end + 1;
         }
@@ -218,11 +240,13 @@ internal sealed partial class MultiPaxosCore
     {
         long at = Math.Min(S.Chosen, r.Last);
         foreach (var run in r.Runs)
-            if (run.Lost) at = Math.Min(at, run.First - 1);
+            if (run.Lost)
+                at = Math.Min(at, run.First - 1);
         while (at > r.Chosen.Index && at >= S.Log.BeginIndex && r.TryRunAt(at, out var run, out _))
         {
             S.Log.TryTermOf(at, out ulong own);
-            if (own == run.Ballot) return at;
+            if (own == run.Ballot)
+                return at;
             at = Math.Max(run.First, at == S.Log.BeginIndex ? at : S.Log.FirstOfTermAt(at)) - 1;
         }
         return 0;
@@ -233,8 +257,10 @@ internal sealed partial class MultiPaxosCore
     {
         foreach (var c in S.Choices)
         {
-            if (slot > c.Last) continue;
-            if (slot < c.First) break;
+            if (slot > c.Last)
+                continue;
+            if (slot < c.First)
+                break;
             source = c.Ballot;
             return c.Last;
         }
@@ -245,15 +271,19 @@ internal sealed partial class MultiPaxosCore
     /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
     private void OnDelayed(Delayed m)
     {
-        if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
+        if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits)
+            return;
         p.Delayed = m.Waits;
-        if (p.Delayed) SendHeartbeat(p);
-        else SendEntries(p);
+        if (p.Delayed)
+            SendHeartbeat(p);
+        else
+            SendEntries(p);
     }
 
     private void OnLinkUp(LinkUp m)
     {
-        if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p || p.Directory != m.Directory || !TrackRun(p, m.Run)) return;
+        if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p || p.Directory != m.Directory || !TrackRun(p, m.Run))
+            return;
         RequestLog(p);
     }
 
@@ -263,8 +293,10 @@ internal sealed partial class MultiPaxosCore
     /// </summary>
     private bool TrackRun(PeerProgress p, ulong run)
     {
-        if (run < p.Run) return false;
-        if (run == p.Run) return true;
+        if (run < p.Run)
+            return false;
+        if (run == p.Run)
+            return true;
         if (p.Run != 0)
         {
             Rules.Reached(Rule.PeersNewRunForgotten);
@@ -284,36 +316,47 @@ internal sealed partial class MultiPaxosCore
     {
         bool current = m.Ballot == S.Promised;
         Mutants.Swap(Mutant.SlotsStaleVoteCounted, ref current, true);
-        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
-        if (!from.Old) TakeRound(p, m);
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p)
+            return;
+        if (!from.Old)
+            TakeRound(p, m);
         p.ActiveConfigSlot = Math.Max(p.ActiveConfigSlot, m.Ruling);
         if (m.Missed > p.Match && p.State == PeerMode.Fed)
         {
             Rules.Reached(Rule.MissedHeardOf);
-            if (p.LastAsked < S.Round) RequestLog(p);
-            else StopStreaming(p); // request its promise at most once per round
+            if (p.LastAsked < S.Round)
+                RequestLog(p);
+            else
+                StopStreaming(p); // request its promise at most once per round
         }
-        else if (p.State == PeerMode.Asked && m.Round > p.AskedRound) RequestLog(p); // the peer is alive, so its promise was lost
+        else if (p.State == PeerMode.Asked && m.Round > p.AskedRound)
+            RequestLog(p); // the peer is alive, so its promise was lost
         TakeUpTo(p, m.UpTo);
         ConfirmRounds();
         AdvanceChosen();
-        if (S.Role == Role.Leader) SendEntries(p);
+        if (S.Role == Role.Leader)
+            SendEntries(p);
     }
 
     /// <summary>Records contact with the sender. Returns null unless it is the latest run of a configured member and directory.</summary>
     private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
-        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
+        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run))
+            return null;
         p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
 
     private void TakeUpTo(PeerProgress p, long upTo)
     {
-        Invariant.That(upTo <= S.LastProposed || S.StopAt > 0, "AcceptedTruth",
-            $"{p.Id} accepted up to {upTo}, {S.LastProposed} was proposed last");
+        Invariant.That(
+            upTo <= S.LastProposed || S.StopAt > 0,
+            "AcceptedTruth",
+            $"{p.Id} accepted up to {upTo}, {S.LastProposed} was proposed last"
+        );
         p.Acknowledge(Math.Min(upTo, S.LastProposed)); // after a stop, a peer may know of later slots
-        if (p.State == PeerMode.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex)) RequestLog(p); // the reply was lost
+        if (p.State == PeerMode.Snapshot && p.Match >= Math.Min(p.SnapshotIndex, S.Log.BeginIndex))
+            RequestLog(p); // the reply was lost
         HandOverIfCaughtUp(p);
     }
 
@@ -334,11 +377,14 @@ internal sealed partial class MultiPaxosCore
             bool opens = S.TermStart > 0 && S.Chosen < S.TermStart && upTo >= S.TermStart;
             DeliverTo(upTo);
             Rules.Reached(Rule.BallotOpened, opens);
-            if (opens && S.Reads.Open(S.Chosen)) StartReadRound();
+            if (opens && S.Reads.Open(S.Chosen))
+                StartReadRound();
             foreach (var p in S.Peers)
-                if (p.State == PeerMode.Fed && p.Next > S.LastProposed && p.CommitSent < S.Chosen) SendHeartbeat(p); // for follower reads
+                if (p.State == PeerMode.Fed && p.Next > S.LastProposed && p.CommitSent < S.Chosen)
+                    SendHeartbeat(p); // for follower reads
         }
-        if (S.StopAt > 0 && S.Chosen >= S.StopAt) SwitchWhenKnown();
+        if (S.StopAt > 0 && S.Chosen >= S.StopAt)
+            SwitchWhenKnown();
     }
 
     private static QuorumPhase WritePhase
@@ -346,7 +392,8 @@ internal sealed partial class MultiPaxosCore
         get
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.SlotsPhasesSwapped)) return QuorumPhase.Election;
+            if (Mutants.On(Mutant.SlotsPhasesSwapped))
+                return QuorumPhase.Election;
 #endif
             return QuorumPhase.Write;
         }

@@ -12,8 +12,13 @@ internal sealed partial class MultiPaxosCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        if (S.IsSuperseded(snapshot) || S.BaseLost) return;
-        Invariant.That(snapshot.Index <= S.Chosen && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
+        if (S.IsSuperseded(snapshot) || S.BaseLost)
+            return;
+        Invariant.That(
+            snapshot.Index <= S.Chosen && S.Log.Matches(snapshot.Index, snapshot.Term),
+            "SnapshotSound",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
+        );
         Rules.Reached(Rule.LogBeginsLater);
         S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
         S.ForgetConfigurations();
@@ -35,12 +40,17 @@ internal sealed partial class MultiPaxosCore
     private void OnInstalled(Sender from, Installed m)
     {
         S.SeenRound = Math.Max(S.SeenRound, m.Ballot.Round);
-        if (S.Role != Role.Leader || m.Ballot > S.Promised || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
-        if (m.TooOld && p.State == PeerMode.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
-        if (p.State != PeerMode.Snapshot) return;
+        if (S.Role != Role.Leader || m.Ballot > S.Promised || AcceptSender(from, m.Run, m.SentMicros) is not { } p)
+            return;
+        if (m.TooOld && p.State == PeerMode.Snapshot)
+            p.RefusedSnapshot = p.SnapshotIndex;
+        if (p.State != PeerMode.Snapshot)
+            return;
         // Request the peer's promise to learn the state of its log. If the installation failed, leave that to the next heartbeat.
-        if (m.UpTo < p.SnapshotIndex) StopStreaming(p);
-        else RequestLog(p);
+        if (m.UpTo < p.SnapshotIndex)
+            StopStreaming(p);
+        else
+            RequestLog(p);
     }
 
     private bool RequiresSnapshot(PeerProgress p) => p.Next - 1 < S.Log.BeginIndex || p.NeedsSnapshot;
@@ -52,8 +62,8 @@ internal sealed partial class MultiPaxosCore
     private bool WantsSnapshot()
     {
         foreach (var p in S.Peers)
-            if (p.State != PeerMode.Asked && RequiresSnapshot(p)
-                && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
+            if (p.State != PeerMode.Asked && RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p))
+                return true;
         return false;
     }
 
@@ -69,9 +79,11 @@ internal sealed partial class MultiPaxosCore
         bool needed = S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Chosen;
         if (needed && S.Role != Role.Leader) // a leader gets its missing slots chosen itself
         {
-            if (m.Ballot > S.Promised) PromiseTo(m.Ballot);
+            if (m.Ballot > S.Promised)
+                PromiseTo(m.Ballot);
             TakeSnapshot(m);
-            if (S.Role is Role.Candidate or Role.PreCandidate) CampaignAgain();
+            if (S.Role is Role.Candidate or Role.PreCandidate)
+                CampaignAgain();
         }
         AnswerInstall(from.Id, S.Chosen, tooOld: S.BaseLost);
     }
@@ -80,8 +92,10 @@ internal sealed partial class MultiPaxosCore
     private void OnReceiveFailed(ReceiveFailed m)
     {
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Fetching.From == m.From) S.Fetching = default;
-        if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Chosen, tooOld: false);
+        if (S.Fetching.From == m.From)
+            S.Fetching = default;
+        if (S.Role == Role.Follower && S.Leader == m.From)
+            AnswerInstall(m.From, S.Chosen, tooOld: false);
     }
 
     /// <summary>Answers once all earlier writes are durable. A replica that lost its base reports slot 0 (storage.md §4.5).</summary>
@@ -101,8 +115,10 @@ internal sealed partial class MultiPaxosCore
         Rules.Reached(Rule.VotesKeptAboveIt, keepTail);
         S.Spans.Add(new WriteSpan(1, Math.Max(S.Log.Last, snapshot.Index), _out.PersistSwitch(m.Body, keepTail)));
         _out.DeliverInstall(m.Body);
-        if (keepTail) S.Log.BeginAt(snapshot.Index, snapshot.Term);
-        else S.Log.Reset(snapshot.Index, snapshot.Term);
+        if (keepTail)
+            S.Log.BeginAt(snapshot.Index, snapshot.Term);
+        else
+            S.Log.Reset(snapshot.Index, snapshot.Term);
         S.Configurations.RemoveAll(c => c.Index <= snapshot.Index || !keepTail);
         S.Configurations.Insert(0, m.Configuration);
         S.Damaged.RemoveAll(d => d.Index <= snapshot.Index || !keepTail);

@@ -41,8 +41,10 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
 
         // The replica may have heard from a leader just before the restart, so it waits a full timeout.
         S.LeaderContactAt = S.CountedNow;
-        if (S.SoleVoter) S.ElectionDeadline = S.CountedNow;
-        else ArmElection();
+        if (S.SoleVoter)
+            S.ElectionDeadline = S.CountedNow;
+        else
+            ArmElection();
         _out.Log("recovered: round, last, chosen", S.Promised.Round, S.Log.Last, S.Chosen);
     }
 
@@ -51,22 +53,54 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
         Enter(now, outbox);
         switch (message)
         {
-            case HostMessage host: OnHost(host); break;
-            case PrePrepare m: OnPrePrepare(from, m); break;
-            case PrePrepareReply m: OnPrePrepareReply(from, m); break;
-            case Prepare m: OnPrepare(from, m); break;
-            case Promised m: OnPromised(from, m); break;
-            case Rejected m: OnRejected(m); break;
-            case Fetch m: OnFetch(from, m); break;
-            case Values m: OnValues(from, m); break;
-            case Accept m: OnAccept(from, m); break;
-            case Accepted m: OnAccepted(from, m); break;
-            case Install m: OnInstall(from, m); break;
-            case Installed m: OnInstalled(from, m); break;
-            case HandOver m: OnHandOver(from, m); break;
-            case ReadIndex m: OnReadIndex(from, m); break;
-            case ReadIndexReply m: OnReadIndexReply(m); break;
-            default: _out.Log("message dropped: not one of Multi-Paxos's"); break;
+            case HostMessage host:
+                OnHost(host);
+                break;
+            case PrePrepare m:
+                OnPrePrepare(from, m);
+                break;
+            case PrePrepareReply m:
+                OnPrePrepareReply(from, m);
+                break;
+            case Prepare m:
+                OnPrepare(from, m);
+                break;
+            case Promised m:
+                OnPromised(from, m);
+                break;
+            case Rejected m:
+                OnRejected(m);
+                break;
+            case Fetch m:
+                OnFetch(from, m);
+                break;
+            case Values m:
+                OnValues(from, m);
+                break;
+            case Accept m:
+                OnAccept(from, m);
+                break;
+            case Accepted m:
+                OnAccepted(from, m);
+                break;
+            case Install m:
+                OnInstall(from, m);
+                break;
+            case Installed m:
+                OnInstalled(from, m);
+                break;
+            case HandOver m:
+                OnHandOver(from, m);
+                break;
+            case ReadIndex m:
+                OnReadIndex(from, m);
+                break;
+            case ReadIndexReply m:
+                OnReadIndexReply(m);
+                break;
+            default:
+                _out.Log("message dropped: not one of Multi-Paxos's");
+                break;
         }
     }
 
@@ -80,29 +114,47 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
         {
             switch (p.Kind)
             {
-                case ProposalKind.Command: ProposeCommand(p, ref room); break;
-                case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read when S.Role == Role.Leader: reads |= QueueRead(PendingRead.Local(p.Id)); break;
-                case ProposalKind.Read: ForwardRead(p.Id); break;
-                case ProposalKind.Transfer: ProposeTransfer(p); break;
-                default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
+                case ProposalKind.Command:
+                    ProposeCommand(p, ref room);
+                    break;
+                case ProposalKind.Configuration:
+                    ProposeConfiguration(p);
+                    break;
+                case ProposalKind.Read when S.Role == Role.Leader:
+                    reads |= QueueRead(PendingRead.Local(p.Id));
+                    break;
+                case ProposalKind.Read:
+                    ForwardRead(p.Id);
+                    break;
+                case ProposalKind.Transfer:
+                    ProposeTransfer(p);
+                    break;
+                default:
+                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
+                    break;
             }
         }
         bool proposed = S.Role == Role.Leader && S.LastProposed >= first;
-        if (proposed) PersistBatch(first, S.Promised.Term);
-        if (reads) StartReadRound();
-        if (proposed) Broadcast();
+        if (proposed)
+            PersistBatch(first, S.Promised.Term);
+        if (reads)
+            StartReadRound();
+        if (proposed)
+            Broadcast();
     }
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
         Enter(now, outbox);
-        if (upTo <= S.Durable) return;
+        if (upTo <= S.Durable)
+            return;
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
         S.AnswerAcceptedLoss(_out);
-        if (S.Role == Role.Candidate) LeadIfPromised();
-        if (S.Role == Role.Leader) AdvanceChosen();
+        if (S.Role == Role.Candidate)
+            LeadIfPromised();
+        if (S.Role == Role.Leader)
+            AdvanceChosen();
     }
 
     public void Wake(Instant now, Outbox outbox)
@@ -110,11 +162,15 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
         Enter(now, outbox);
         if (S.Role == Role.Leader)
         {
-            if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
-            if (S.CountedNow >= S.TransferDeadline) AbortTransfer();
-            if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
+            if (S.CountedNow >= S.QuorumDeadline)
+                CheckQuorum();
+            if (S.CountedNow >= S.TransferDeadline)
+                AbortTransfer();
+            if (S.CountedNow >= S.HeartbeatDeadline)
+                Heartbeat();
         }
-        if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
+        if (S.CountedNow >= S.ElectionDeadline)
+            OnElectionTimeout();
     }
 
     // ---- Properties
@@ -133,15 +189,26 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(role, S.Promised.Term, S.Leader, MayPropose(), serve, S.Chosen,
-            Math.Max(S.ProvenChosen, leads ? S.Chosen : 0), leads ? Math.Max(S.ActiveConfigSlot, S.StopAt) : S.ActiveConfigSlot,
-            S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
+        return new ReplicaStatus(
+            role,
+            S.Promised.Term,
+            S.Leader,
+            MayPropose(),
+            serve,
+            S.Chosen,
+            Math.Max(S.ProvenChosen, leads ? S.Chosen : 0),
+            leads ? Math.Max(S.ActiveConfigSlot, S.StopAt) : S.ActiveConfigSlot,
+            S.Damaged.Count,
+            S.HighestDamagedIndex,
+            leads && WantsSnapshot()
+        );
     }
 
     /// <summary>Returns how many bytes may be proposed, which is none after a stop.</summary>
     private int MayPropose()
     {
-        if (S.Role != Role.Leader || S.Transferring || S.StopAt > 0 || S.LastProposed - S.Chosen >= _options.MaxOpenSlots) return 0;
+        if (S.Role != Role.Leader || S.Transferring || S.StopAt > 0 || S.LastProposed - S.Chosen >= _options.MaxOpenSlots)
+            return 0;
         return _options.ProposalCapacity(S.Log.BytesOf(S.Chosen + 1, S.LastProposed), TermOpenedBytes);
     }
 
@@ -157,19 +224,45 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
     {
         switch (message)
         {
-            case LinkUp m: OnLinkUp(m); break;
-            case LinkDown m: OnLinkDown(m.Peer); break;
-            case Undelivered m: OnUndelivered(m.To); break;
-            case Delayed m: OnDelayed(m); break;
-            case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Chosen)); break;
-            case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
-            case ReceiveFailed m: OnReceiveFailed(m); break;
-            case LogSpace m: S.LogSpaceLow = m.Low; break;
-            case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
-            case AcceptLoss m: OnAcceptLoss(m); break;
-            case Retire: OnRetire(); break;
-            default: _out.Log("host message dropped"); break;
+            case LinkUp m:
+                OnLinkUp(m);
+                break;
+            case LinkDown m:
+                OnLinkDown(m.Peer);
+                break;
+            case Undelivered m:
+                OnUndelivered(m.To);
+                break;
+            case Delayed m:
+                OnDelayed(m);
+                break;
+            case Applied m:
+                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Chosen));
+                break;
+            case SnapshotStored m:
+                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                break;
+            case SnapshotFailed:
+                _out.Log("snapshot failed: the log stays");
+                break;
+            case ReceiveFailed m:
+                OnReceiveFailed(m);
+                break;
+            case LogSpace m:
+                S.LogSpaceLow = m.Low;
+                break;
+            case Answered m:
+                S.AnsweredUpTo = m.UpToMicros;
+                break;
+            case AcceptLoss m:
+                OnAcceptLoss(m);
+                break;
+            case Retire:
+                OnRetire();
+                break;
+            default:
+                _out.Log("host message dropped");
+                break;
         }
     }
 
@@ -187,7 +280,9 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
     private void PersistPromise()
     {
         S.LeaseRecorded = _options.LeaseMicros;
-        S.PromiseTicket = _out.PersistPromise(new Promise(S.Promised.Term, S.Promised.Owner.Value, (ulong)S.LeaseRecorded, (ulong)S.ActiveConfigSlot));
+        S.PromiseTicket = _out.PersistPromise(
+            new Promise(S.Promised.Term, S.Promised.Owner.Value, (ulong)S.LeaseRecorded, (ulong)S.ActiveConfigSlot)
+        );
     }
 
     /// <summary>
@@ -196,11 +291,13 @@ internal sealed partial class MultiPaxosCore(MultiPaxosOptions options) : IProto
     /// </summary>
     private void DeliverTo(long index)
     {
-        if (index <= S.Chosen) return;
+        if (index <= S.Chosen)
+            return;
         _out.Deliver(S.Chosen + 1, index);
         S.Chosen = index;
         long ruling = S.ConfigurationAsOf(index).Index;
-        if (ruling <= S.ActiveConfigSlot) return;
+        if (ruling <= S.ActiveConfigSlot)
+            return;
         S.ActiveConfigSlot = ruling;
         PersistPromise();
         OnConfigurationChanged();

@@ -36,7 +36,16 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
     public MultiPaxosGlobalInvariants Copy() =>
-        new(witness) { _campaigns = new(_campaigns), _led = new(_led), _slots = [.. _slots], _chosen = [.. _chosen], _delivered = [.. _delivered], DeliveredLast = DeliveredLast, HighestLed = HighestLed };
+        new(witness)
+        {
+            _campaigns = new(_campaigns),
+            _led = new(_led),
+            _slots = [.. _slots],
+            _chosen = [.. _chosen],
+            _delivered = [.. _delivered],
+            DeliveredLast = DeliveredLast,
+            HighestLed = HighestLed,
+        };
 
     /// <summary>Gets the highest slot that any replica has delivered.</summary>
     public long DeliveredLast { get; private set; }
@@ -49,7 +58,8 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     {
         print.Add(HighestLed.Term);
         print.Add(DeliveredLast);
-        foreach (long last in _delivered) print.Add(last);
+        foreach (long last in _delivered)
+            print.Add(last);
         foreach (var proposals in _slots)
         {
             print.Add(proposals.Length);
@@ -58,7 +68,8 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
                 print.Add(p.Ballot);
                 print.Add((ulong)p.Value.Checksum);
                 ulong votes = 0;
-                foreach (var v in p.Votes) votes |= 1UL << v.Id.Value;
+                foreach (var v in p.Votes)
+                    votes |= 1UL << v.Id.Value;
                 print.Add(votes);
             }
         }
@@ -70,15 +81,30 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     public bool OnCampaign(MultiPaxosState s)
     {
         ulong ballot = s.Promised.Term;
-        if (witness.DurablePromise(s.Self).Term < ballot) return false; // the ballot is not announced yet, and a crash may undo it
+        if (witness.DurablePromise(s.Self).Term < ballot)
+            return false; // the ballot is not announced yet, and a crash may undo it
         if (!_campaigns.TryAdd(ballot, s.ActiveConfig) && s.Role == Role.Candidate)
-            Invariant.That(_campaigns[ballot].Index == s.ActiveConfigSlot, "QuorumsMeet", $"{s.Self} stands in {s.Promised} under the configuration at {s.ActiveConfigSlot}, it began under {_campaigns[ballot].Index}");
-        if (s.Role != Role.Leader || !_led.Add(ballot)) return false;
+            Invariant.That(
+                _campaigns[ballot].Index == s.ActiveConfigSlot,
+                "QuorumsMeet",
+                $"{s.Self} stands in {s.Promised} under the configuration at {s.ActiveConfigSlot}, it began under {_campaigns[ballot].Index}"
+            );
+        if (s.Role != Role.Leader || !_led.Add(ballot))
+            return false;
         HighestLed = s.Promised > HighestLed ? s.Promised : HighestLed;
-        Invariant.That(QuorumSystem.Reached(_campaigns[ballot].Configuration, QuorumPhase.Election, new DurablePromises(witness, ballot)) >= 1, "PromiseDurable", $"{s.Self} leads {s.Promised} without a quorum of durable promises"); // P1a
+        Invariant.That(
+            QuorumSystem.Reached(_campaigns[ballot].Configuration, QuorumPhase.Election, new DurablePromises(witness, ballot)) >= 1,
+            "PromiseDurable",
+            $"{s.Self} leads {s.Promised} without a quorum of durable promises"
+        ); // P1a
         for (long slot = s.Log.First; slot <= Math.Min(s.LastProposed, _chosen.Count); slot++)
-            if (DecisionAt(slot) is { Ballot: > 0 } decision && decision.Ballot < ballot && s.Log.TryTermOf(slot, out ulong stamp)
-                && Find(slot, stamp) is not null) Agrees(slot, stamp, "P2c", s.Self); // PMS §2.2; Written checks this step's writes
+            if (
+                DecisionAt(slot) is { Ballot: > 0 } decision
+                && decision.Ballot < ballot
+                && s.Log.TryTermOf(slot, out ulong stamp)
+                && Find(slot, stamp) is not null
+            )
+                Agrees(slot, stamp, "P2c", s.Self); // PMS §2.2; Written checks this step's writes
         return true;
     }
 
@@ -95,34 +121,62 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     public void Written(ReplicaId id, long slot, ulong ballot, EntryKind kind, uint checksum)
     {
         var value = new Value(kind, checksum);
-        while (_slots.Count <= slot) _slots.Add([]);
-        if (Find(slot, ballot) is { } known) Invariant.That(known.Value == value, "BallotUnique", $"{id} writes another value into ({slot}, {Ballot.Of(ballot)})"); // PTP B1
-        else _slots[(int)slot] = [.. _slots[(int)slot], new Proposal(ballot, value, [])];
+        while (_slots.Count <= slot)
+            _slots.Add([]);
+        if (Find(slot, ballot) is { } known)
+            Invariant.That(known.Value == value, "BallotUnique", $"{id} writes another value into ({slot}, {Ballot.Of(ballot)})"); // PTP B1
+        else
+            _slots[(int)slot] = [.. _slots[(int)slot], new Proposal(ballot, value, [])];
         var decision = DecisionAt(slot);
-        if (decision.Ballot != 0 && ballot > decision.Ballot) Invariant.That(decision.Value == value, "ChosenStable", $"{id} writes another value into ({slot}, {Ballot.Of(ballot)}), chosen in {Ballot.Of(decision.Ballot)}"); // P2b
-        if (witness.DurablePromise(id).Term > ballot) Invariant.That(decision.Ballot != 0 && decision.Value == value, "NoVoteBelowPromise", $"{id} accepts ({slot}, {Ballot.Of(ballot)}), and has promised {Ballot.Of(witness.DurablePromise(id).Term)}"); // P1a
+        if (decision.Ballot != 0 && ballot > decision.Ballot)
+            Invariant.That(
+                decision.Value == value,
+                "ChosenStable",
+                $"{id} writes another value into ({slot}, {Ballot.Of(ballot)}), chosen in {Ballot.Of(decision.Ballot)}"
+            ); // P2b
+        if (witness.DurablePromise(id).Term > ballot)
+            Invariant.That(
+                decision.Ballot != 0 && decision.Value == value,
+                "NoVoteBelowPromise",
+                $"{id} accepts ({slot}, {Ballot.Of(ballot)}), and has promised {Ballot.Of(witness.DurablePromise(id).Term)}"
+            ); // P1a
     }
 
     /// <summary>Records that a replica accepted a slot's existing value in another ballot.</summary>
     public void Restamped(ReplicaId id, long slot, ulong from, ulong to)
     {
         var held = Find(slot, from);
-        Invariant.That(held is not null, "BallotUnique", $"{id} stamps ({slot}, {Ballot.Of(from)}) with {Ballot.Of(to)}, and nobody wrote that");
+        Invariant.That(
+            held is not null,
+            "BallotUnique",
+            $"{id} stamps ({slot}, {Ballot.Of(from)}) with {Ballot.Of(to)}, and nobody wrote that"
+        );
         Written(id, slot, to, held!.Value.Kind, held.Value.Checksum);
     }
 
     /// <summary>Records a durable vote. The value is chosen once a write quorum has voted for it in one ballot.</summary>
     public void Voted(ReplicaId id, ulong directory, long slot, ulong ballot)
     {
-        if (Find(slot, ballot) is not { } proposal || Array.IndexOf(proposal.Votes, new Voter(id, directory)) >= 0) return;
+        if (Find(slot, ballot) is not { } proposal || Array.IndexOf(proposal.Votes, new Voter(id, directory)) >= 0)
+            return;
         proposal = proposal with { Votes = [.. proposal.Votes, new Voter(id, directory)] };
         var proposals = _slots[(int)slot];
         _slots[(int)slot] = Array.ConvertAll(proposals, p => p.Ballot == ballot ? proposal : p);
-        if (!_campaigns.TryGetValue(ballot, out var at) || QuorumSystem.Reached(at.Configuration, QuorumPhase.Write, new Votes(proposal)) < 1) return;
-        while (_chosen.Count < slot) _chosen.Add(default);
+        if (
+            !_campaigns.TryGetValue(ballot, out var at)
+            || QuorumSystem.Reached(at.Configuration, QuorumPhase.Write, new Votes(proposal)) < 1
+        )
+            return;
+        while (_chosen.Count < slot)
+            _chosen.Add(default);
         var decision = _chosen[(int)slot - 1];
-        if (decision.Ballot == 0 || ballot < decision.Ballot) _chosen[(int)slot - 1] = new Decision(ballot, proposal.Value);
-        Invariant.That(decision.Ballot == 0 || decision.Value == proposal.Value, "ChosenUnique", $"slot {slot}: one value is chosen in {Ballot.Of(decision.Ballot)}, another in {Ballot.Of(ballot)}"); // P2
+        if (decision.Ballot == 0 || ballot < decision.Ballot)
+            _chosen[(int)slot - 1] = new Decision(ballot, proposal.Value);
+        Invariant.That(
+            decision.Ballot == 0 || decision.Value == proposal.Value,
+            "ChosenUnique",
+            $"slot {slot}: one value is chosen in {Ballot.Of(decision.Ballot)}, another in {Ballot.Of(ballot)}"
+        ); // P2
     }
 
     private readonly struct Votes(Proposal proposal) : IVoterValues
@@ -132,9 +186,11 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
 
     private Proposal? Find(long slot, ulong ballot)
     {
-        if (slot >= _slots.Count) return null;
+        if (slot >= _slots.Count)
+            return null;
         foreach (var p in _slots[(int)slot])
-            if (p.Ballot == ballot) return p;
+            if (p.Ballot == ballot)
+                return p;
         return null;
     }
 
@@ -145,14 +201,19 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     /// <summary>Records that a replica started from a snapshot at this slot.</summary>
     public void Started(ReplicaId id, long slot)
     {
-        if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
+        if (id.Value >= _delivered.Length)
+            Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = slot;
     }
 
     /// <summary>Records that a replica installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
-        Invariant.That(snapshot.Index > _delivered[id.Value] && DecisionAt(snapshot.Index).Ballot != 0, "DeliverInOrder", $"{id} goes from {_delivered[id.Value]} to a snapshot at {snapshot.Index}");
+        Invariant.That(
+            snapshot.Index > _delivered[id.Value] && DecisionAt(snapshot.Index).Ballot != 0,
+            "DeliverInOrder",
+            $"{id} goes from {_delivered[id.Value]} to a snapshot at {snapshot.Index}"
+        );
         _delivered[id.Value] = snapshot.Index;
     }
 
@@ -163,14 +224,19 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         DeliveredLast = Math.Max(DeliveredLast, slot);
         var decision = DecisionAt(slot);
         Invariant.That(decision.Ballot != 0, "DeliveredIsChosen", $"{id} delivers {slot}, which no write quorum holds"); // PMS §2.3
-        Invariant.That(decision.Value == new Value(kind, checksum), "StateMachineSafety", $"{id} delivers another value in {slot} than the one chosen in {Ballot.Of(decision.Ballot)}");
+        Invariant.That(
+            decision.Value == new Value(kind, checksum),
+            "StateMachineSafety",
+            $"{id} delivers another value in {slot} than the one chosen in {Ballot.Of(decision.Ballot)}"
+        );
     }
 
     /// <summary>Checks that every slot that a replica considers chosen holds the chosen value.</summary>
     public void Holds(MultiPaxosState s)
     {
         for (long slot = s.Log.First; slot <= s.Chosen; slot++)
-            if (s.Log.TryTermOf(slot, out ulong stamp)) Agrees(slot, stamp, "StateMachineSafety", s.Self);
+            if (s.Log.TryTermOf(slot, out ulong stamp))
+                Agrees(slot, stamp, "StateMachineSafety", s.Self);
     }
 
     // ---- Messages
@@ -181,21 +247,38 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         switch (message)
         {
             case Prepare m:
-                Invariant.That(witness.DurablePromise(from).Term >= m.Ballot.Term, "PromiseDurable", $"{from} asks for {m.Ballot}, its own promise is {Ballot.Of(witness.DurablePromise(from).Term)}"); // paxos.md §2.2
+                Invariant.That(
+                    witness.DurablePromise(from).Term >= m.Ballot.Term,
+                    "PromiseDurable",
+                    $"{from} asks for {m.Ballot}, its own promise is {Ballot.Of(witness.DurablePromise(from).Term)}"
+                ); // paxos.md §2.2
                 break;
             case Promised m:
-                Invariant.That(witness.DurablePromise(from).Term >= m.Ballot.Term, "PromiseDurable", $"{from} promises {m.Ballot}; durable is {Ballot.Of(witness.DurablePromise(from).Term)}"); // bug 1
-                foreach (var run in m.Runs) Holds(from, directory, run.Last, run.Ballot);
+                Invariant.That(
+                    witness.DurablePromise(from).Term >= m.Ballot.Term,
+                    "PromiseDurable",
+                    $"{from} promises {m.Ballot}; durable is {Ballot.Of(witness.DurablePromise(from).Term)}"
+                ); // bug 1
+                foreach (var run in m.Runs)
+                    Holds(from, directory, run.Last, run.Ballot);
                 break;
-            case Accepted { UpTo: > 0 } m: Accepted(from, directory, m.UpTo, m.Ballot.Term); break;
-            case Installed { UpTo: > 0 } m: Accepted(from, directory, m.UpTo, m.Ballot.Term); break;
+            case Accepted { UpTo: > 0 } m:
+                Accepted(from, directory, m.UpTo, m.Ballot.Term);
+                break;
+            case Installed { UpTo: > 0 } m:
+                Accepted(from, directory, m.UpTo, m.Ballot.Term);
+                break;
         }
     }
 
     private void Holds(ReplicaId from, ulong directory, long slot, ulong ballot)
     {
         var log = witness.DurableLog(from, directory);
-        Invariant.That(log is not null && (log.BeginIndex >= slot || (log.TryTermOf(slot, out ulong stamp) && stamp >= ballot)), "PromiseDurable", $"{from} reports ({slot}, {Ballot.Of(ballot)}), its durable log ends at {log?.Last}");
+        Invariant.That(
+            log is not null && (log.BeginIndex >= slot || (log.TryTermOf(slot, out ulong stamp) && stamp >= ballot)),
+            "PromiseDurable",
+            $"{from} reports ({slot}, {Ballot.Of(ballot)}), its durable log ends at {log?.Last}"
+        );
     }
 
     /// <summary>Checks that the acknowledged slots are durable and hold this ballot's value or the chosen one.</summary>
@@ -204,7 +287,8 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
         var log = witness.DurableLog(from, directory);
         Invariant.That(log is not null && log.Last >= upTo, "VoteDurable", $"{from} accepted up to {upTo}, durable is {log?.Last}"); // bug 21
         for (long slot = upTo; slot > Math.Max(log!.BeginIndex, upTo - 8); slot--)
-            if (log.TryTermOf(slot, out ulong stamp) && stamp != ballot) Agrees(slot, stamp, "VoteDurable", from);
+            if (log.TryTermOf(slot, out ulong stamp) && stamp != ballot)
+                Agrees(slot, stamp, "VoteDurable", from);
     }
 
     /// <summary>Checks that the value with this slot and stamp is the chosen one.</summary>
@@ -212,26 +296,42 @@ internal sealed class MultiPaxosGlobalInvariants(IMultiPaxosWitness witness)
     {
         var decision = DecisionAt(slot);
         bool same = decision.Ballot != 0 && Find(slot, stamp) is { } held && held.Value == decision.Value;
-        Invariant.That(same, promise, $"{who} holds ({slot}, {Ballot.Of(stamp)}), which is not what was chosen in {Ballot.Of(decision.Ballot)}");
+        Invariant.That(
+            same,
+            promise,
+            $"{who} holds ({slot}, {Ballot.Of(stamp)}), which is not what was chosen in {Ballot.Of(decision.Ballot)}"
+        );
     }
 
     /// <summary>
     /// Checks that a damaged vote was cleared only by an equal or higher vote or a snapshot, unless by an operator (storage.md §2.4).
     /// </summary>
     public static void OnDamageCleared(ReplicaId id, LogMap log, DamagedEntry entry) =>
-        Invariant.That(log.BeginIndex >= entry.Index || (log.TryTermOf(entry.Index, out ulong stamp) && stamp >= entry.Term), "MarkTruth", $"{id} forgot that it lost its vote {entry}");
+        Invariant.That(
+            log.BeginIndex >= entry.Index || (log.TryTermOf(entry.Index, out ulong stamp) && stamp >= entry.Term),
+            "MarkTruth",
+            $"{id} forgot that it lost its vote {entry}"
+        );
 
     /// <summary>
     /// Checks an extension of the permission to serve: no higher ballot had a leader when the replica sent the proven timestamp
     /// (sessions.md §6.2). Both times are simulation times.
     /// </summary>
     public static void OnServePermitted(ReplicaId id, Ballot ballot, long sentAt, Ballot higher, long higherLedAt) =>
-        Invariant.That(higher <= ballot || higherLedAt >= sentAt, "ServeProven", $"{id} serves by a proof of {ballot} for {sentAt}, while {higher} was led from {higherLedAt}");
+        Invariant.That(
+            higher <= ballot || higherLedAt >= sentAt,
+            "ServeProven",
+            $"{id} serves by a proof of {ballot} for {sentAt}, while {higher} was led from {higherLedAt}"
+        );
 
     /// <summary>
     /// Checks that no replica starts leading a higher ballot while another holds a lease (paxos.md §4.6.2). A late leader of a lower ballot
     /// is harmless, because it cannot get a value chosen.
     /// </summary>
     public static void Leased(MultiPaxosCore holder, Instant now, MultiPaxosState leader) =>
-        Invariant.That(!holder.HoldsLeaseAt(now) || holder.State.Promised >= leader.Promised, "LeaseExclusion", $"{leader.Self} leads {leader.Promised} while {holder.State.Self} holds a lease in {holder.State.Promised}");
+        Invariant.That(
+            !holder.HoldsLeaseAt(now) || holder.State.Promised >= leader.Promised,
+            "LeaseExclusion",
+            $"{leader.Self} leads {leader.Promised} while {holder.State.Self} holds a lease in {holder.State.Promised}"
+        );
 }

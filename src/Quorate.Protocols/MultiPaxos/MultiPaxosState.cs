@@ -128,7 +128,8 @@ internal sealed class MultiPaxosState() : ConsensusState(new MultiPaxosReads())
         get
         {
             long durable = Log.Last;
-            foreach (var w in Spans) durable = Math.Min(durable, w.First - 1);
+            foreach (var w in Spans)
+                durable = Math.Min(durable, w.First - 1);
             return durable;
         }
     }
@@ -141,7 +142,8 @@ internal sealed class MultiPaxosState() : ConsensusState(new MultiPaxosReads())
     {
         get
         {
-            if (BaseLost) return 0;
+            if (BaseLost)
+                return 0;
             bool goesOn = Chosen < Log.Last && Log.Matches(Chosen + 1, Promised.Term);
             return Math.Min(goesOn ? Log.LastOfTermAt(Chosen + 1) : Chosen, IntactUpTo);
         }
@@ -161,7 +163,8 @@ internal sealed class MultiPaxosState() : ConsensusState(new MultiPaxosReads())
     protected override string FormatDamagedIndexes()
     {
         string first = string.Join(", ", Damaged.Take(8).Select(d => d.Index.ToString(CultureInfo.InvariantCulture)));
-        if (Damaged.Count <= 8) return first;
+        if (Damaged.Count <= 8)
+            return first;
         return string.Create(CultureInfo.InvariantCulture, $"{first} and {Damaged.Count - 8} more, up to {HighestDamagedIndex}");
     }
 

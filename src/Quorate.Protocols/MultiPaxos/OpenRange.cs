@@ -11,15 +11,19 @@ internal sealed record Report(ReplicaId From, ulong Directory, ulong Run, KnownC
     /// </summary>
     public bool TryRunAt(long slot, out AcceptedRun run, out long until)
     {
-        int low = 0, high = Runs.Length - 1;
+        int low = 0,
+            high = Runs.Length - 1;
         while (low <= high)
         {
             int middle = (low + high) / 2;
             run = Runs[middle];
             until = run.Last;
-            if (slot < run.First) high = middle - 1;
-            else if (slot > run.Last) low = middle + 1;
-            else return true;
+            if (slot < run.First)
+                high = middle - 1;
+            else if (slot > run.Last)
+                low = middle + 1;
+            else
+                return true;
         }
         run = default;
         until = low < Runs.Length ? Runs[low].First - 1 : long.MaxValue;
@@ -43,20 +47,25 @@ internal static class OpenRange
     /// <summary>Selects the values for the open slots, or returns null if some slot needs more promises.</summary>
     public static List<Choice>? Choose(ClusterConfiguration configuration, IReadOnlyList<Report> reports, ReplicaId self, long from)
     {
-        if (!Suffice(configuration, reports, long.MaxValue, 0)) return null;
+        if (!Suffice(configuration, reports, long.MaxValue, 0))
+            return null;
         long max = from - 1;
-        foreach (var r in reports) max = Math.Max(max, r.Last);
+        foreach (var r in reports)
+            max = Math.Max(max, r.Last);
         var choices = new List<Choice>();
-        for (long slot = from; slot <= max;)
+        for (long slot = from; slot <= max; )
         {
             var choice = ChooseAt(reports, self, slot, max);
 #if MUTANTS
             if (!Mutants.On(Mutant.SlotsLostVoteIgnored))
 #endif
-            if (!Suffice(configuration, reports, slot, choice.Ballot)) return null;
+                if (!Suffice(configuration, reports, slot, choice.Ballot))
+                    return null;
             slot = choice.Last + 1;
-            if (choices.Count > 0 && choices[^1] is var before && before.Ballot == choice.Ballot && before.Holder == choice.Holder) choices[^1] = before with { Last = choice.Last };
-            else choices.Add(choice);
+            if (choices.Count > 0 && choices[^1] is var before && before.Ballot == choice.Ballot && before.Holder == choice.Holder)
+                choices[^1] = before with { Last = choice.Last };
+            else
+                choices.Add(choice);
         }
         return choices;
     }
@@ -71,11 +80,13 @@ internal static class OpenRange
         {
             bool accepted = r.TryRunAt(slot, out var run, out long until);
             last = Math.Min(last, until);
-            if (!accepted || run.Lost || run.Ballot < best || (run.Ballot == best && r.From != self)) continue;
+            if (!accepted || run.Lost || run.Ballot < best || (run.Ballot == best && r.From != self))
+                continue;
             (best, holder) = (run.Ballot, r.From);
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.SlotsValueByCount)) (best, holder) = MaxReported(reports, slot, best, holder);
+        if (Mutants.On(Mutant.SlotsValueByCount))
+            (best, holder) = MaxReported(reports, slot, best, holder);
 #endif
         return new Choice(slot, last, best, holder);
     }
@@ -87,8 +98,11 @@ internal static class OpenRange
         int max = 1;
         foreach (var r in reports)
         {
-            int same = reports.Count(o => r.TryRunAt(slot, out var mine, out _) && o.TryRunAt(slot, out var run, out _) && run.Ballot == mine.Ballot && !run.Lost);
-            if (same > max && r.TryRunAt(slot, out var most1, out _)) (max, best, holder) = (same, most1.Ballot, r.From);
+            int same = reports.Count(o =>
+                r.TryRunAt(slot, out var mine, out _) && o.TryRunAt(slot, out var run, out _) && run.Ballot == mine.Ballot && !run.Lost
+            );
+            if (same > max && r.TryRunAt(slot, out var most1, out _))
+                (max, best, holder) = (same, most1.Ballot, r.From);
         }
         return (best, holder);
     }
@@ -96,16 +110,19 @@ internal static class OpenRange
 
     private static bool Suffice(ClusterConfiguration configuration, IReadOnlyList<Report> reports, long slot, ulong best) =>
 #if MUTANTS
-        Mutants.On(Mutant.SlotsLossByMajority) && slot != long.MaxValue ? Majorities.Reached(configuration, new PromiseValues(reports, slot, best)) >= 1 :
+        Mutants.On(Mutant.SlotsLossByMajority) && slot != long.MaxValue
+            ? Majorities.Reached(configuration, new PromiseValues(reports, slot, best)) >= 1
+            :
 #endif
-        QuorumSystem.Reached(configuration, QuorumPhase.Election, new PromiseValues(reports, slot, best)) >= 1;
+            QuorumSystem.Reached(configuration, QuorumPhase.Election, new PromiseValues(reports, slot, best)) >= 1;
 
     /// <summary>Compares directories. Promises and votes from a member's other directories do not count (storage.md §6.3).</summary>
-    internal static bool SameDirectory(ulong counted, ulong configured) => counted == configured
+    internal static bool SameDirectory(ulong counted, ulong configured) =>
+        counted == configured
 #if MUTANTS
         || Mutants.On(Mutant.SlotsDirectoryIgnored)
 #endif
-        ;
+    ;
 
     /// <summary>
     /// Supplies 1 for each voter whose promise counts for a slot in which the highest known ballot is <paramref name="best"/>.

@@ -53,15 +53,24 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(i
 }
 
 /// <summary>Selects the value that the leader counts for each voter.</summary>
-internal enum VoterValue : byte { Match, Round, Contact, LeaseEnd, ActiveConfigSlot }
+internal enum VoterValue : byte
+{
+    Match,
+    Round,
+    Contact,
+    LeaseEnd,
+    ActiveConfigSlot,
+}
 
 /// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
 internal readonly struct PeerValues(MultiPaxosState state, VoterValue what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? own : -1;
-        if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
+        if (voter.Id == state.Self)
+            return voter.Directory == state.Directory ? own : -1;
+        if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory)
+            return -1;
         return what switch
         {
             VoterValue.Match => p.Match,
@@ -81,7 +90,8 @@ internal readonly struct AnswerValues(MultiPaxosState state, bool granted) : IVo
     public long ValueOf(ConfiguredMember voter)
     {
         foreach (var a in state.Answers)
-            if (a.Id == voter.Id && a.Directory == voter.Directory) return a.Granted ? 1 : 0;
+            if (a.Id == voter.Id && a.Directory == voter.Directory)
+                return a.Granted ? 1 : 0;
         return granted ? 0 : 1;
     }
 }

@@ -19,7 +19,8 @@ internal struct Acceptor
     public readonly bool MayAccept(Ballot ballot)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.PaxosAcceptBelowPromise)) return ballot > Accepted;
+        if (Mutants.On(Mutant.PaxosAcceptBelowPromise))
+            return ballot > Accepted;
 #endif
         return ballot >= Promised;
     }
@@ -33,7 +34,8 @@ internal struct Acceptor
         Accepted = ballot;
         Value = value;
 #if MUTANTS
-        if (Mutants.On(Mutant.PaxosAcceptKeepsPromise)) return;
+        if (Mutants.On(Mutant.PaxosAcceptKeepsPromise))
+            return;
 #endif
         Promised = next > ballot ? next : ballot;
     }
@@ -52,8 +54,10 @@ internal struct Acceptor
         var acceptor = new Acceptor { Promised = Ballot.Read(ref from), Accepted = Ballot.Read(ref from) };
         uint checksum = from.UInt32();
         var value = from.Sized();
-        if (from.Ok && Crc32C.Of(value) != checksum) from.Fail();
-        if (from.Ok) acceptor.Value = Payload.Of(value.ToArray());
+        if (from.Ok && Crc32C.Of(value) != checksum)
+            from.Fail();
+        if (from.Ok)
+            acceptor.Value = Payload.Of(value.ToArray());
         return acceptor;
     }
 }

@@ -28,8 +28,11 @@ internal readonly record struct Ballot(long Round, ReplicaId Owner) : IComparabl
     public int CompareTo(Ballot other) => Number.CompareTo(other.Number);
 
     public static bool operator <(Ballot a, Ballot b) => a.Number < b.Number;
+
     public static bool operator >(Ballot a, Ballot b) => a.Number > b.Number;
+
     public static bool operator <=(Ballot a, Ballot b) => a.Number <= b.Number;
+
     public static bool operator >=(Ballot a, Ballot b) => a.Number >= b.Number;
 
     public void Write(ByteWriter into)
@@ -42,9 +45,11 @@ internal readonly record struct Ballot(long Round, ReplicaId Owner) : IComparabl
     public static Ballot Read(ref ByteReader from)
     {
         var ballot = new Ballot(from.Int64(), new ReplicaId(from.Byte()));
-        if (ballot.Round < 0 || ballot.Round >= MaxRound || ballot.Round == 0 != ballot.Owner.IsNone) from.Fail();
+        if (ballot.Round < 0 || ballot.Round >= MaxRound || ballot.Round == 0 != ballot.Owner.IsNone)
+            from.Fail();
         return ballot;
     }
 
-    public override string ToString() => IsNone ? "none" : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Round}.{Owner.Value}");
+    public override string ToString() =>
+        IsNone ? "none" : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Round}.{Owner.Value}");
 }

@@ -6,7 +6,16 @@ internal sealed class PaxosCodec(int maxValueBytes = Limits.MaxRegisterBytes) : 
     public const byte Format = 1;
 
     /// <summary>The message kinds of the wire format.</summary>
-    private enum Kind : byte { Prepare = 1, Promised, Accept, Accepted, Rejected, Chosen, Learn }
+    private enum Kind : byte
+    {
+        Prepare = 1,
+        Promised,
+        Accept,
+        Accepted,
+        Rejected,
+        Chosen,
+        Learn,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
@@ -24,8 +33,10 @@ internal sealed class PaxosCodec(int maxValueBytes = Limits.MaxRegisterBytes) : 
         into.Byte(Format);
         into.Byte((byte)kind);
         ((PaxosMessage)message).Ballot.Write(into);
-        if (message is Promised p) p.Accepted.Write(into);
-        if (message is Rejected r) r.Promised.Write(into);
+        if (message is Promised p)
+            p.Accepted.Write(into);
+        if (message is Rejected r)
+            r.Promised.Write(into);
         into.UInt32(value.Checksum);
         into.Sized(value.Span);
         return EntryRead.Here;
@@ -34,13 +45,15 @@ internal sealed class PaxosCodec(int maxValueBytes = Limits.MaxRegisterBytes) : 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (Kind)r.Byte();
         var ballot = Ballot.Read(ref r);
         var second = kind is Kind.Promised or Kind.Rejected ? Ballot.Read(ref r) : Ballot.None;
         uint checksum = r.UInt32();
         var span = r.Sized();
-        if (!r.Ok || !r.AtEnd || span.Length > maxValueBytes || Crc32C.Of(span) != checksum) return null;
+        if (!r.Ok || !r.AtEnd || span.Length > maxValueBytes || Crc32C.Of(span) != checksum)
+            return null;
         var value = span.Length == 0 ? Payload.Empty : chunks.Copy(span, checksum);
         return kind switch
         {

@@ -32,10 +32,13 @@ internal sealed class PaxosCore : IProtocolCore
 
     public ClusterConfiguration Configuration => S.Configuration;
     public long NextWake => S.Deadline;
+
     public IProtocolCore Fork() => new PaxosCore(this);
+
     public void CheckInvariants() => PaxosInvariants.CheckLocal(S, _shadow);
 
-    public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, 0, ReplicaId.None, S.IsChosen ? 0 : int.MaxValue, Instant.Never, S.Log.Last, S.Log.Last, 0);
+    public ReplicaStatus StatusAt(Instant now) =>
+        new(Role.Peer, 0, ReplicaId.None, S.IsChosen ? 0 : int.MaxValue, Instant.Never, S.Log.Last, S.Log.Last, 0);
 
     // ---- Inputs
 
@@ -45,7 +48,8 @@ internal sealed class PaxosCore : IProtocolCore
         S.Self = recovered.Self;
         S.Rng = new Prng(recovered.Seed);
         S.Log = recovered.Log.Copy();
-        if (recovered.Configurations.Count > 0) S.Configuration = recovered.Configurations[^1].Configuration;
+        if (recovered.Configurations.Count > 0)
+            S.Configuration = recovered.Configurations[^1].Configuration;
         foreach (var record in recovered.Records)
         {
             var r = new ByteReader(record.Span);
@@ -63,30 +67,50 @@ internal sealed class PaxosCore : IProtocolCore
         _out = outbox;
         foreach (ref readonly var p in proposals)
         {
-            if (p.Kind != ProposalKind.Command) _out.Answer(p.Id, AnswerKind.Refused, reason: "Paxos accepts only commands");
-            else S.Pending.Add((p.Id, p.Payload));
+            if (p.Kind != ProposalKind.Command)
+                _out.Answer(p.Id, AnswerKind.Refused, reason: "Paxos accepts only commands");
+            else
+                S.Pending.Add((p.Id, p.Payload));
         }
-        if (S.IsChosen) AnswerAll();
-        else if (S.Pending.Count > 0 && S.Phase == ProposerPhase.Idle) BeginBallot(now);
+        if (S.IsChosen)
+            AnswerAll();
+        else if (S.Pending.Count > 0 && S.Phase == ProposerPhase.Idle)
+            BeginBallot(now);
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         _out = outbox;
         // Host messages are not needed, and only the configured directories count.
-        if (message is not PaxosMessage m || !S.Configuration.IsVoter(from.Id, from.Directory)) return;
+        if (message is not PaxosMessage m || !S.Configuration.IsVoter(from.Id, from.Directory))
+            return;
         // Ignore an implausible jump, because a round near the maximum would leave no rounds for any proposer (paxos.md §2.4).
-        if (m.Ballot.Round > S.RoundSeen + Limits.MaxRoundJump) return;
+        if (m.Ballot.Round > S.RoundSeen + Limits.MaxRoundJump)
+            return;
         S.RoundSeen = Math.Max(S.RoundSeen, m.Ballot.Round);
         switch (message)
         {
-            case Prepare p: OnPrepare(from.Id, p); break;
-            case Promised p: OnPromised(from.Id, p, now); break;
-            case Accept a: OnAccept(from.Id, a); break;
-            case Accepted a: OnAccepted(from.Id, a.Ballot); break;
-            case Rejected r: OnRejected(r, now); break;
-            case Chosen c: OnChosen(c.Value); break;
-            case Learn when S.IsChosen: _out.Send(from.Id, new Chosen(S.Acceptor.Accepted, S.Chosen)); break;
+            case Prepare p:
+                OnPrepare(from.Id, p);
+                break;
+            case Promised p:
+                OnPromised(from.Id, p, now);
+                break;
+            case Accept a:
+                OnAccept(from.Id, a);
+                break;
+            case Accepted a:
+                OnAccepted(from.Id, a.Ballot);
+                break;
+            case Rejected r:
+                OnRejected(r, now);
+                break;
+            case Chosen c:
+                OnChosen(c.Value);
+                break;
+            case Learn when S.IsChosen:
+                _out.Send(from.Id, new Chosen(S.Acceptor.Accepted, S.Chosen));
+                break;
         }
     }
 
@@ -95,20 +119,26 @@ internal sealed class PaxosCore : IProtocolCore
         _out = outbox;
         S.Durable = upTo;
         Deliver();
-        if (S.OwnTicket.IsNone || S.OwnTicket > upTo) return;
+        if (S.OwnTicket.IsNone || S.OwnTicket > upTo)
+            return;
         S.OwnTicket = Ticket.None;
         // Rule 7: the proposer's own promise and vote go through its acceptor and count when they are durable. A promise that has since
         // been superseded is ignored, because it could report a vote above its own ballot.
-        if (S.Phase == ProposerPhase.Preparing && S.Acceptor.Promised == S.Ballot) OnPromised(S.Self, new Promised(S.Ballot, S.Acceptor.Accepted, S.Acceptor.Value), now);
-        else if (S.Phase == ProposerPhase.Accepting) OnAccepted(S.Self, S.Ballot);
+        if (S.Phase == ProposerPhase.Preparing && S.Acceptor.Promised == S.Ballot)
+            OnPromised(S.Self, new Promised(S.Ballot, S.Acceptor.Accepted, S.Acceptor.Value), now);
+        else if (S.Phase == ProposerPhase.Accepting)
+            OnAccepted(S.Self, S.Ballot);
     }
 
     public void Wake(Instant now, Outbox outbox)
     {
         _out = outbox;
-        if (now.Micros < S.Deadline) return;
-        if (S.Phase == ProposerPhase.Waiting || _options.BackoffMinMicros == 0) BeginBallot(now);
-        else AbandonBallot(now); // the outcome is unknown after a timeout, so retry from phase 1 with a new ballot (rule 6)
+        if (now.Micros < S.Deadline)
+            return;
+        if (S.Phase == ProposerPhase.Waiting || _options.BackoffMinMicros == 0)
+            BeginBallot(now);
+        else
+            AbandonBallot(now); // the outcome is unknown after a timeout, so retry from phase 1 with a new ballot (rule 6)
     }
 
     // ---- Proposer
@@ -122,7 +152,8 @@ internal sealed class PaxosCore : IProtocolCore
         S.Votes.Clear();
         S.Deadline = now.Micros + _options.RoundTimeoutMicros;
         var ticket = Ticket.None;
-        if (S.Acceptor.MayPromise(S.Ballot)) ticket = S.OwnTicket = Promise(S.Ballot);
+        if (S.Acceptor.MayPromise(S.Ballot))
+            ticket = S.OwnTicket = Promise(S.Ballot);
         SendToOthers(new Prepare(S.Ballot), ticket);
     }
 
@@ -130,30 +161,37 @@ internal sealed class PaxosCore : IProtocolCore
     {
         bool counts = S.Phase == ProposerPhase.Preparing && m.Ballot == S.Ballot;
         Mutants.Swap(Mutant.PaxosStalePromiseCounted, ref counts, S.Phase == ProposerPhase.Preparing && m.Ballot.Owner == S.Self);
-        if (!counts) return; // rule 3: only replies for the current ballot and phase count (bug 6)
+        if (!counts)
+            return; // rule 3: only replies for the current ballot and phase count (bug 6)
         S.Promises.Add(from, m.Accepted, m.Value);
-        if (S.Promises.Count < Quorum) return;
+        if (S.Promises.Count < Quorum)
+            return;
         S.Phase = ProposerPhase.Accepting;
         S.Proposed = S.Promises.Highest.IsNone ? S.Pending[0].Value : S.Promises.Value;
         S.Deadline = now.Micros + _options.RoundTimeoutMicros;
         S.OwnTicket = Ticket.None;
-        if (S.Acceptor.MayAccept(S.Ballot)) S.OwnTicket = Vote(S.Ballot, S.Proposed);
+        if (S.Acceptor.MayAccept(S.Ballot))
+            S.OwnTicket = Vote(S.Ballot, S.Proposed);
         SendToOthers(new Accept(S.Ballot, S.Proposed), Ticket.None);
     }
 
     private void OnAccepted(ReplicaId from, Ballot ballot)
     {
-        if (S.Phase != ProposerPhase.Accepting || ballot != S.Ballot) return;
+        if (S.Phase != ProposerPhase.Accepting || ballot != S.Ballot)
+            return;
         S.Votes.Add(from);
-        if (S.Votes.Count < Quorum) return;
+        if (S.Votes.Count < Quorum)
+            return;
         SendToOthers(new Chosen(S.Ballot, S.Proposed), Ticket.None);
         OnChosen(S.Proposed);
     }
 
     private void OnRejected(Rejected m, Instant now)
     {
-        if (m.Promised.Round <= S.RoundSeen + Limits.MaxRoundJump) S.RoundSeen = Math.Max(S.RoundSeen, m.Promised.Round);
-        if (m.Ballot == S.Ballot && S.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting) AbandonBallot(now);
+        if (m.Promised.Round <= S.RoundSeen + Limits.MaxRoundJump)
+            S.RoundSeen = Math.Max(S.RoundSeen, m.Promised.Round);
+        if (m.Ballot == S.Ballot && S.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting)
+            AbandonBallot(now);
     }
 
     /// <summary>Rule 6: backs off for a random time from a doubling range, so that one dueling proposer wins (paxos.md §4.8).</summary>
@@ -245,8 +283,10 @@ internal sealed class PaxosCore : IProtocolCore
     {
         foreach (var (id, value) in S.Pending)
         {
-            if (value.Span.SequenceEqual(S.Chosen.Span)) _out.Answer(id, AnswerKind.Done);
-            else _out.Answer(id, AnswerKind.Refused, reason: "another value was chosen");
+            if (value.Span.SequenceEqual(S.Chosen.Span))
+                _out.Answer(id, AnswerKind.Done);
+            else
+                _out.Answer(id, AnswerKind.Refused, reason: "another value was chosen");
         }
         S.Pending.Clear();
     }
@@ -254,8 +294,10 @@ internal sealed class PaxosCore : IProtocolCore
     private void Deliver()
     {
         int done = 0;
-        while (done < S.Written.Count && S.Written[done].Ticket <= S.Durable) done++;
-        if (done > 0) _out.Deliver(S.Written[0].Index, S.Written[done - 1].Index);
+        while (done < S.Written.Count && S.Written[done].Ticket <= S.Durable)
+            done++;
+        if (done > 0)
+            _out.Deliver(S.Written[0].Index, S.Written[done - 1].Index);
         S.Written.RemoveRange(0, done);
     }
 
@@ -264,7 +306,8 @@ internal sealed class PaxosCore : IProtocolCore
     private void SendToOthers(PaxosMessage message, Ticket after)
     {
         foreach (var m in S.Configuration.Members)
-            if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);
+            if (m.Voter && m.Id != S.Self)
+                _out.Send(m.Id, message, after);
     }
 
     /// <summary>

@@ -16,8 +16,14 @@ internal static class PaxosInvariants
     {
         CheckAcceptor(s.Acceptor, shadow.Promised, shadow.Accepted, "");
         (shadow.Promised, shadow.Accepted) = (s.Acceptor.Promised, s.Acceptor.Accepted);
-        if (s.Phase != ProposerPhase.Idle) Invariant.That(s.Ballot.Owner == s.Self, "BallotUnique", $"proposes in {s.Ballot}, which is not its own");
-        if (s.Phase == ProposerPhase.Accepting) Invariant.That(s.Promises.Count >= Quorums.Majorities.Of(s.Configuration.VoterCount), "P2c", $"proposes after {s.Promises.Count} promises");
+        if (s.Phase != ProposerPhase.Idle)
+            Invariant.That(s.Ballot.Owner == s.Self, "BallotUnique", $"proposes in {s.Ballot}, which is not its own");
+        if (s.Phase == ProposerPhase.Accepting)
+            Invariant.That(
+                s.Promises.Count >= Quorums.Majorities.Of(s.Configuration.VoterCount),
+                "P2c",
+                $"proposes after {s.Promises.Count} promises"
+            );
     }
 
     /// <summary>Checks one acceptor against its previous promised and accepted ballots.</summary>

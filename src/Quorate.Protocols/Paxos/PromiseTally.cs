@@ -27,14 +27,18 @@ internal sealed class PromiseTally
 #if MUTANTS
         if (!Mutants.On(Mutant.PaxosMessagesCounted))
 #endif
-        foreach (var g in _given)
-            if (g.From == from) return false;
+            foreach (var g in _given)
+                if (g.From == from)
+                    return false;
         int at = 0;
-        while (at < _given.Count && _given[at].From <= from) at++;
+        while (at < _given.Count && _given[at].From <= from)
+            at++;
         _given.Insert(at, new PromiseGiven(from, accepted, value));
-        if (accepted > Highest) (Highest, Value) = (accepted, value);
+        if (accepted > Highest)
+            (Highest, Value) = (accepted, value);
 #if MUTANTS
-        if (Mutants.On(Mutant.PaxosValueByCount)) CountValues();
+        if (Mutants.On(Mutant.PaxosValueByCount))
+            CountValues();
 #endif
         return true;
     }
@@ -65,7 +69,8 @@ internal sealed class PromiseTally
         foreach (var g in _given)
         {
             int same = _given.FindAll(o => o.Accepted == g.Accepted).Count;
-            if (g.Accepted.IsNone || same <= max) continue;
+            if (g.Accepted.IsNone || same <= max)
+                continue;
             max = same;
             (Highest, Value) = (g.Accepted, g.Value);
         }

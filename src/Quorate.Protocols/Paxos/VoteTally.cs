@@ -17,9 +17,11 @@ internal sealed class VoteTally
 #if MUTANTS
         if (!Mutants.On(Mutant.PaxosMessagesCounted))
 #endif
-        if (_from.Contains(from)) return;
+            if (_from.Contains(from))
+                return;
         int at = 0;
-        while (at < _from.Count && _from[at] < from) at++;
+        while (at < _from.Count && _from[at] < from)
+            at++;
         _from.Insert(at, from);
     }
 
@@ -35,6 +37,7 @@ internal sealed class VoteTally
     public void AddTo(ref Fingerprint print)
     {
         print.Add(_from.Count);
-        foreach (var id in _from) print.Add((ulong)id.Value);
+        foreach (var id in _from)
+            print.Add((ulong)id.Value);
     }
 }

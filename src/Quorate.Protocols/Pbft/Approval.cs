@@ -23,7 +23,8 @@ internal sealed class Approval(uint number, ClusterConfiguration wanted)
     /// <summary>Decodes an envelope's body, or returns null if it is malformed.</summary>
     public static Approval? Read(ReadOnlySpan<byte> body)
     {
-        if (body.Length < NamesBytes + 4) return null;
+        if (body.Length < NamesBytes + 4)
+            return null;
         var r = new ByteReader(body[NamesBytes..]);
         uint number = r.UInt32();
         return ClusterConfiguration.Decode(body[(NamesBytes + 4)..]) is { } wanted ? new Approval(number, wanted) : null;
@@ -56,12 +57,15 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
     public ApprovalOutcome Apply(long slot, ulong origin, Approval approval)
     {
         var latest = Membership.Latest;
-        if (slot <= latest.Above || approval.Number != latest.Number) return ApprovalOutcome.Void; // one change at a time
-        if (!Array.Exists(latest.Voters, v => v.Directory == origin) || !IsOneStep(latest.Configuration, approval.Wanted)) return ApprovalOutcome.Void;
+        if (slot <= latest.Above || approval.Number != latest.Number)
+            return ApprovalOutcome.Void; // one change at a time
+        if (!Array.Exists(latest.Voters, v => v.Directory == origin) || !IsOneStep(latest.Configuration, approval.Wanted))
+            return ApprovalOutcome.Void;
         var wanted = Digest.Of(approval.Wanted.Encode());
         _approvals.RemoveAll(a => a.Directory == origin);
         _approvals.Add((origin, wanted));
-        if (_approvals.Count(a => a.Wanted == wanted) < latest.WeakQuorum) return ApprovalOutcome.Counted;
+        if (_approvals.Count(a => a.Wanted == wanted) < latest.WeakQuorum)
+            return ApprovalOutcome.Counted;
         _approvals.Clear();
         Membership = Membership.With(new Electorate(latest.Number + 1, Boundary(slot), approval.Wanted));
         return ApprovalOutcome.Scheduled;
@@ -71,7 +75,8 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
     private long Boundary(long slot)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftChangeAtNextCheckpoint)) return (slot + checkpointEvery) / checkpointEvery * checkpointEvery;
+        if (Mutants.On(Mutant.PbftChangeAtNextCheckpoint))
+            return (slot + checkpointEvery) / checkpointEvery * checkpointEvery;
 #endif
         return (slot + window + checkpointEvery - 1) / checkpointEvery * checkpointEvery;
     }
@@ -79,12 +84,15 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
     /// <summary>Returns whether the change adds one voter, removes one, or replaces the directory of one.</summary>
     private static bool IsOneStep(ClusterConfiguration from, ClusterConfiguration to)
     {
-        if (to.VoterCount is 0 or > Limits.MaxVoters || to.Outgoing.Length > 0) return false;
+        if (to.VoterCount is 0 or > Limits.MaxVoters || to.Outgoing.Length > 0)
+            return false;
         int changed = 0;
         foreach (var m in to.Members)
-            if (m.Voter && !from.IsVoter(m.Id, m.Directory)) changed++;
+            if (m.Voter && !from.IsVoter(m.Id, m.Directory))
+                changed++;
         foreach (var m in from.Members)
-            if (m.Voter && to.Find(m.Id) is not { Voter: true }) changed++;
+            if (m.Voter && to.Find(m.Id) is not { Voter: true })
+                changed++;
         return changed == 1;
     }
 
@@ -101,10 +109,12 @@ internal sealed class MembershipTable(Membership membership, int checkpointEvery
 
     public static MembershipTable? Read(ref ByteReader r, int checkpointEvery, int window)
     {
-        if (Membership.Read(ref r) is not { } membership) return null;
+        if (Membership.Read(ref r) is not { } membership)
+            return null;
         var table = new MembershipTable(membership, checkpointEvery, window);
         int count = r.Count(8 + Digest.Bytes);
-        for (int i = 0; i < count; i++) table._approvals.Add((r.UInt64(), Digest.Read(ref r)));
+        for (int i = 0; i < count; i++)
+            table._approvals.Add((r.UInt64(), Digest.Read(ref r)));
         return r.Ok ? table : null;
     }
 }

@@ -18,11 +18,13 @@ internal sealed class Batch
         StampMillis = stampMillis;
         Envelopes = envelopes;
         int length = HeadBytes;
-        foreach (var e in envelopes) length += e.Length;
+        foreach (var e in envelopes)
+            length += e.Length;
         var w = new ByteWriter(length);
         w.Int64(stampMillis);
         w.Int32(envelopes.Length);
-        foreach (var e in envelopes) e.Write(w);
+        foreach (var e in envelopes)
+            e.Write(w);
         Bytes = w.Array.AsMemory(0, w.Length);
         Digest = DigestOf(stampMillis, envelopes);
     }
@@ -50,7 +52,8 @@ internal sealed class Batch
     /// <summary>Decodes a batch, or returns null if it is malformed. The caller must not modify the bytes afterward.</summary>
     public static Batch? Read(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Length == 0) return Null;
+        if (bytes.Length == 0)
+            return Null;
         var r = new ByteReader(bytes.Span);
         long stamp = r.Int64();
         return Envelope.ReadAll(ref r, bytes) is { } envelopes ? new Batch(stamp, envelopes, bytes) : null;
@@ -61,7 +64,8 @@ internal sealed class Batch
         var w = new ByteWriter(HeadBytes + envelopes.Length * Envelope.HeadBytes);
         w.Int64(stampMillis);
         w.Int32(envelopes.Length);
-        foreach (var e in envelopes) e.WriteIdentity(w);
+        foreach (var e in envelopes)
+            e.WriteIdentity(w);
         return Digest.Of(w.Written);
     }
 }

@@ -22,12 +22,15 @@ internal sealed class PreparedCertificate(View view, long slot, Digest digest, S
     /// </summary>
     public bool IsValid(Electorate electorate)
     {
-        if (View.Configuration != electorate.Number || Primary.By != electorate.PrimaryOf(View)) return false;
+        if (View.Configuration != electorate.Number || Primary.By != electorate.PrimaryOf(View))
+            return false;
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftPrimaryPrepares)) return electorate.CountOf(Backups) >= electorate.Quorum - 1;
+        if (Mutants.On(Mutant.PbftPrimaryPrepares))
+            return electorate.CountOf(Backups) >= electorate.Quorum - 1;
 #endif
         foreach (var b in Backups)
-            if (b.By == Primary.By) return false;
+            if (b.By == Primary.By)
+                return false;
         return electorate.CountOf(Backups) >= electorate.Quorum - 1;
     }
 
@@ -40,7 +43,8 @@ internal sealed class PreparedCertificate(View view, long slot, Digest digest, S
         Seal.WriteAll(w, Backups);
     }
 
-    public static PreparedCertificate Read(ref ByteReader r) => new(View.Read(ref r), r.Int64(), Digest.Read(ref r), Seal.Read(ref r), Seal.ReadAll(ref r));
+    public static PreparedCertificate Read(ref ByteReader r) =>
+        new(View.Read(ref r), r.Int64(), Digest.Read(ref r), Seal.Read(ref r), Seal.ReadAll(ref r));
 }
 
 /// <summary>Proves that a quorum committed a batch in a slot and view, so the batch is decided.</summary>

@@ -18,9 +18,13 @@ internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : ICo
         return From(hash);
     }
 
-    public static Digest From(ReadOnlySpan<byte> hash) => new(
-        BinaryPrimitives.ReadUInt64LittleEndian(hash), BinaryPrimitives.ReadUInt64LittleEndian(hash[8..]),
-        BinaryPrimitives.ReadUInt64LittleEndian(hash[16..]), BinaryPrimitives.ReadUInt64LittleEndian(hash[24..]));
+    public static Digest From(ReadOnlySpan<byte> hash) =>
+        new(
+            BinaryPrimitives.ReadUInt64LittleEndian(hash),
+            BinaryPrimitives.ReadUInt64LittleEndian(hash[8..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(hash[16..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(hash[24..])
+        );
 
     public static Digest Read(ref ByteReader r) => new(r.UInt64(), r.UInt64(), r.UInt64(), r.UInt64());
 
@@ -53,5 +57,6 @@ internal readonly record struct Digest(ulong A, ulong B, ulong C, ulong D) : ICo
     public int CompareTo(Digest other) => (A, B, C, D).CompareTo((other.A, other.B, other.C, other.D));
 
     /// <summary>Returns the first bytes, which are enough to distinguish digests in a trace.</summary>
-    public override string ToString() => IsNull ? "null" : BinaryPrimitives.ReverseEndianness(A).ToString("x16", CultureInfo.InvariantCulture)[..8];
+    public override string ToString() =>
+        IsNull ? "null" : BinaryPrimitives.ReverseEndianness(A).ToString("x16", CultureInfo.InvariantCulture)[..8];
 }

@@ -31,7 +31,13 @@ internal readonly record struct EnvelopeId(ulong Origin, Digest Digest) : ICompa
 /// The origin is a member's directory or the number of a direct client's key. The signature covers the kind, the origin and the body's
 /// SHA-256 digest; if it is empty, the host signs the envelope before sending it.
 /// </summary>
-internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, ReadOnlyMemory<byte> body, ReadOnlyMemory<byte> signature = default)
+internal sealed class Envelope(
+    EnvelopeKind kind,
+    ulong origin,
+    Digest digest,
+    ReadOnlyMemory<byte> body,
+    ReadOnlyMemory<byte> signature = default
+)
 {
     /// <summary>The encoded size without the body and the signature.</summary>
     public const int HeadBytes = 1 + 8 + Digest.Bytes + 1 + 4;
@@ -81,11 +87,14 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         var kind = (EnvelopeKind)r.Byte();
         ulong origin = r.UInt64();
         var digest = Digest.Read(ref r);
-        int signed = r.Byte(), at = r.Position;
+        int signed = r.Byte(),
+            at = r.Position;
         r.Bytes(signed);
-        int length = r.Int32(), from = r.Position;
+        int length = r.Int32(),
+            from = r.Position;
         r.Bytes(length);
-        if (r.Failed || kind is < EnvelopeKind.Request or > EnvelopeKind.Direct) return null;
+        if (r.Failed || kind is < EnvelopeKind.Request or > EnvelopeKind.Direct)
+            return null;
         return new Envelope(kind, origin, digest, bytes.Slice(from, length), bytes.Slice(at, signed));
     }
 
@@ -95,7 +104,8 @@ internal sealed class Envelope(EnvelopeKind kind, ulong origin, Digest digest, R
         var envelopes = new Envelope[r.Count(HeadBytes)];
         for (int i = 0; i < envelopes.Length; i++)
         {
-            if (Read(ref r, bytes) is not { } envelope) return null;
+            if (Read(ref r, bytes) is not { } envelope)
+                return null;
             envelopes[i] = envelope;
         }
         return r.Ok && r.AtEnd ? envelopes : null;

@@ -40,13 +40,16 @@ internal sealed class Electorate
     public int CountOf(Seal[] seals)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftSignersUnchecked)) return seals.Length;
+        if (Mutants.On(Mutant.PbftSignersUnchecked))
+            return seals.Length;
 #endif
         int count = 0;
         for (int i = 0; i < seals.Length; i++)
         {
-            if (i > 0 && seals[i].By.CompareTo(seals[i - 1].By) <= 0) return 0;
-            if (IndexOf(seals[i].By) >= 0) count++;
+            if (i > 0 && seals[i].By.CompareTo(seals[i - 1].By) <= 0)
+                return 0;
+            if (IndexOf(seals[i].By) >= 0)
+                count++;
         }
         return count;
     }
@@ -94,7 +97,8 @@ internal sealed class Membership
     public Electorate? ElectorateAt(long slot)
     {
         for (int i = Electorates.Length - 1; i >= 0; i--)
-            if (Electorates[i].Above < slot) return Electorates[i];
+            if (Electorates[i].Above < slot)
+                return Electorates[i];
         return null;
     }
 
@@ -103,16 +107,22 @@ internal sealed class Membership
     public void Write(ByteWriter w)
     {
         w.Int32(Electorates.Length);
-        foreach (var e in Electorates) e.Write(w);
+        foreach (var e in Electorates)
+            e.Write(w);
     }
 
     public static Membership? Read(ref ByteReader r)
     {
         var electorates = new Electorate[r.Count(Electorate.MinBytes)];
-        if (electorates.Length is 0 or > Kept) return null;
+        if (electorates.Length is 0 or > Kept)
+            return null;
         for (int i = 0; i < electorates.Length; i++)
         {
-            if (Electorate.Read(ref r) is not { } e || (i > 0 && (e.Number != electorates[i - 1].Number + 1 || e.Above <= electorates[i - 1].Above))) return null;
+            if (
+                Electorate.Read(ref r) is not { } e
+                || (i > 0 && (e.Number != electorates[i - 1].Number + 1 || e.Above <= electorates[i - 1].Above))
+            )
+                return null;
             electorates[i] = e;
         }
         return new Membership(electorates);

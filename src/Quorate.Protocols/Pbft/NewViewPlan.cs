@@ -24,27 +24,39 @@ internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
     {
         StableCheckpoint? stable = null;
         foreach (var c in changes)
-            if (c.Statement.Stable is { } s && s.State.Slot > (stable?.State.Slot ?? 0)) stable = s;
-        long first = (stable?.State.Slot ?? 0) + 1, last = first - 1;
+            if (c.Statement.Stable is { } s && s.State.Slot > (stable?.State.Slot ?? 0))
+                stable = s;
+        long first = (stable?.State.Slot ?? 0) + 1,
+            last = first - 1;
         foreach (var c in changes)
         {
-            foreach (var p in c.Statement.Prepared) last = Math.Max(last, p.Slot);
+            foreach (var p in c.Statement.Prepared)
+                last = Math.Max(last, p.Slot);
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftLastOfTheFirstList)) break;
+            if (Mutants.On(Mutant.PbftLastOfTheFirstList))
+                break;
 #endif
         }
         var highest = new PreparedCertificate?[last - first + 1];
         foreach (var c in changes)
-            foreach (var p in c.Statement.Prepared)
-            {
-                if (p.Slot < first) continue; // the checkpoint covers it
+        foreach (var p in c.Statement.Prepared)
+        {
+            if (p.Slot < first)
+                continue; // the checkpoint covers it
 #if MUTANTS
-                if (p.Slot > last) continue;
+            if (p.Slot > last)
+                continue;
 #endif
-                ref var best = ref highest[p.Slot - first];
-                if (best is null || IsBetter(p, best, changes)) best = p;
-                else if (p.View == best.View) Invariant.That(p.Digest == best.Digest, "OneBatchPreparedPerViewAndSlot", $"slot {p.Slot}, view {p.View}: {p.Digest} and {best.Digest}");
-            }
+            ref var best = ref highest[p.Slot - first];
+            if (best is null || IsBetter(p, best, changes))
+                best = p;
+            else if (p.View == best.View)
+                Invariant.That(
+                    p.Digest == best.Digest,
+                    "OneBatchPreparedPerViewAndSlot",
+                    $"slot {p.Slot}, view {p.View}: {p.Digest} and {best.Digest}"
+                );
+        }
         return new NewViewPlan(stable, [.. highest.Select(p => p?.Digest ?? default)]);
     }
 
@@ -52,7 +64,8 @@ internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.PbftMajorityOfCertificates))
-            return changes.Count(c => c.Statement.Prepared.Any(p => p.Slot == one.Slot && p.Digest == one.Digest)) > changes.Count(c => c.Statement.Prepared.Any(p => p.Slot == one.Slot && p.Digest == best.Digest));
+            return changes.Count(c => c.Statement.Prepared.Any(p => p.Slot == one.Slot && p.Digest == one.Digest))
+                > changes.Count(c => c.Statement.Prepared.Any(p => p.Slot == one.Slot && p.Digest == best.Digest));
 #endif
         return one.View > best.View;
     }
@@ -60,9 +73,11 @@ internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
     /// <summary>Returns whether the PRE-PREPAREs cover exactly this plan and come from the given view and primary.</summary>
     public bool Matches(Signed<PrePrepare>[] orders, View view, Signer primary)
     {
-        if (orders.Length != Chosen.Length) return false;
+        if (orders.Length != Chosen.Length)
+            return false;
         for (int i = 0; i < orders.Length; i++)
-            if (orders[i].By != primary || orders[i].Statement is var o && (o.View != view || o.Slot != First + i || o.Digest != Chosen[i])) return false;
+            if (orders[i].By != primary || orders[i].Statement is var o && (o.View != view || o.Slot != First + i || o.Digest != Chosen[i]))
+                return false;
         return true;
     }
 
@@ -72,11 +87,13 @@ internal sealed class NewViewPlan(StableCheckpoint? stable, Digest[] chosen)
     /// </summary>
     public static bool IsValid(ViewChange change, Electorate electorate, bool stableIsValid, int window)
     {
-        if (change.View.Configuration != electorate.Number || !stableIsValid || change.StableSlot < electorate.Above) return false;
+        if (change.View.Configuration != electorate.Number || !stableIsValid || change.StableSlot < electorate.Above)
+            return false;
         long before = change.StableSlot;
         foreach (var p in change.Prepared)
         {
-            if (p.Slot <= before || p.Slot > change.StableSlot + window || p.View >= change.View || !p.IsValid(electorate)) return false;
+            if (p.Slot <= before || p.Slot > change.StableSlot + window || p.View >= change.View || !p.IsValid(electorate))
+                return false;
             before = p.Slot;
         }
         return true;

@@ -48,7 +48,8 @@ internal readonly record struct ClientOperation(long Sequence, ReadOnlyMemory<by
 
     public static ClientOperation? Read(ReadOnlyMemory<byte> body)
     {
-        if (body.Length < HeadBytes) return null;
+        if (body.Length < HeadBytes)
+            return null;
         var r = new ByteReader(body.Span[PublicKey.Bytes..]);
         return new ClientOperation(r.Int64(), body[HeadBytes..], PublicKey.Of(body.Span[..PublicKey.Bytes]));
     }
@@ -69,10 +70,12 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private readonly Queue<PendingOperation> _waiting = [];
     private Reply?[] _replies = new Reply?[members.Voters.Length];
     private Electorate _members = members;
-    private PendingOperation _current;          // the operation in progress
-    private Envelope? _request;    // set while an ordered request is pending
-    private ClientRead? _read;   // set while a fast read is pending
-    private long _sequence = firstSequence - 1, _reads, _timeout;
+    private PendingOperation _current; // the operation in progress
+    private Envelope? _request; // set while an ordered request is pending
+    private ClientRead? _read; // set while a fast read is pending
+    private long _sequence = firstSequence - 1,
+        _reads,
+        _timeout;
 
     /// <summary>The monotonic time of the next timeout in microseconds, or <see cref="Instant.Never"/> if the client is idle.</summary>
     public long NextWake { get; private set; } = Instant.Never;
@@ -94,7 +97,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     public void Submit(Instant now, long proposal, ReadOnlyMemory<byte> operation, Outbox outbox, bool reads = false)
     {
         _waiting.Enqueue(new PendingOperation(proposal, operation, reads));
-        if (_request is null && _read is null) SubmitNext(now, outbox);
+        if (_request is null && _read is null)
+            SubmitNext(now, outbox);
     }
 
     /// <summary>Switches to a new electorate, discards earlier replies and resends the pending operation.</summary>
@@ -102,17 +106,22 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     {
         _members = members;
         _replies = new Reply?[members.Voters.Length];
-        if (_read is not null) Order(now, outbox);
-        else if (_request is not null) Send(now, inFull: true, outbox);
+        if (_read is not null)
+            Order(now, outbox);
+        else if (_request is not null)
+            Send(now, inFull: true, outbox);
     }
 
     public void Receive(Instant now, Signer from, Reply reply, Outbox outbox)
     {
         int place = _members.IndexOf(from);
-        if (place < 0 || reply.Sequence != (_read?.Number ?? _sequence) || (_request is null && _read is null)) return;
-        if (reply.Result is { } said && Digest.Of(said) != reply.Digest) return;
+        if (place < 0 || reply.Sequence != (_read?.Number ?? _sequence) || (_request is null && _read is null))
+            return;
+        if (reply.Result is { } said && Digest.Of(said) != reply.Digest)
+            return;
         // A full result may follow a digest, and a large read that is retried may return a newer result.
-        if (reply.Result is not null || _replies[place]?.Result is null || _replies[place]!.Configuration < reply.Configuration) _replies[place] = reply;
+        if (reply.Result is not null || _replies[place]?.Result is null || _replies[place]!.Configuration < reply.Configuration)
+            _replies[place] = reply;
         if (AgreedResult() is { } result)
         {
             WasFastRead = _read is not null;
@@ -120,9 +129,11 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
             (_request, _read) = (null, null);
             NextWake = Instant.Never;
             outbox.AnswerValue(_current.Proposal, Payload.Of(result));
-            if (_waiting.Count > 0) SubmitNext(now, outbox);
+            if (_waiting.Count > 0)
+                SubmitNext(now, outbox);
         }
-        else if (_read is not null && IsQuorumImpossible) FallBackToOrdering(now, outbox);
+        else if (_read is not null && IsQuorumImpossible)
+            FallBackToOrdering(now, outbox);
     }
 
     /// <summary>
@@ -131,8 +142,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     /// </summary>
     public void Wake(Instant now, Outbox outbox)
     {
-        if (now.Micros < NextWake) return;
-        if (_read is not null) FallBackToOrdering(now, outbox);
+        if (now.Micros < NextWake)
+            return;
+        if (_read is not null)
+            FallBackToOrdering(now, outbox);
         else if (_request is not null)
         {
             _timeout = Math.Min(2 * _timeout, options.MaxTimeoutMicros);
@@ -143,8 +156,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private void SubmitNext(Instant now, Outbox outbox)
     {
         _current = _waiting.Dequeue();
-        if (options.FastReads && _current.Reads) Read(now, outbox);
-        else Order(now, outbox);
+        if (options.FastReads && _current.Reads)
+            Read(now, outbox);
+        else
+            Order(now, outbox);
     }
 
     /// <summary>Starts a fast read. Members reply immediately if they can, so a quarter of the timeout is enough.</summary>
@@ -152,7 +167,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     {
         Array.Clear(_replies);
         _read = new ClientRead(_origin, --_reads, _current.Operation);
-        foreach (var m in _members.Voters) outbox.Send(m.Id, _read);
+        foreach (var m in _members.Voters)
+            outbox.Send(m.Id, _read);
         NextWake = now.Micros + options.TimeoutMicros / 4;
     }
 
@@ -186,7 +202,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
 
     private void Send(Instant now, bool inFull, Outbox outbox)
     {
-        foreach (var m in _members.Voters) outbox.Send(m.Id, new ClientRequest(_request!, inFull));
+        foreach (var m in _members.Voters)
+            outbox.Send(m.Id, new ClientRequest(_request!, inFull));
         NextWake = now.Micros + _timeout;
     }
 
@@ -199,8 +216,10 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
         get
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftClientBelievesOne)) return 1;
-            if (Mutants.On(Mutant.PbftWeakAnswersBesideReads) && _read is null) return _members.WeakQuorum;
+            if (Mutants.On(Mutant.PbftClientBelievesOne))
+                return 1;
+            if (Mutants.On(Mutant.PbftWeakAnswersBesideReads) && _read is null)
+                return _members.WeakQuorum;
 #endif
             return options.FastReads ? _members.Quorum : _members.WeakQuorum;
         }
@@ -210,7 +229,8 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     private byte[]? AgreedResult()
     {
         foreach (var candidate in _replies)
-            if (CountMatching(candidate, out var result) >= RequiredReplies && result is not null) return result;
+            if (CountMatching(candidate, out var result) >= RequiredReplies && result is not null)
+                return result;
         return null;
     }
 
@@ -221,10 +241,12 @@ internal sealed class PbftClient(PublicKey key, Electorate members, long firstSe
     {
         int alike = 0;
         result = null;
-        if (said is null || !Counts(said)) return 0;
+        if (said is null || !Counts(said))
+            return 0;
         foreach (var r in _replies)
         {
-            if (r is null || r.Digest != said.Digest || !Counts(r)) continue;
+            if (r is null || r.Digest != said.Digest || !Counts(r))
+                continue;
             alike++;
             result ??= r.Result;
         }

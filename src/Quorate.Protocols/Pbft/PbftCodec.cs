@@ -9,7 +9,29 @@ internal sealed class PbftCodec : IProtocolCodec
     public const byte Format = 1;
 
     /// <summary>The message kinds of the wire format.</summary>
-    private enum Kind : byte { Assignment = 1, Prepare, Commit, Checkpoint, ViewChange, NewView, Request, Status, GetBody, Body, GetDecisions, Decisions, Stable, GetStateList, StateList, GetStatePart, StatePart, ClientRequest, Reply, ClientRead }
+    private enum Kind : byte
+    {
+        Assignment = 1,
+        Prepare,
+        Commit,
+        Checkpoint,
+        ViewChange,
+        NewView,
+        Request,
+        Status,
+        GetBody,
+        Body,
+        GetDecisions,
+        Decisions,
+        Stable,
+        GetStateList,
+        StateList,
+        GetStatePart,
+        StatePart,
+        ClientRequest,
+        Reply,
+        ClientRead,
+    }
 
     // ---- Encoding
 
@@ -37,17 +59,30 @@ internal sealed class PbftCodec : IProtocolCodec
                 WriteSigned(into, Kind.Assignment, m.Order);
                 into.Bytes(m.Batch.Bytes.Span);
                 break;
-            case Signed<Prepare> m: WriteSigned(into, Kind.Prepare, m); break;
-            case Signed<Commit> m: WriteSigned(into, Kind.Commit, m); break;
-            case Signed<Checkpoint> m: WriteSigned(into, Kind.Checkpoint, m); break;
-            case Signed<ViewChange> m: WriteSigned(into, Kind.ViewChange, m); break;
-            case Signed<NewView> m: WriteSigned(into, Kind.NewView, m); break;
+            case Signed<Prepare> m:
+                WriteSigned(into, Kind.Prepare, m);
+                break;
+            case Signed<Commit> m:
+                WriteSigned(into, Kind.Commit, m);
+                break;
+            case Signed<Checkpoint> m:
+                WriteSigned(into, Kind.Checkpoint, m);
+                break;
+            case Signed<ViewChange> m:
+                WriteSigned(into, Kind.ViewChange, m);
+                break;
+            case Signed<NewView> m:
+                WriteSigned(into, Kind.NewView, m);
+                break;
             case Request m:
                 into.Byte((byte)Kind.Request);
                 into.Int32(m.Envelopes.Length);
-                foreach (var e in m.Envelopes) e.Write(into);
+                foreach (var e in m.Envelopes)
+                    e.Write(into);
                 break;
-            case Status m: WriteStatus(into, m); break;
+            case Status m:
+                WriteStatus(into, m);
+                break;
             case GetBody m:
                 into.Byte((byte)Kind.GetBody);
                 into.Int64(m.Slot);
@@ -62,17 +97,21 @@ internal sealed class PbftCodec : IProtocolCodec
                 into.Byte((byte)Kind.GetDecisions);
                 into.Int64(m.First);
                 break;
-            case Decisions m: return WriteDecisions(into, m, entries);
+            case Decisions m:
+                return WriteDecisions(into, m, entries);
             case StableCheckpoint m:
                 into.Byte((byte)Kind.Stable);
                 m.Write(into);
                 break;
-            case GetStateList: into.Byte((byte)Kind.GetStateList); break;
+            case GetStateList:
+                into.Byte((byte)Kind.GetStateList);
+                break;
             case StateList m:
                 into.Byte((byte)Kind.StateList);
                 into.Int64(m.Slot);
                 into.Int32(m.Parts.Length);
-                foreach (var p in m.Parts) p.Write(into);
+                foreach (var p in m.Parts)
+                    p.Write(into);
                 break;
             case GetStatePart m:
                 into.Byte((byte)Kind.GetStatePart);
@@ -106,12 +145,14 @@ internal sealed class PbftCodec : IProtocolCodec
                 into.Int64(m.Number);
                 into.Bytes(m.Query.Span);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a PBFT message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a PBFT message", nameof(message));
         }
         return EntryRead.Here;
     }
 
-    private static void WriteSigned<T>(ByteWriter w, Kind kind, Signed<T> m) where T : Statement
+    private static void WriteSigned<T>(ByteWriter w, Kind kind, Signed<T> m)
+        where T : Statement
     {
         w.Byte((byte)kind);
         m.Seal.Write(w);
@@ -148,7 +189,8 @@ internal sealed class PbftCodec : IProtocolCodec
         w.Int32((int)(m.Last - m.First + 1));
         for (long i = m.First; i <= m.Last; i++)
         {
-            if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
+            if (entries.Read(i, out var e) is var read and not EntryRead.Here)
+                return read;
             w.Sized(e.Payload);
         }
         return EntryRead.Here;
@@ -159,15 +201,20 @@ internal sealed class PbftCodec : IProtocolCodec
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.Assignment => ReadAssignment(ref r, chunks),
             Kind.Prepare => new Signed<Prepare>(seal: Seal.Read(ref r), statement: Prepare.Read(ref r)),
             Kind.Commit => new Signed<Commit>(seal: Seal.Read(ref r), statement: Commit.Read(ref r)),
             Kind.Checkpoint => new Signed<Checkpoint>(seal: Seal.Read(ref r), statement: new Checkpoint(StateAt.Read(ref r))),
-            Kind.ViewChange => Seal.Read(ref r) is var seal && ReadViewChange(ref r) is { } change ? new Signed<ViewChange>(change, seal) : null,
-            Kind.NewView => Seal.Read(ref r) is var seal && ReadNewViewStatement(ref r) is { } view ? new Signed<NewView>(view, seal) : null,
+            Kind.ViewChange => Seal.Read(ref r) is var seal && ReadViewChange(ref r) is { } change
+                ? new Signed<ViewChange>(change, seal)
+                : null,
+            Kind.NewView => Seal.Read(ref r) is var seal && ReadNewViewStatement(ref r) is { } view
+                ? new Signed<NewView>(view, seal)
+                : null,
             Kind.Request => ReadRequest(ref r, chunks),
             Kind.Status => ReadStatus(ref r),
             Kind.GetBody => new GetBody(r.Int64(), Digest.Read(ref r)),
@@ -180,7 +227,13 @@ internal sealed class PbftCodec : IProtocolCodec
             Kind.GetStatePart => new GetStatePart(r.Int64(), r.Int32()),
             Kind.StatePart => ReadStatePart(ref r, body),
             Kind.ClientRequest => ReadClientRequest(ref r, chunks),
-            Kind.Reply => new Reply(client: r.UInt64(), sequence: r.Int64(), configuration: r.UInt32(), digest: Digest.Read(ref r), result: r.Bool() ? r.Bytes(r.Remaining).ToArray() : null),
+            Kind.Reply => new Reply(
+                client: r.UInt64(),
+                sequence: r.Int64(),
+                configuration: r.UInt32(),
+                digest: Digest.Read(ref r),
+                result: r.Bool() ? r.Bytes(r.Remaining).ToArray() : null
+            ),
             Kind.ClientRead => new ClientRead(r.UInt64(), r.Int64(), r.Bytes(r.Remaining).ToArray()),
             _ => null,
         };
@@ -194,7 +247,8 @@ internal sealed class PbftCodec : IProtocolCodec
         return payload.Chunk.AsMemory(payload.Offset, payload.Length);
     }
 
-    private static Batch? ReadBatch(ref ByteReader r, PayloadChunks chunks) => r.Failed ? null : Batch.Read(Copy(ref r, r.Remaining, chunks));
+    private static Batch? ReadBatch(ref ByteReader r, PayloadChunks chunks) =>
+        r.Failed ? null : Batch.Read(Copy(ref r, r.Remaining, chunks));
 
     private static Assignment? ReadAssignment(ref ByteReader r, PayloadChunks chunks)
     {
@@ -207,9 +261,11 @@ internal sealed class PbftCodec : IProtocolCodec
     {
         var view = View.Read(ref r);
         StableCheckpoint? stable = null;
-        if (r.Bool() && (stable = StableCheckpoint.Read(ref r)) is null) return null;
+        if (r.Bool() && (stable = StableCheckpoint.Read(ref r)) is null)
+            return null;
         var prepared = new PreparedCertificate[r.Count(PreparedCertificate.MinBytes)];
-        for (int i = 0; i < prepared.Length; i++) prepared[i] = PreparedCertificate.Read(ref r);
+        for (int i = 0; i < prepared.Length; i++)
+            prepared[i] = PreparedCertificate.Read(ref r);
         return r.Ok ? new ViewChange(view, stable, prepared) : null;
     }
 
@@ -219,20 +275,24 @@ internal sealed class PbftCodec : IProtocolCodec
         var changes = new Signed<ViewChange>[r.Count(13 + Seal.MinBytes)];
         for (int i = 0; i < changes.Length; i++)
         {
-            if (ReadViewChange(ref r) is not { } change) return null;
+            if (ReadViewChange(ref r) is not { } change)
+                return null;
             changes[i] = new Signed<ViewChange>(change, Seal.Read(ref r));
         }
         var orders = new Signed<PrePrepare>[r.Count(48 + Seal.MinBytes)];
-        for (int i = 0; i < orders.Length; i++) orders[i] = new Signed<PrePrepare>(PrePrepare.Read(ref r), Seal.Read(ref r));
+        for (int i = 0; i < orders.Length; i++)
+            orders[i] = new Signed<PrePrepare>(PrePrepare.Read(ref r), Seal.Read(ref r));
         return r.Ok ? new NewView(view, changes, orders) : null;
     }
 
     /// <summary>Reads a NEW-VIEW in the record format, in which the seal follows the statement.</summary>
-    internal static Signed<NewView>? ReadNewView(ref ByteReader r) => ReadNewViewStatement(ref r) is { } view ? new Signed<NewView>(view, Seal.Read(ref r)) : null;
+    internal static Signed<NewView>? ReadNewView(ref ByteReader r) =>
+        ReadNewViewStatement(ref r) is { } view ? new Signed<NewView>(view, Seal.Read(ref r)) : null;
 
     private static Request? ReadRequest(ref ByteReader r, PayloadChunks chunks)
     {
-        if (r.Failed) return null;
+        if (r.Failed)
+            return null;
         var bytes = Copy(ref r, r.Remaining, chunks);
         var inner = new ByteReader(bytes.Span);
         return Envelope.ReadAll(ref inner, bytes) is { } envelopes ? new Request(envelopes) : null;
@@ -242,16 +302,45 @@ internal sealed class PbftCodec : IProtocolCodec
     {
         var view = View.Read(ref r);
         byte flags = r.Byte();
-        long openedUpTo = r.Int64(), stable = r.Int64(), decided = r.Int64(), first = r.Int64(), snapshot = r.Int64(), round = r.Int64(), echo = r.Int64();
+        long openedUpTo = r.Int64(),
+            stable = r.Int64(),
+            decided = r.Int64(),
+            first = r.Int64(),
+            snapshot = r.Int64(),
+            round = r.Int64(),
+            echo = r.Int64();
         ulong echoTo = r.UInt64();
         uint changes = r.UInt32();
         var slots = new SlotHeld[r.Count(9)];
-        if (slots.Length > Status.MaxSlots || flags > 7 || openedUpTo < 0 || stable < 0 || decided < 0 || first < 1 || snapshot < 0 || round < 0) return null;
-        for (int i = 0; i < slots.Length; i++) slots[i] = new SlotHeld(r.Bool(), r.UInt32(), r.UInt32());
+        if (
+            slots.Length > Status.MaxSlots
+            || flags > 7
+            || openedUpTo < 0
+            || stable < 0
+            || decided < 0
+            || first < 1
+            || snapshot < 0
+            || round < 0
+        )
+            return null;
+        for (int i = 0; i < slots.Length; i++)
+            slots[i] = new SlotHeld(r.Bool(), r.UInt32(), r.UInt32());
         return new Status
         {
-            View = view, Active = (flags & 1) != 0, Complains = (flags & 2) != 0, LowSpace = (flags & 4) != 0, OpenedUpTo = openedUpTo, Stable = stable, Decided = decided,
-            First = first, Snapshot = snapshot, Round = round, Echo = echo, EchoTo = echoTo, ViewChanges = changes, Slots = slots,
+            View = view,
+            Active = (flags & 1) != 0,
+            Complains = (flags & 2) != 0,
+            LowSpace = (flags & 4) != 0,
+            OpenedUpTo = openedUpTo,
+            Stable = stable,
+            Decided = decided,
+            First = first,
+            Snapshot = snapshot,
+            Round = round,
+            Echo = echo,
+            EchoTo = echoTo,
+            ViewChanges = changes,
+            Slots = slots,
         };
     }
 
@@ -262,7 +351,14 @@ internal sealed class PbftCodec : IProtocolCodec
         for (int i = 0; i < entries.Length; i++)
         {
             int length = r.Int32();
-            if (r.Failed || length < 0 || length > r.Remaining || Decision.Read(Copy(ref r, length, chunks)) is not { } decision || decision.Slot != first + i) return null;
+            if (
+                r.Failed
+                || length < 0
+                || length > r.Remaining
+                || Decision.Read(Copy(ref r, length, chunks)) is not { } decision
+                || decision.Slot != first + i
+            )
+                return null;
             entries[i] = decision;
         }
         return first > 0 && entries.Length > 0 ? new Decisions(first, first + entries.Length - 1, entries) : null;
@@ -272,7 +368,8 @@ internal sealed class PbftCodec : IProtocolCodec
     {
         long slot = r.Int64();
         var parts = new Digest[r.Count(Digest.Bytes)];
-        for (int i = 0; i < parts.Length; i++) parts[i] = Digest.Read(ref r);
+        for (int i = 0; i < parts.Length; i++)
+            parts[i] = Digest.Read(ref r);
         return slot > 0 ? new StateList(slot, parts) : null;
     }
 
@@ -287,7 +384,8 @@ internal sealed class PbftCodec : IProtocolCodec
     private static ClientRequest? ReadClientRequest(ref ByteReader r, PayloadChunks chunks)
     {
         bool inFull = r.Bool();
-        if (r.Failed) return null;
+        if (r.Failed)
+            return null;
         var bytes = Copy(ref r, r.Remaining, chunks);
         var inner = new ByteReader(bytes.Span);
         return Envelope.Read(ref inner, bytes) is { } envelope && inner.AtEnd ? new ClientRequest(envelope, inFull) : null;

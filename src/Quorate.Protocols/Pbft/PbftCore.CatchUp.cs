@@ -10,31 +10,39 @@ internal sealed partial class PbftCore
 
     private void RequestBatches()
     {
-        if (!S.Active || S.Opened is null) return;
+        if (!S.Active || S.Opened is null)
+            return;
         foreach (var slot in S.Slots)
         {
-            if (slot is not { Order: { } order, Batch: null } || slot.Number <= S.Log.Last) continue;
+            if (slot is not { Order: { } order, Batch: null } || slot.Number <= S.Log.Last)
+                continue;
             Rules.Reached(Rule.PbftBatchAskedFor);
-            if (NextPeer(static p => p.LastStatus is not null) is { } peer) _out.Send(peer.Signer.Id, new GetBody(slot.Number, order.Statement.Digest));
-            if (!S.IsPrimary) _out.Send(S.Primary.Id, new GetBody(slot.Number, order.Statement.Digest));
+            if (NextPeer(static p => p.LastStatus is not null) is { } peer)
+                _out.Send(peer.Signer.Id, new GetBody(slot.Number, order.Statement.Digest));
+            if (!S.IsPrimary)
+                _out.Send(S.Primary.Id, new GetBody(slot.Number, order.Statement.Digest));
         }
     }
 
     private void OnGetBody(PbftPeer peer, GetBody m)
     {
-        if (m.Slot <= S.Log.Last) SendDecisions(peer, m.Slot, m.Slot);
-        else if (S.Find(m.Slot)?.BatchOf(m.Digest) is { } batch && MayServe(peer, batch.Bytes.Length)) _out.Send(peer.Signer.Id, new Body(m.Slot, batch));
+        if (m.Slot <= S.Log.Last)
+            SendDecisions(peer, m.Slot, m.Slot);
+        else if (S.Find(m.Slot)?.BatchOf(m.Digest) is { } batch && MayServe(peer, batch.Bytes.Length))
+            _out.Send(peer.Signer.Id, new Body(m.Slot, batch));
     }
 
     private void OnBody(Body m)
     {
-        if (At(m.Slot) is not { } slot || slot.BatchOf(m.Batch.Digest) is not null || !IsNamed(slot, m.Batch.Digest)) return;
+        if (At(m.Slot) is not { } slot || slot.BatchOf(m.Batch.Digest) is not null || !IsNamed(slot, m.Batch.Digest))
+            return;
         if (slot.Order?.Statement.Digest == m.Batch.Digest)
         {
             slot.Batch = m.Batch;
             S.Queues.Assign(m.Batch);
         }
-        else slot.Fetched = [.. slot.Fetched, m.Batch];
+        else
+            slot.Fetched = [.. slot.Fetched, m.Batch];
         Consider(slot);
         TryOpen();
     }
@@ -42,11 +50,13 @@ internal sealed partial class PbftCore
     /// <summary>Returns whether an assignment or a view change refers to the batch. Unsolicited batches are dropped.</summary>
     private bool IsNamed(PbftSlot slot, Digest digest)
     {
-        if (slot.Order?.Statement.Digest == digest) return true;
+        if (slot.Order?.Statement.Digest == digest)
+            return true;
         foreach (var m in S.ViewChanges)
             if (m is not null)
                 foreach (var p in m.Statement.Prepared)
-                    if (p.Slot == slot.Number && p.Digest == digest) return true;
+                    if (p.Slot == slot.Number && p.Digest == digest)
+                        return true;
         return false;
     }
 
@@ -73,24 +83,29 @@ internal sealed partial class PbftCore
         PollTransfer();
         bool moved = S.DecidedAtHeartbeat != S.Log.Last;
         S.DecidedAtHeartbeat = S.Log.Last;
-        if (S.CountedNow < S.FetchUntil || (moved && S.Mark.Count == 0 && S.Log.Last >= S.Low)) return;
+        if (S.CountedNow < S.FetchUntil || (moved && S.Mark.Count == 0 && S.Log.Last >= S.Low))
+            return;
         Fetch();
     }
 
     /// <summary>Requests the next decision from one peer that reports it, round-robin. Requests a snapshot if no peer has it.</summary>
     private void Fetch()
     {
-        if (S.Transfer is not null) return;
+        if (S.Transfer is not null)
+            return;
         long next = Missing;
         bool ahead = S.Low >= next;
-        foreach (var p in S.Peers) ahead |= p.LastStatus?.Decided >= next;
+        foreach (var p in S.Peers)
+            ahead |= p.LastStatus?.Decided >= next;
         Mutants.Swap(Mutant.PbftDarkUntilCheckpoint, ref ahead, S.Low >= next);
-        if (!ahead && !S.StateLost) return;
+        if (!ahead && !S.StateLost)
+            return;
         bool HasNext(PbftPeer p) => p.LastStatus is { } s && s.First <= next && s.Decided >= next;
         // A Byzantine member may falsely report that it has every decision. Request a snapshot once all peers that report it were asked
         // twice, which happens quickly if only Byzantine members do (seed 501650).
         bool inVain = ++S.FetchedNothing > 2 * S.Peers.Count(HasNext);
-        if (inVain) S.FetchedNothing = 0;
+        if (inVain)
+            S.FetchedNothing = 0;
         if (S.StateLost || inVain || NextPeer(HasNext) is not { } peer)
         {
             RequestState();
@@ -106,7 +121,8 @@ internal sealed partial class PbftCore
         for (int i = 0; i < S.Peers.Length; i++)
         {
             S.FetchTurn = (S.FetchTurn + 1) % S.Peers.Length;
-            if (fits(S.Peers[S.FetchTurn])) return S.Peers[S.FetchTurn];
+            if (fits(S.Peers[S.FetchTurn]))
+                return S.Peers[S.FetchTurn];
         }
         return null;
     }
@@ -114,22 +130,27 @@ internal sealed partial class PbftCore
     /// <summary>Sends at most one window of decisions, because the requester verifies them all and may be unable to accept more.</summary>
     private void OnGetDecisions(PbftPeer peer, GetDecisions m)
     {
-        if (m.First <= S.Log.BeginIndex || m.First > S.Log.Last) return;
+        if (m.First <= S.Log.BeginIndex || m.First > S.Log.Last)
+            return;
         SendDecisions(peer, m.First, Math.Min(S.Log.LastWithin(m.First, _options.MaxDecisionBytes), m.First + _options.Window - 1));
     }
 
     private void SendDecisions(PbftPeer peer, long first, long last)
     {
-        if (first <= S.Log.BeginIndex) return;
+        if (first <= S.Log.BeginIndex)
+            return;
         foreach (var d in S.Mark)
-            if (d.Index >= first) last = Math.Min(last, d.Index - 1);
-        if (last >= first && MayServe(peer, S.Log.BytesOf(first, last))) _out.Send(peer.Signer.Id, new Decisions(first, last));
+            if (d.Index >= first)
+                last = Math.Min(last, d.Index - 1);
+        if (last >= first && MayServe(peer, S.Log.BytesOf(first, last)))
+            _out.Send(peer.Signer.Id, new Decisions(first, last));
     }
 
     /// <summary>Limits the bytes served to one peer per heartbeat interval.</summary>
     private bool MayServe(PbftPeer peer, long bytes)
     {
-        if (peer.Served > 0 && peer.Served + bytes > 8L * _options.MaxDecisionBytes) return false;
+        if (peer.Served > 0 && peer.Served + bytes > 8L * _options.MaxDecisionBytes)
+            return false;
         peer.Served += bytes;
         return true;
     }
@@ -138,24 +159,30 @@ internal sealed partial class PbftCore
     {
         long before = S.Log.Last;
         int marked = S.Mark.Count;
-        foreach (var decision in m.Entries) TakeDecision(decision);
-        if (S.Log.Last == before && S.Mark.Count == marked) return;
+        foreach (var decision in m.Entries)
+            TakeDecision(decision);
+        if (S.Log.Last == before && S.Mark.Count == marked)
+            return;
         (S.FetchedNothing, S.FetchUntil, S.WantsState) = (0, 0, S.StateLost);
         DecayTimeout();
         ExtendLog();
         Execute();
-        if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.LastStatus?.Decided > S.Log.Last + _options.MaxInFlight)) Fetch();
+        if (S.Low > S.Log.Last || S.Mark.Count > 0 || S.Peers.Any(p => p.LastStatus?.Decided > S.Log.Last + _options.MaxInFlight))
+            Fetch();
         TryPropose();
     }
 
     private void TakeDecision(Decision decision)
     {
         int marked = S.Mark.FindIndex(d => d.Index == decision.Slot);
-        if (marked < 0 && decision.Slot != S.Log.Last + 1) return;
-        if (decision.Slot > High || S.ElectorateAt(decision.Slot) is not { } ruling) return;
+        if (marked < 0 && decision.Slot != S.Log.Last + 1)
+            return;
+        if (decision.Slot > High || S.ElectorateAt(decision.Slot) is not { } ruling)
+            return;
         bool valid = decision.IsValid(ruling);
         Mutants.Swap(Mutant.PbftDecisionUnchecked, ref valid, true);
-        if (!valid) return;
+        if (!valid)
+            return;
         if (marked < 0)
         {
             Append(decision);

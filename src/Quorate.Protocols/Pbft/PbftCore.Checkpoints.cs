@@ -9,18 +9,22 @@ internal sealed partial class PbftCore
 
     private void OnCheckpointReached(CheckpointReached m)
     {
-        if (S.InactiveReason is not null || S.StateLost) return;
+        if (S.InactiveReason is not null || S.StateLost)
+            return;
         if (S.Stable is { } stable && stable.State.Slot == m.State.Slot && stable.State != m.State)
             LoseState("it differs from the state that a quorum certified", m.State.Slot);
         if (S.RecoveredCheckpoints.Exists(b => b.State.Slot == m.State.Slot && b.State != m.State))
             LoseState("the same decisions produced a different state before the restart", m.State.Slot);
-        if (S.StateLost || m.State.Slot <= S.Low) return;
+        if (S.StateLost || m.State.Slot <= S.Low)
+            return;
         S.Reached.Add(new OwnCheckpoint(m.State, m.Membership, S.NextRecord));
         // Once this record is durable, so is the log up to the slot. This replica can then rebuild the state even if the others discard
         // those slots (pbft.md §17 H5).
         var ticket = Record(new ReachedRecord(m.State));
-        if (S.Checkpoints.TryGetValue(m.State.Slot, out var votes)) CountCheckpoints(m.State.Slot, votes);
-        if (S.ElectorateAt(m.State.Slot)?.IndexOf(S.Self) is null or < 0) return;
+        if (S.Checkpoints.TryGetValue(m.State.Slot, out var votes))
+            CountCheckpoints(m.State.Slot, votes);
+        if (S.ElectorateAt(m.State.Slot)?.IndexOf(S.Self) is null or < 0)
+            return;
         Mutants.Swap(Mutant.PbftCheckpointBeforeDisk, ref ticket, Ticket.None);
         SendToVoters(Unsigned(new Checkpoint(m.State)), ticket);
     }
@@ -31,10 +35,14 @@ internal sealed partial class PbftCore
     private void OnCheckpoint(Signed<Checkpoint> m)
     {
         long slot = m.Statement.State.Slot;
-        if (slot <= S.Low || slot > S.Low + 2 * _options.Window || slot % _options.CheckpointEvery != 0) return;
-        if (S.ElectorateAt(slot) is not { } ruling || ruling.IndexOf(m.By) is var place && place < 0) return;
-        if (!S.Checkpoints.TryGetValue(slot, out var votes)) S.Checkpoints.Add(slot, votes = new Signed<Checkpoint>?[ruling.Voters.Length]);
-        if (place >= votes.Length || votes[place] is not null) return;
+        if (slot <= S.Low || slot > S.Low + 2 * _options.Window || slot % _options.CheckpointEvery != 0)
+            return;
+        if (S.ElectorateAt(slot) is not { } ruling || ruling.IndexOf(m.By) is var place && place < 0)
+            return;
+        if (!S.Checkpoints.TryGetValue(slot, out var votes))
+            S.Checkpoints.Add(slot, votes = new Signed<Checkpoint>?[ruling.Voters.Length]);
+        if (place >= votes.Length || votes[place] is not null)
+            return;
         votes[place] = m;
         CountCheckpoints(slot, votes);
     }
@@ -45,17 +53,22 @@ internal sealed partial class PbftCore
     /// </summary>
     private void CountCheckpoints(long slot, Signed<Checkpoint>?[] votes)
     {
-        if (OwnAt(slot) is not { } own || S.ElectorateAt(slot) is not { } ruling) return;
+        if (OwnAt(slot) is not { } own || S.ElectorateAt(slot) is not { } ruling)
+            return;
         foreach (var candidate in votes)
         {
-            if (candidate is null) continue;
+            if (candidate is null)
+                continue;
             var seals = new List<Seal>();
             foreach (var v in votes)
-                if (v is not null && v.Statement.State == candidate.Statement.State && seals.Count < ruling.Quorum) seals.Add(v.Seal);
-            if (seals.Count < ruling.Quorum) continue;
+                if (v is not null && v.Statement.State == candidate.Statement.State && seals.Count < ruling.Quorum)
+                    seals.Add(v.Seal);
+            if (seals.Count < ruling.Quorum)
+                continue;
             if (candidate.Statement.State == own.State)
                 PersistStableCheckpoint(new StableCheckpoint(own.State, [.. seals], own.Membership));
-            else LoseState("it differs from the state that a quorum certified", slot);
+            else
+                LoseState("it differs from the state that a quorum certified", slot);
             return;
         }
     }
@@ -63,13 +76,15 @@ internal sealed partial class PbftCore
     private OwnCheckpoint? OwnAt(long slot)
     {
         foreach (var r in S.Reached)
-            if (r.State.Slot == slot) return r;
+            if (r.State.Slot == slot)
+                return r;
         return null;
     }
 
     private void OnStableCheckpoint(StableCheckpoint m)
     {
-        if (!IsCertified(m)) return;
+        if (!IsCertified(m))
+            return;
         Adopt(m);
         ConsiderTransfer(m);
     }
@@ -77,7 +92,8 @@ internal sealed partial class PbftCore
     private bool IsCertified(StableCheckpoint m)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftStableUnchecked)) return true;
+        if (Mutants.On(Mutant.PbftStableUnchecked))
+            return true;
 #endif
         return S.ElectorateAt(m.State.Slot) is { } ruling && m.IsValid(ruling);
     }
@@ -88,7 +104,8 @@ internal sealed partial class PbftCore
     /// </summary>
     private void Adopt(StableCheckpoint m)
     {
-        if (m.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0)) return;
+        if (m.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0))
+            return;
         if (OwnAt(m.State.Slot) is { } own && own.State != m.State)
             LoseState("it differs from the state that a quorum certified", m.State.Slot);
         Rules.Reached(Rule.PbftCheckpointAdopted);
@@ -98,9 +115,11 @@ internal sealed partial class PbftCore
     /// <summary>Marks the local state as diverged. It stays hidden until a certified snapshot replaces it (pbft.md §17 H9).</summary>
     private void LoseState(string reason, long slot)
     {
-        if (S.StateLost) return;
+        if (S.StateLost)
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftKeepsDifferentState)) return;
+        if (Mutants.On(Mutant.PbftKeepsDifferentState))
+            return;
 #endif
         Rules.Reached(Rule.PbftStateDiffers);
         S.StateLost = true;
@@ -113,22 +132,27 @@ internal sealed partial class PbftCore
 
     private void PersistStableCheckpoint(StableCheckpoint proof)
     {
-        if (proof.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0)) return;
+        if (proof.State.Slot <= Math.Max(S.Low, S.PendingStable?.State.Slot ?? 0))
+            return;
         S.PendingStable = proof;
         foreach (var e in proof.Membership.Electorates)
         {
-            if (e.Number <= S.Electorates[^1].Number) continue;
+            if (e.Number <= S.Electorates[^1].Number)
+                continue;
             S.Electorates.Add(e);
             // These votes were counted against the previous electorate.
-            while (S.Checkpoints.Count > 0 && S.Checkpoints.Last().Key is var voted && voted > e.Above) S.Checkpoints.Remove(voted);
+            while (S.Checkpoints.Count > 0 && S.Checkpoints.Last().Key is var voted && voted > e.Above)
+                S.Checkpoints.Remove(voted);
         }
-        if (TakesOver(proof)) S.Handovers.Add(proof);
+        if (TakesOver(proof))
+            S.Handovers.Add(proof);
         S.StableRecord = S.NextRecord;
         S.PendingStableTicket = Record(new StableRecord([.. S.Electorates], proof, OfferedUnder(proof), [.. S.Handovers]));
     }
 
     /// <summary>Returns the certificate that will cover the local snapshot once the given checkpoint is stable.</summary>
-    private StableCheckpoint? OfferedUnder(StableCheckpoint proof) => !S.Stored.IsNone && proof.State.SnapshotSlot == S.Stored.Index ? proof : S.Offered;
+    private StableCheckpoint? OfferedUnder(StableCheckpoint proof) =>
+        !S.Stored.IsNone && proof.State.SnapshotSlot == S.Stored.Index ? proof : S.Offered;
 
     /// <summary>Returns whether the latest electorate takes over right after this checkpoint.</summary>
     private static bool TakesOver(StableCheckpoint proof) => proof.Membership.Latest.Above == proof.State.Slot;
@@ -140,19 +164,29 @@ internal sealed partial class PbftCore
         S.Stable = proof;
         Rules.Reached(Rule.PbftWindowMoved);
         for (int i = 0; i < S.Slots.Length; i++)
-            if (S.Slots[i] is { } slot && slot.Number <= S.Low) S.Slots[i] = null;
-        while (S.Checkpoints.Count > 0 && S.Checkpoints.First().Key is var oldest && oldest <= S.Low) S.Checkpoints.Remove(oldest);
+            if (S.Slots[i] is { } slot && slot.Number <= S.Low)
+                S.Slots[i] = null;
+        while (S.Checkpoints.Count > 0 && S.Checkpoints.First().Key is var oldest && oldest <= S.Low)
+            S.Checkpoints.Remove(oldest);
         S.Reached.RemoveAll(r => r.State.Slot <= S.Low);
         S.RecoveredCheckpoints.RemoveAll(r => r.State.Slot <= S.Low);
         S.Queues.ForgetExecuted(Math.Min(S.Low, S.Applied));
-        if (S.Opened is not null && S.OpenedUpTo <= S.Low) S.Opened = null;
+        if (S.Opened is not null && S.OpenedUpTo <= S.Low)
+            S.Opened = null;
         ForgetRecords();
         BeginLog();
-        if (S.ElectorateAt(S.Low + 1) is { } next && next.Number > S.Electorate.Number) BeginElectorate();
+        if (S.ElectorateAt(S.Low + 1) is { } next && next.Number > S.Electorate.Number)
+            BeginElectorate();
         // Keep the previous electorate: it certified the handover checkpoint, and other members may still be there.
-        while (S.Electorates.Count > 2 && S.Electorates[1].Number < S.Electorate.Number && S.Electorates[1].Above <= Math.Min(S.Low, S.Log.Last)) S.Electorates.RemoveAt(0);
+        while (
+            S.Electorates.Count > 2
+            && S.Electorates[1].Number < S.Electorate.Number
+            && S.Electorates[1].Above <= Math.Min(S.Low, S.Log.Last)
+        )
+            S.Electorates.RemoveAt(0);
         S.Next = Math.Max(S.Next, S.Low + 1);
-        if (S.Active) TakePlan();
+        if (S.Active)
+            TakePlan();
         ConsiderAll();
         TryPropose();
         EndTurn();
@@ -163,11 +197,16 @@ internal sealed partial class PbftCore
     {
         long first = S.StableRecord;
         foreach (var slot in S.Slots)
-            if (slot is { FirstRecord: > 0 } s) first = Math.Min(first, s.FirstRecord);
-        foreach (var r in S.Reached) first = Math.Min(first, r.Record);
-        foreach (var (_, record) in S.RecoveredCheckpoints) first = Math.Min(first, record);
-        if (S.Opened is not null) first = Math.Min(first, S.OpenedRecord);
-        if (first <= S.FirstRecord) return;
+            if (slot is { FirstRecord: > 0 } s)
+                first = Math.Min(first, s.FirstRecord);
+        foreach (var r in S.Reached)
+            first = Math.Min(first, r.Record);
+        foreach (var (_, record) in S.RecoveredCheckpoints)
+            first = Math.Min(first, record);
+        if (S.Opened is not null)
+            first = Math.Min(first, S.OpenedRecord);
+        if (first <= S.FirstRecord)
+            return;
         S.FirstRecord = first;
         _out.PersistRecordsFrom(first);
     }
@@ -176,7 +215,8 @@ internal sealed partial class PbftCore
 
     private void OnSnapshotStored(SnapshotStored m)
     {
-        if (m.Snapshot.Index <= S.Stored.Index || S.StateLost) return;
+        if (m.Snapshot.Index <= S.Stored.Index || S.StateLost)
+            return;
         S.Stored = m.Snapshot;
         S.KeepFrom = m.KeepFrom;
         BeginLog();
@@ -191,13 +231,16 @@ internal sealed partial class PbftCore
 #if MUTANTS
         if (!Mutants.On(Mutant.PbftLogBeginsUncertified))
 #endif
-        if (S.Stable is null || S.Stable.State.SnapshotSlot != S.Stored.Index) return;
-        if (S.Stored.Index <= S.Snapshot.Index) return;
+            if (S.Stable is null || S.Stable.State.SnapshotSlot != S.Stored.Index)
+                return;
+        if (S.Stored.Index <= S.Snapshot.Index)
+            return;
         Rules.Reached(Rule.PbftLogBegins);
         S.Snapshot = S.Stored;
         (S.Offered, S.OfferedParts) = (S.Stable, StateList.RootOf(S.StoredParts) == S.Stable?.State.Snapshot ? S.StoredParts : []);
         long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(S.KeepFrom - 1, S.Snapshot.Index));
-        if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
+        if (begin > S.Log.BeginIndex)
+            S.Log.BeginAt(begin);
         S.Mark.RemoveAll(d => d.Index <= S.Log.BeginIndex);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
@@ -219,10 +262,12 @@ internal sealed partial class PbftCore
         S.VoterIndex = S.Electorate.IndexOf(S.Self);
         var peers = new List<PbftPeer>();
         foreach (var e in S.Electorates)
-            foreach (var voter in e.Voters)
-                if (e.Number >= S.Electorate.Number && voter != S.Self && !peers.Exists(p => p.Signer == voter)) peers.Add(S.Peer(voter) ?? new PbftPeer(voter));
+        foreach (var voter in e.Voters)
+            if (e.Number >= S.Electorate.Number && voter != S.Self && !peers.Exists(p => p.Signer == voter))
+                peers.Add(S.Peer(voter) ?? new PbftPeer(voter));
         S.Peers = [.. peers.OrderBy(p => p.Signer)];
-        if (S.Transfer is { } transfer) Array.Clear(transfer.Until); // pending requests refer to peers by their old indexes
+        if (S.Transfer is { } transfer)
+            Array.Clear(transfer.Until); // pending requests refer to peers by their old indexes
     }
 
     /// <summary>

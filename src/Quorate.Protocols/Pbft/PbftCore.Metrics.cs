@@ -10,11 +10,15 @@ internal sealed partial class PbftCore : ICoreMetricsSource
         metrics.Gauge("view", "the view number within the electorate", (long)S.View.Number);
         metrics.Info("view.phase", "active, or pending during a view change", S.Active ? "active" : "pending");
         metrics.Gauge("primary", "the primary of this view", S.Primary.Id.Value);
-        if (S.TurnEnds != long.MaxValue) metrics.Gauge("turn.end", "the slot at which the primary's turn ends", S.TurnEnds);
+        if (S.TurnEnds != long.MaxValue)
+            metrics.Gauge("turn.end", "the slot at which the primary's turn ends", S.TurnEnds);
         metrics.Gauge("electorate", "the number of the configuration that votes", (long)S.Electorate.Number);
         metrics.Info("complaining", "members that want a view change, which starts when f + 1 do", Complaining());
-        metrics.Info("caught", "protocol violations detected since startup, by member",
-            string.Join(", ", S.ViolationCounts.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none");
+        metrics.Info(
+            "caught",
+            "protocol violations detected since startup, by member",
+            string.Join(", ", S.ViolationCounts.Select(static c => $"{c.Key} ({c.Value})")) is { Length: > 0 } liars ? liars : "none"
+        );
         metrics.Gauge("stable", "the slot of the newest stable checkpoint, after which the window starts", S.Low);
         metrics.Gauge("window.end", "the last slot that may be voted on", High);
         metrics.Gauge("decided", "the slot up to which everything is decided here", S.Log.Last);
@@ -27,9 +31,11 @@ internal sealed partial class PbftCore : ICoreMetricsSource
     private string Complaining()
     {
         var who = new List<byte>();
-        if (S.Complains) who.Add(S.Self.Id.Value);
+        if (S.Complains)
+            who.Add(S.Self.Id.Value);
         foreach (var p in S.Peers)
-            if (p.LastStatus is { Complains: true }) who.Add(p.Signer.Id.Value);
+            if (p.LastStatus is { Complains: true })
+                who.Add(p.Signer.Id.Value);
         who.Sort();
         return who.Count == 0 ? "none" : string.Join(", ", who);
     }

@@ -26,9 +26,11 @@ internal sealed partial class PbftCore
     /// </summary>
     private PbftSlot? InRing(long number)
     {
-        if (number <= S.Low || number > S.Low + 2 * _options.Window) return null;
+        if (number <= S.Low || number > S.Low + 2 * _options.Window)
+            return null;
         ref var slot = ref S.Slots[(int)(number % S.Slots.Length)];
-        if (slot is null || slot.Number != number) slot = new PbftSlot(number, S.Electorate.Voters.Length) { Since = S.CountedNow };
+        if (slot is null || slot.Number != number)
+            slot = new PbftSlot(number, S.Electorate.Voters.Length) { Since = S.CountedNow };
         return slot;
     }
 
@@ -39,14 +41,19 @@ internal sealed partial class PbftCore
 
     private void TryPropose()
     {
-        if (!S.IsPrimary || !S.Active) return;
+        if (!S.IsPrimary || !S.Active)
+            return;
         long fillTo = FillTo;
         while (S.Next <= Math.Min(High, S.TurnEnds) && S.Next - Math.Max(S.Log.Last, S.Low) is var next && next <= _options.MaxInFlight)
         {
-            if (S.Queues.Unassigned == 0 && S.Next > fillTo) return;
-            if (S.Queues.Unassigned == 0) AssignSlot(Batch.Null);
-            else if (S.Queues.UnassignedBytes >= _options.MaxBatchBytes || next <= _options.MaxPartlyFull) AssignSlot(new Batch(S.LastWall, [.. S.Queues.Take(_options.MaxBatchBytes)]));
-            else return;
+            if (S.Queues.Unassigned == 0 && S.Next > fillTo)
+                return;
+            if (S.Queues.Unassigned == 0)
+                AssignSlot(Batch.Null);
+            else if (S.Queues.UnassignedBytes >= _options.MaxBatchBytes || next <= _options.MaxPartlyFull)
+                AssignSlot(new Batch(S.LastWall, [.. S.Queues.Take(_options.MaxBatchBytes)]));
+            else
+                return;
         }
     }
 
@@ -66,7 +73,8 @@ internal sealed partial class PbftCore
         var ticket = S.ViewTicket; // D2': a restarted primary leaves its view, so it never reassigns this slot
         Mutants.Swap(Mutant.PbftProposesBeforeDisk, ref ticket, Ticket.None);
         SendToVoters(new Assignment(order, batch), ticket);
-        if (_options.Abstaining) return;
+        if (_options.Abstaining)
+            return;
         // The backups verify and persist in parallel. The prepared certificate will depend on this record (D4).
         (slot.Batch, slot.OrderRecorded) = (batch, true);
         RecordBatch(slot, order, batch);
@@ -78,11 +86,13 @@ internal sealed partial class PbftCore
     private void OnAssignment(Assignment m)
     {
         var order = m.Order.Statement;
-        if (order.View != S.View || m.Order.By != S.Primary || order.Digest != m.Batch.Digest || At(order.Slot) is not { } slot) return;
+        if (order.View != S.View || m.Order.By != S.Primary || order.Digest != m.Batch.Digest || At(order.Slot) is not { } slot)
+            return;
         if ((slot.Order ?? slot.Early?.Order) is { } first && first.Statement.Digest != order.Digest)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftTakesSecondOrder)) slot.Order = null;
+            if (Mutants.On(Mutant.PbftTakesSecondOrder))
+                slot.Order = null;
             else
 #endif
             {
@@ -95,25 +105,31 @@ internal sealed partial class PbftCore
             Blame("a malformed batch", slot.Number);
             return;
         }
-        if (slot.Order is null && slot.Early is null && MayHold(slot, m.Batch)) slot.Early = m;
-        else if (slot.Order is not null) slot.Batch ??= m.Batch;
+        if (slot.Order is null && slot.Early is null && MayHold(slot, m.Batch))
+            slot.Early = m;
+        else if (slot.Order is not null)
+            slot.Batch ??= m.Batch;
         Consider(slot);
     }
 
     /// <summary>Checks that a batch fits in a log entry. The host has already verified each envelope.</summary>
     private bool IsWellFormed(Batch batch)
     {
-        if (batch.IsNull) return true;
-        if (batch.Envelopes.Length == 0 || (batch.Envelopes.Length > 1 && batch.Bytes.Length > _options.MaxBatchBytes + Envelope.HeadBytes)) return false;
+        if (batch.IsNull)
+            return true;
+        if (batch.Envelopes.Length == 0 || (batch.Envelopes.Length > 1 && batch.Bytes.Length > _options.MaxBatchBytes + Envelope.HeadBytes))
+            return false;
         return batch.Bytes.Length <= _options.MaxEnvelopeBytes + Envelope.HeadBytes;
     }
 
     /// <summary>Bounds the memory that a primary can consume with large batches. The next slot to be decided is always accepted.</summary>
     private bool MayHold(PbftSlot slot, Batch batch)
     {
-        if (slot.Number == S.Log.Last + 1) return true;
+        if (slot.Number == S.Log.Last + 1)
+            return true;
         long held = batch.Bytes.Length;
-        foreach (var s in S.Slots) held += s?.HeldBytes ?? 0;
+        foreach (var s in S.Slots)
+            held += s?.HeldBytes ?? 0;
         return held <= _options.MaxUndecidedBytes;
     }
 
@@ -121,14 +137,17 @@ internal sealed partial class PbftCore
     private void OnPrepare(Signed<Prepare> m)
     {
         int place = S.Electorate.IndexOf(m.By);
-        if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot) return;
+        if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot)
+            return;
 #if MUTANTS
         if (!Mutants.On(Mutant.PbftPrimaryPrepares))
 #endif
-        if (m.By == S.Primary) return; // its PRE-PREPARE is its vote (pbft.md §14.5)
+            if (m.By == S.Primary)
+                return; // its PRE-PREPARE is its vote (pbft.md §14.5)
         if (slot.Prepares[place] is { } first)
         {
-            if (first.Statement.Digest != m.Statement.Digest) ReportByzantine(m.By, "two PREPAREs for one slot", slot.Number);
+            if (first.Statement.Digest != m.Statement.Digest)
+                ReportByzantine(m.By, "two PREPAREs for one slot", slot.Number);
             return;
         }
         slot.Prepares[place] = m;
@@ -139,10 +158,12 @@ internal sealed partial class PbftCore
     private void OnCommit(Signed<Commit> m)
     {
         int place = S.Electorate.IndexOf(m.By);
-        if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot) return;
+        if (m.Statement.View != S.View || place < 0 || At(m.Statement.Slot) is not { } slot)
+            return;
         if (slot.Commits[place] is { } first)
         {
-            if (first.Statement.Digest != m.Statement.Digest) ReportByzantine(m.By, "two COMMITs for one slot", slot.Number);
+            if (first.Statement.Digest != m.Statement.Digest)
+                ReportByzantine(m.By, "two COMMITs for one slot", slot.Number);
             return;
         }
         slot.Commits[place] = m;
@@ -154,22 +175,29 @@ internal sealed partial class PbftCore
     private void ConsiderAll()
     {
         for (long n = S.Log.Last + 1; n <= S.Low + 2 * _options.Window; n++)
-            if (S.Find(n) is { } slot) Consider(slot);
+            if (S.Find(n) is { } slot)
+                Consider(slot);
     }
 
     private void Consider(PbftSlot slot)
     {
-        if (!S.Active || S.VoterIndex < 0 || slot.Number > High || slot.Number <= S.Log.Last) return;
-        if (slot.Order is null && slot.Early is { } early && IsTimely(early.Batch)) Accept(slot, early);
+        if (!S.Active || S.VoterIndex < 0 || slot.Number > High || slot.Number <= S.Log.Last)
+            return;
+        if (slot.Order is null && slot.Early is { } early && IsTimely(early.Batch))
+            Accept(slot, early);
         if (slot.Order is { } order && slot.Batch is { } batch)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftStampHasLowerBound) && !batch.IsNull && batch.StampMillis < S.LastWall - _options.ClockSkewMillis) return;
+            if (Mutants.On(Mutant.PbftStampHasLowerBound) && !batch.IsNull && batch.StampMillis < S.LastWall - _options.ClockSkewMillis)
+                return;
 #endif
-            if (!slot.Voted) Vote(slot, order, batch);
-            if (!slot.Prepared) CountPrepares(slot, order, batch);
+            if (!slot.Voted)
+                Vote(slot, order, batch);
+            if (!slot.Prepared)
+                CountPrepares(slot, order, batch);
         }
-        if (slot.Decision is null) CountCommits(slot);
+        if (slot.Decision is null)
+            CountCommits(slot);
     }
 
     /// <summary>
@@ -195,9 +223,11 @@ internal sealed partial class PbftCore
     {
         slot.Voted = true;
         var ticket = S.ViewTicket;
-        if (!_options.Abstaining && !(slot.OrderRecorded && slot.IsRecorded(batch.Digest))) ticket = RecordBatch(slot, order, batch);
+        if (!_options.Abstaining && !(slot.OrderRecorded && slot.IsRecorded(batch.Digest)))
+            ticket = RecordBatch(slot, order, batch);
         slot.OrderRecorded = true;
-        if (S.IsPrimary) return;
+        if (S.IsPrimary)
+            return;
         if (S.View == S.AbstainsIn && slot.Number <= S.AbstainsUpTo)
         {
             Rules.Reached(Rule.PbftAbstained);
@@ -209,7 +239,8 @@ internal sealed partial class PbftCore
 
     private Ticket RecordBatch(PbftSlot slot, Signed<PrePrepare> order, Batch batch)
     {
-        if (!slot.IsRecorded(batch.Digest)) slot.Recorded = [.. slot.Recorded, batch.Digest];
+        if (!slot.IsRecorded(batch.Digest))
+            slot.Recorded = [.. slot.Recorded, batch.Digest];
         return Record(slot, new AssignedRecord(order, batch));
     }
 
@@ -218,14 +249,17 @@ internal sealed partial class PbftCore
     {
         var backups = new List<Seal>();
         foreach (var p in slot.Prepares)
-            if (p is not null && p.Statement.Digest == batch.Digest && backups.Count < S.Electorate.Quorum - 1) backups.Add(p.Seal);
-        if (backups.Count < S.Electorate.Quorum - 1) return;
+            if (p is not null && p.Statement.Digest == batch.Digest && backups.Count < S.Electorate.Quorum - 1)
+                backups.Add(p.Seal);
+        if (backups.Count < S.Electorate.Quorum - 1)
+            return;
         slot.Prepared = true;
         slot.Certificate = new PreparedCertificate(S.View, slot.Number, batch.Digest, order.Seal, [.. backups]);
         slot.CertifiedBatch = batch;
         Rules.Reached(Rule.PbftPrepared);
         bool recorded = slot.IsRecorded(batch.Digest);
-        if (!recorded) slot.Recorded = [.. slot.Recorded, batch.Digest];
+        if (!recorded)
+            slot.Recorded = [.. slot.Recorded, batch.Digest];
         var ticket = Record(slot, new PreparedRecord(slot.Certificate, recorded ? null : batch));
         Mutants.Swap(Mutant.PbftCommitsBeforeDisk, ref ticket, Ticket.None);
         SendToVoters(Unsigned(new Commit(S.View, slot.Number, batch.Digest)), ticket);
@@ -239,13 +273,16 @@ internal sealed partial class PbftCore
     {
         foreach (var candidate in slot.Commits)
         {
-            if (candidate is null) continue;
+            if (candidate is null)
+                continue;
             var seals = new List<Seal>();
             foreach (var c in slot.Commits)
                 if (c is not null && c.Statement.Digest == candidate.Statement.Digest && seals.Count < S.Electorate.Quorum)
                     seals.Add(c.Seal);
-            if (seals.Count < S.Electorate.Quorum) continue;
-            if (slot.BatchOf(candidate.Statement.Digest) is not { } batch) return; // the decision will be fetched from a peer
+            if (seals.Count < S.Electorate.Quorum)
+                continue;
+            if (slot.BatchOf(candidate.Statement.Digest) is not { } batch)
+                return; // the decision will be fetched from a peer
             Rules.Reached(Rule.PbftCommitted);
             slot.Decision = new Decision(batch, new CommitCertificate(S.View, slot.Number, batch.Digest, [.. seals]));
             ExtendLog();
@@ -263,7 +300,8 @@ internal sealed partial class PbftCore
             Append(decision);
             moved = true;
         }
-        if (!moved) return;
+        if (!moved)
+            return;
         DecayTimeout();
         Execute();
         TryPropose();
@@ -276,7 +314,11 @@ internal sealed partial class PbftCore
         if (S.Find(slot) is { } held)
         {
             if (held.Certificate is { } c && c.View >= decision.Certificate.View)
-                Invariant.That(c.Digest == decision.Batch.Digest, "DecisionsAgree", $"slot {slot}: {decision.Batch.Digest} is decided in view {decision.Certificate.View}, {c.Digest} prepared in {c.View}"); // pbft.md §6.4
+                Invariant.That(
+                    c.Digest == decision.Batch.Digest,
+                    "DecisionsAgree",
+                    $"slot {slot}: {decision.Batch.Digest} is decided in view {decision.Certificate.View}, {c.Digest} prepared in {c.View}"
+                ); // pbft.md §6.4
             held.BecomeDecided();
         }
         var entry = decision.ToEntry();
@@ -295,7 +337,8 @@ internal sealed partial class PbftCore
         get
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftViewIsPosition)) return S.View.Packed + 1;
+            if (Mutants.On(Mutant.PbftViewIsPosition))
+                return S.View.Packed + 1;
 #endif
             return 1;
         }
@@ -304,9 +347,11 @@ internal sealed partial class PbftCore
     /// <summary>Delivers all readable decisions to the host, once and in order.</summary>
     private void Execute()
     {
-        if (S.StateLost) return;
+        if (S.StateLost)
+            return;
         long last = S.Mark.Count > 0 ? Math.Min(S.Log.Last, S.Mark[0].Index - 1) : S.Log.Last;
-        if (last <= S.Executed) return;
+        if (last <= S.Executed)
+            return;
         _out.Deliver(S.Executed + 1, last);
         S.Executed = last;
     }

@@ -24,27 +24,34 @@ internal sealed partial class PbftCore
         print.Add(S.OpensView);
         print.Add(S.OpenedUpTo);
         for (long n = S.Low + 1; n <= S.Low + S.Slots.Length; n++)
-            if (S.Find(n) is { } slot) AddSlot(ref print, slot);
-        foreach (var m in S.ViewChanges) AddViewChange(ref print, m?.Statement);
+            if (S.Find(n) is { } slot)
+                AddSlot(ref print, slot);
+        foreach (var m in S.ViewChanges)
+            AddViewChange(ref print, m?.Statement);
         foreach (var (slot, votes) in S.Checkpoints)
         {
             print.Add(slot);
-            foreach (var v in votes) v?.Statement.State.State.AddTo(ref print);
+            foreach (var v in votes)
+                v?.Statement.State.State.AddTo(ref print);
         }
         foreach (var queue in S.Queues.Origins)
-            foreach (var w in queue.Waiting)
-            {
-                print.Add(queue.Origin);
-                w.Envelope.Digest.AddTo(ref print);
-                print.Add(w.Assigned);
-            }
-        foreach (var p in S.Peers) AddPeer(ref print, p);
-        foreach (var d in S.Mark) print.Add(d.Index);
+        foreach (var w in queue.Waiting)
+        {
+            print.Add(queue.Origin);
+            w.Envelope.Digest.AddTo(ref print);
+            print.Add(w.Assigned);
+        }
+        foreach (var p in S.Peers)
+            AddPeer(ref print, p);
+        foreach (var d in S.Mark)
+            print.Add(d.Index);
         print.Add(S.Proposals.Count);
         print.Add(S.ViewDeadline != Instant.Never);
-        if (S.Transfer is not { } t) return;
+        if (S.Transfer is not { } t)
+            return;
         print.Add(t.Slot);
-        foreach (bool held in t.Held) print.Add(held);
+        foreach (bool held in t.Held)
+            print.Add(held);
     }
 
     private static void AddSlot(ref Fingerprint print, PbftSlot slot)
@@ -55,9 +62,12 @@ internal sealed partial class PbftCore
         print.Add(slot.Early is not null);
         print.Add(slot.Voted);
         print.Add(slot.Prepared);
-        foreach (var p in slot.Prepares) AddVote(ref print, p?.Statement);
-        foreach (var c in slot.Commits) AddVote(ref print, c?.Statement);
-        if (slot.Certificate is not { } held) return;
+        foreach (var p in slot.Prepares)
+            AddVote(ref print, p?.Statement);
+        foreach (var c in slot.Commits)
+            AddVote(ref print, c?.Statement);
+        if (slot.Certificate is not { } held)
+            return;
         print.Add(held.View.Packed);
         held.Digest.AddTo(ref print);
     }
@@ -71,7 +81,8 @@ internal sealed partial class PbftCore
     private static void AddViewChange(ref Fingerprint print, ViewChange? change)
     {
         print.Add(change is not null);
-        if (change is null) return;
+        if (change is null)
+            return;
         print.Add(change.View.Packed);
         print.Add(change.StableSlot);
         foreach (var p in change.Prepared)
@@ -85,7 +96,8 @@ internal sealed partial class PbftCore
     {
         print.Add((ulong)peer.Signer.Id.Value);
         print.Add(S.Round - peer.Echoed);
-        if (peer.LastStatus is not { } said) return;
+        if (peer.LastStatus is not { } said)
+            return;
         print.Add(said.View.Packed);
         print.Add(said.Active);
         print.Add(said.Complains);

@@ -10,10 +10,12 @@ internal sealed partial class PbftCore
     /// <summary>Returns the number of the electorate for a reply from the state at a slot, or null if this member must not reply.</summary>
     public uint? AnswersIn(Membership membership, long applied)
     {
-        if (membership.ElectorateAt(applied) is not { } ruling) return null;
+        if (membership.ElectorateAt(applied) is not { } ruling)
+            return null;
         // After a restart, the replica must be able to bound what it exposed: a view record must be durable, and the slot must be within
         // the window.
-        if (_options.FastReads && (S.FirstViewTicket is not { } spoken || S.Durable < spoken || applied > S.Low + _options.Window)) return null;
+        if (_options.FastReads && (S.FirstViewTicket is not { } spoken || S.Durable < spoken || applied > S.Low + _options.Window))
+            return null;
         return ruling.Number;
     }
 
@@ -24,11 +26,16 @@ internal sealed partial class PbftCore
     /// </summary>
     public uint? ReadsIn(Membership membership, long applied)
     {
-        if (!_options.FastReads || S.InactiveReason is not null || S.StateLost) return null;
+        if (!_options.FastReads || S.InactiveReason is not null || S.StateLost)
+            return null;
 #if MUTANTS
         if (!Mutants.On(Mutant.PbftReadsBehindItsAnswers))
 #endif
-        if (applied < S.ReadsFrom) return null;
-        return membership.ElectorateAt(applied) is { } ruling && ruling == membership.ElectorateAt(applied + 1) && ruling.IndexOf(S.Self) >= 0 ? AnswersIn(membership, applied) : null;
+            if (applied < S.ReadsFrom)
+                return null;
+        return
+            membership.ElectorateAt(applied) is { } ruling && ruling == membership.ElectorateAt(applied + 1) && ruling.IndexOf(S.Self) >= 0
+            ? AnswersIn(membership, applied)
+            : null;
     }
 }

@@ -16,22 +16,33 @@ internal sealed partial class PbftCore
                 case ProposalKind.Command:
                     var envelope = Envelope.Read(p.Payload);
                     Invariant.That(envelope is { IsSealed: true }, "CommandsAreSealed", "a proposed command is not a signed envelope");
-                    if (S.InactiveReason is null && Take(envelope!)) own.Add(envelope!);
+                    if (S.InactiveReason is null && Take(envelope!))
+                        own.Add(envelope!);
                     break;
                 case ProposalKind.Read or ProposalKind.Configuration when S.InactiveReason is not null || S.VoterIndex < 0 || S.StateLost:
                     _out.Answer(p.Id, AnswerKind.Busy);
                     break;
                 case ProposalKind.Read:
                     // All reads of a step share one envelope, which is ordered after every operation that completed before them.
-                    if (read == default) read = RequestOwnEnvelope(EnvelopeKind.Read, default);
+                    if (read == default)
+                        read = RequestOwnEnvelope(EnvelopeKind.Read, default);
                     S.Proposals.Add(new PendingProposal(p.Id, p.Kind, read));
                     break;
                 case ProposalKind.Configuration when p.Configuration is { } wanted:
-                    S.Proposals.Add(new PendingProposal(p.Id, p.Kind, RequestOwnEnvelope(EnvelopeKind.Approval, new Approval(S.Electorates[^1].Number, wanted).Encode())));
+                    S.Proposals.Add(
+                        new PendingProposal(
+                            p.Id,
+                            p.Kind,
+                            RequestOwnEnvelope(EnvelopeKind.Approval, new Approval(S.Electorates[^1].Number, wanted).Encode())
+                        )
+                    );
                     break;
                 default:
-                    _out.Answer(p.Id, AnswerKind.Refused,
-                        reason: p.Kind == ProposalKind.Transfer ? "PBFT has no leadership to transfer" : "unknown kind of proposal");
+                    _out.Answer(
+                        p.Id,
+                        AnswerKind.Refused,
+                        reason: p.Kind == ProposalKind.Transfer ? "PBFT has no leadership to transfer" : "unknown kind of proposal"
+                    );
                     break;
             }
         }
@@ -57,14 +68,18 @@ internal sealed partial class PbftCore
     /// </summary>
     private void AnswerOrdered(EnvelopeId id, long slot)
     {
-        if (id.Origin != S.Self.Directory) return;
+        if (id.Origin != S.Self.Directory)
+            return;
         for (int i = S.Proposals.Count - 1; i >= 0; i--)
         {
             var p = S.Proposals[i];
-            if (p.Envelope != id) continue;
+            if (p.Envelope != id)
+                continue;
             S.Proposals.RemoveAt(i);
-            if (p.Kind == ProposalKind.Read) _out.Answer(p.Proposal, AnswerKind.ReadAt, slot);
-            else _out.Answer(p.Proposal, AnswerKind.Done);
+            if (p.Kind == ProposalKind.Read)
+                _out.Answer(p.Proposal, AnswerKind.ReadAt, slot);
+            else
+                _out.Answer(p.Proposal, AnswerKind.Done);
         }
     }
 
@@ -74,16 +89,19 @@ internal sealed partial class PbftCore
     {
         var own = new List<Envelope>();
         foreach (var e in m.Envelopes)
-            if (e.IsSealed && Take(e) && from.Id == S.Self.Id) own.Add(e);
+            if (e.IsSealed && Take(e) && from.Id == S.Self.Id)
+                own.Add(e);
         Forward(own);
         TryPropose();
     }
 
     private bool Take(Envelope envelope)
     {
-        if (envelope.Length > _options.MaxEnvelopeBytes) return false;
+        if (envelope.Length > _options.MaxEnvelopeBytes)
+            return false;
         bool own = envelope.Origin == S.Self.Directory; // MayPropose already limits local envelopes
-        if (!S.Queues.Add(envelope, S.CountedNow, own ? long.MaxValue : _options.MaxOriginBytes)) return false;
+        if (!S.Queues.Add(envelope, S.CountedNow, own ? long.MaxValue : _options.MaxOriginBytes))
+            return false;
         while (S.Queues.Bytes > _options.MaxWaitingBytes && S.Queues.Count > 1)
         {
             Rules.Reached(Rule.PbftFloodDropped);
@@ -95,7 +113,8 @@ internal sealed partial class PbftCore
     /// <summary>N2: forwards local envelopes to the primary.</summary>
     private void Forward(List<Envelope> own)
     {
-        if (own.Count == 0 || S.IsPrimary || !S.Active || S.Primary == default) return;
+        if (own.Count == 0 || S.IsPrimary || !S.Active || S.Primary == default)
+            return;
         Rules.Reached(Rule.PbftForwarded);
         _out.Send(S.Primary.Id, new Request([.. own]));
     }
@@ -107,7 +126,8 @@ internal sealed partial class PbftCore
         foreach (var queue in S.Queues.Origins)
             if (queue.Origin == S.Self.Directory)
                 foreach (var w in queue.Waiting)
-                    if (!w.Assigned) own.Add(w.Envelope);
+                    if (!w.Assigned)
+                        own.Add(w.Envelope);
         Forward(own);
     }
 
@@ -119,16 +139,19 @@ internal sealed partial class PbftCore
     {
         // Behind a stable checkpoint, this replica cannot tell what was executed. Resent envelopes would be ordered again and the others
         // would move further ahead (seed 736).
-        if (S.Log.Last < S.Low) return false;
+        if (S.Log.Last < S.Low)
+            return false;
         bool passedOver = false;
         foreach (var queue in S.Queues.Origins)
         {
             long waited = S.CountedNow - queue.HeadSince;
             queue.IsSlow |= waited >= timeout;
             passedOver |= waited >= timeout && IsPassedOver(queue, timeout);
-            if (waited < timeout / 2 || queue.Spread) continue;
+            if (waited < timeout / 2 || queue.Spread)
+                continue;
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftRequestsNotSpread)) continue;
+            if (Mutants.On(Mutant.PbftRequestsNotSpread))
+                continue;
 #endif
             queue.Spread = true;
             // Allow for envelopes that the primary received first, including those that were sent only to it.
@@ -136,7 +159,8 @@ internal sealed partial class PbftCore
             Rules.Reached(Rule.PbftSpread);
             var request = new Request(FirstOf(queue));
             foreach (var voter in S.Electorate.Voters)
-                if (voter != S.Self) _out.Send(voter.Id, request);
+                if (voter != S.Self)
+                    _out.Send(voter.Id, request);
         }
         return passedOver;
     }
@@ -146,7 +170,9 @@ internal sealed partial class PbftCore
     /// overtook it, if nothing was executed, or if its queue has been late for several timeouts.
     /// </summary>
     private bool IsPassedOver(OriginQueue queue, long timeout) =>
-        S.Queues.Executed >= queue.DueAt || S.CountedNow - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= timeout || S.CountedNow - queue.SlowSince >= MaxTimeoutFactor * timeout;
+        S.Queues.Executed >= queue.DueAt
+        || S.CountedNow - Math.Max(S.ViewSince, S.Queues.ExecutedAt) >= timeout
+        || S.CountedNow - queue.SlowSince >= MaxTimeoutFactor * timeout;
 
     private const int MaxTimeoutFactor = 8;
 
@@ -161,7 +187,8 @@ internal sealed partial class PbftCore
         foreach (var w in queue.Waiting)
         {
             bytes += w.Envelope.Length;
-            if (first.Count > 0 && bytes > _options.MaxBatchBytes) break;
+            if (first.Count > 0 && bytes > _options.MaxBatchBytes)
+                break;
             first.Add(w.Envelope);
         }
         return [.. first];

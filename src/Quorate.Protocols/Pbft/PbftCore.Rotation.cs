@@ -17,13 +17,17 @@ internal sealed partial class PbftCore
 
     private void EndTurn()
     {
-        if (!S.Active || S.VoterIndex < 0 || S.Low < S.TurnEnds) return;
+        if (!S.Active || S.VoterIndex < 0 || S.Low < S.TurnEnds)
+            return;
         Rules.Reached(Rule.PbftTurnEnded);
         LeaveFor(S.View.Next);
     }
 
     /// <summary>Whether the turn's last checkpoint is stable here or at a correct member, so that a view change is planned.</summary>
-    private bool IsTurnOver => S.Active && S.TurnEnds != long.MaxValue && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Electorate.WeakQuorum) >= S.TurnEnds);
+    private bool IsTurnOver =>
+        S.Active
+        && S.TurnEnds != long.MaxValue
+        && (S.Low >= S.TurnEnds || S.Reach(static p => p.LastStatus?.Stable ?? 0, S.Low, S.Electorate.WeakQuorum) >= S.TurnEnds);
 
     /// <summary>
     /// Returns whether to skip an unreachable primary after a planned view change. The skip needs f + 1 members. It affects only which view
@@ -31,9 +35,11 @@ internal sealed partial class PbftCore
     /// </summary>
     private bool PassesOver()
     {
-        if (S.Active || !S.Planned || S.IsPrimary) return false;
+        if (S.Active || !S.Planned || S.IsPrimary)
+            return false;
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftWaitsForTheGone)) return false;
+        if (Mutants.On(Mutant.PbftWaitsForTheGone))
+            return false;
 #endif
         return S.Peer(S.Primary) is not { Lost: false } next || S.CountedNow - next.LastContact >= S.Timeout;
     }

@@ -38,7 +38,8 @@ internal sealed partial class PbftCore
         }
         UpdateElectorate();
         RecoverLog();
-        foreach (var (number, record) in records) Recover(number, record);
+        foreach (var (number, record) in records)
+            Recover(number, record);
         SettleSlots();
         ResumeView((Unrecorded)recovered.Promise.Extra);
         Execute();
@@ -62,7 +63,8 @@ internal sealed partial class PbftCore
             var record = PbftRecord.Read(recovered.Records[i]);
             Invariant.That(record is not null, "RecordsCanBeRead", $"record {recovered.FirstRecord + i}");
             records.Add((recovered.FirstRecord + i, record!));
-            if (record is not StableRecord stable) continue;
+            if (record is not StableRecord stable)
+                continue;
             S.Electorates = [.. stable.Membership];
             S.Stable = stable.Latest;
             S.Offered = stable.Offered;
@@ -70,7 +72,8 @@ internal sealed partial class PbftCore
             S.StableRecord = recovered.FirstRecord + i;
         }
         if (S.Electorates.Count == 0)
-            foreach (var formed in recovered.Configurations) S.Electorates.Add(new Electorate((uint)S.Electorates.Count, formed.Index, formed.Configuration));
+            foreach (var formed in recovered.Configurations)
+                S.Electorates.Add(new Electorate((uint)S.Electorates.Count, formed.Index, formed.Configuration));
         return records;
     }
 
@@ -84,11 +87,17 @@ internal sealed partial class PbftCore
             S.Mark.RemoveAll(d => d.Index <= S.Log.BeginIndex);
             S.Snapshot = S.Stored = default;
         }
-        Invariant.That(S.Snapshot.Index <= S.Log.Last, "SnapshotBehindItsLog", $"the snapshot stands at {S.Snapshot.Index}, the log ends at {S.Log.Last}");
+        Invariant.That(
+            S.Snapshot.Index <= S.Log.Last,
+            "SnapshotBehindItsLog",
+            $"the snapshot stands at {S.Snapshot.Index}, the log ends at {S.Log.Last}"
+        );
         S.Executed = S.Applied = S.Snapshot.Index;
         // A crash can leave the certificate durable without its snapshot, or the snapshot without its certificate.
-        if (S.Offered?.State.SnapshotSlot != S.Snapshot.Index) S.Offered = null;
-        if (!S.Snapshot.IsNone && S.Stable is { } stable && stable.State.SnapshotSlot == S.Snapshot.Index) S.Offered = stable;
+        if (S.Offered?.State.SnapshotSlot != S.Snapshot.Index)
+            S.Offered = null;
+        if (!S.Snapshot.IsNone && S.Stable is { } stable && stable.State.SnapshotSlot == S.Snapshot.Index)
+            S.Offered = stable;
     }
 
     private void Recover(long number, PbftRecord record)
@@ -97,13 +106,16 @@ internal sealed partial class PbftCore
         {
             case AssignedRecord r when InRing(r.Order.Statement.Slot) is { } slot:
                 TrackRecord(slot, number, r.Batch);
-                if (r.Order.Statement.View != S.View || slot.Number <= S.Log.Last) break;
+                if (r.Order.Statement.View != S.View || slot.Number <= S.Log.Last)
+                    break;
                 // A local PRE-PREPARE was recorded unsigned. It is skipped, because a restarted primary leaves its view.
-                if (r.Order.Seal.IsSealed) (slot.Order, slot.Batch, slot.OrderRecorded) = (r.Order, r.Batch, true);
+                if (r.Order.Seal.IsSealed)
+                    (slot.Order, slot.Batch, slot.OrderRecorded) = (r.Order, r.Batch, true);
                 break;
             case PreparedRecord r when InRing(r.Certificate.Slot) is { } slot:
                 TrackRecord(slot, number, r.Batch);
-                if (slot.Certificate is not { } c || c.View < r.Certificate.View) slot.Certificate = r.Certificate;
+                if (slot.Certificate is not { } c || c.View < r.Certificate.View)
+                    slot.Certificate = r.Certificate;
                 break;
             case OpenedRecord r when r.View.Statement.View == S.View:
                 (S.Opened, S.OpenedRecord) = (r.View, number);
@@ -117,8 +129,10 @@ internal sealed partial class PbftCore
     /// <summary>Associates a record with its slot. Batches are kept until all records are read, because later ones refer to them.</summary>
     private static void TrackRecord(PbftSlot slot, long number, Batch? batch)
     {
-        if (slot.FirstRecord == 0) slot.FirstRecord = number;
-        if (batch is null || slot.IsRecorded(batch.Digest)) return;
+        if (slot.FirstRecord == 0)
+            slot.FirstRecord = number;
+        if (batch is null || slot.IsRecorded(batch.Digest))
+            return;
         slot.Recorded = [.. slot.Recorded, batch.Digest];
         slot.Fetched = [.. slot.Fetched, batch];
     }
@@ -127,17 +141,21 @@ internal sealed partial class PbftCore
     {
         foreach (var slot in S.Slots)
         {
-            if (slot is null) continue;
-            if (slot.Certificate is { } c) slot.CertifiedBatch = slot.BatchOf(c.Digest);
+            if (slot is null)
+                continue;
+            if (slot.Certificate is { } c)
+                slot.CertifiedBatch = slot.BatchOf(c.Digest);
             slot.Fetched = [];
-            if (slot.Number <= S.Log.Last) slot.BecomeDecided();
+            if (slot.Number <= S.Log.Last)
+                slot.BecomeDecided();
         }
     }
 
     /// <summary>Resumes the recovered view and resends this replica's messages, which the records keep identical.</summary>
     private void ResumeView(Unrecorded unrecorded)
     {
-        if (unrecorded != Unrecorded.Nothing) (S.FirstViewTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
+        if (unrecorded != Unrecorded.Nothing)
+            (S.FirstViewTicket, S.ReadsFrom) = (Ticket.None, S.Low + _options.Window);
         if (S.View.Configuration != S.Electorate.Number)
         {
             // The handover checkpoint is durable, but the first view of the new electorate is not.
@@ -145,16 +163,21 @@ internal sealed partial class PbftCore
             return;
         }
         SettleInView();
-        if (S.VoterIndex < 0) return;
+        if (S.VoterIndex < 0)
+            return;
         if (LeavesAfterRestart(unrecorded))
         {
             LeaveFor(S.View.Next);
             return;
         }
-        if (unrecorded < OwnUnrecorded) S.ViewTicket = PersistView();
-        if (S.Active) TakePlan();
-        else if (S.Opened is { } opened) ResumeNewView(opened);
-        else SendViewChange();
+        if (unrecorded < OwnUnrecorded)
+            S.ViewTicket = PersistView();
+        if (S.Active)
+            TakePlan();
+        else if (S.Opened is { } opened)
+            ResumeNewView(opened);
+        else
+            SendViewChange();
         S.Next = Math.Max(Math.Max(S.OpenedUpTo, S.Low), S.Log.Last) + 1;
         BeginTurn(Math.Max(S.OpenedUpTo, S.Low));
     }
@@ -165,10 +188,13 @@ internal sealed partial class PbftCore
     /// </summary>
     private bool LeavesAfterRestart(Unrecorded unrecorded)
     {
-        if (!S.Active || unrecorded == Unrecorded.Nothing) return false; // no ordering message was sent in this view
-        if (unrecorded == Unrecorded.Votes) (S.AbstainsIn, S.AbstainsUpTo) = (S.View, S.Low + _options.Window);
+        if (!S.Active || unrecorded == Unrecorded.Nothing)
+            return false; // no ordering message was sent in this view
+        if (unrecorded == Unrecorded.Votes)
+            (S.AbstainsIn, S.AbstainsUpTo) = (S.View, S.Low + _options.Window);
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftProposesAgainAfterRestart)) return false;
+        if (Mutants.On(Mutant.PbftProposesAgainAfterRestart))
+            return false;
 #endif
         return S.IsPrimary;
     }
@@ -177,7 +203,8 @@ internal sealed partial class PbftCore
     private void ResumeNewView(Signed<NewView> opened)
     {
         SendViewChange();
-        if (opened.By != S.Self) OnNewView(opened);
+        if (opened.By != S.Self)
+            OnNewView(opened);
         else
         {
             S.OpensView = true;

@@ -10,7 +10,8 @@ internal sealed partial class PbftCore
 
     private void OnGetStateList(PbftPeer peer)
     {
-        if (S.Offered is not { } offered || S.OfferedParts.Length == 0) return;
+        if (S.Offered is not { } offered || S.OfferedParts.Length == 0)
+            return;
         _out.Send(peer.Signer.Id, offered);
         _out.Send(peer.Signer.Id, new StateList(offered.State.SnapshotSlot, S.OfferedParts));
     }
@@ -18,13 +19,21 @@ internal sealed partial class PbftCore
     /// <summary>Stores the part list of a local snapshot. The list is offered to peers only if it matches the certified root.</summary>
     private void OnSnapshotParts(SnapshotParts m)
     {
-        if (S.Offered is not { } offered || offered.State.SnapshotSlot != m.Slot) S.StoredParts = m.Parts;
-        else if (StateList.RootOf(m.Parts) == offered.State.Snapshot) S.OfferedParts = m.Parts;
+        if (S.Offered is not { } offered || offered.State.SnapshotSlot != m.Slot)
+            S.StoredParts = m.Parts;
+        else if (StateList.RootOf(m.Parts) == offered.State.Snapshot)
+            S.OfferedParts = m.Parts;
     }
 
     private void OnGetStatePart(PbftPeer peer, GetStatePart m)
     {
-        if (S.Offered is not { } offered || m.Slot != offered.State.SnapshotSlot || (uint)m.Part >= S.OfferedParts.Length || !MayServe(peer, _options.MaxDecisionBytes)) return;
+        if (
+            S.Offered is not { } offered
+            || m.Slot != offered.State.SnapshotSlot
+            || (uint)m.Part >= S.OfferedParts.Length
+            || !MayServe(peer, _options.MaxDecisionBytes)
+        )
+            return;
         _out.Send(peer.Signer.Id, new StatePart(m.Part, new BodyHandle(IdentityOf(offered.State), 0, 0)));
     }
 
@@ -35,7 +44,8 @@ internal sealed partial class PbftCore
 
     private void RequestState()
     {
-        if (NextPeer(p => p.LastStatus is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer) return;
+        if (NextPeer(p => p.LastStatus is { Snapshot: > 0 } s && (S.StateLost || s.Snapshot >= Missing)) is not { } peer)
+            return;
         S.FetchUntil = S.CountedNow + FetchTimeout / 4;
         S.WantsState = true;
         _out.Send(peer.Signer.Id, new GetStateList());
@@ -44,15 +54,18 @@ internal sealed partial class PbftCore
     /// <summary>Starts a needed transfer if the certified snapshot covers the missing decision or replaces a lost state.</summary>
     private void ConsiderTransfer(StableCheckpoint m)
     {
-        if (m.State.SnapshotSlot < Math.Max(1, S.Log.BeginIndex) || S.Transfer?.Slot >= m.State.SnapshotSlot) return;
-        if (!S.WantsState || (!S.StateLost && m.State.SnapshotSlot < Missing)) return;
+        if (m.State.SnapshotSlot < Math.Max(1, S.Log.BeginIndex) || S.Transfer?.Slot >= m.State.SnapshotSlot)
+            return;
+        if (!S.WantsState || (!S.StateLost && m.State.SnapshotSlot < Missing))
+            return;
         Rules.Reached(Rule.PbftTransferBegan);
         S.Transfer = new StateTransfer(m) { Moved = S.CountedNow };
     }
 
     private void OnStateList(StateList m)
     {
-        if (S.Transfer is not { Parts: null } t || m.Slot != t.Slot || StateList.RootOf(m.Parts) != t.Target.State.Snapshot) return;
+        if (S.Transfer is not { Parts: null } t || m.Slot != t.Slot || StateList.RootOf(m.Parts) != t.Target.State.Snapshot)
+            return;
         t.Parts = m.Parts;
         t.Held = new bool[m.Parts.Length];
         t.Asked = new int[m.Parts.Length];
@@ -63,17 +76,20 @@ internal sealed partial class PbftCore
 
     private void OnPartsHeld(PartsHeld m)
     {
-        if (S.Transfer is not { Parts: not null } t || m.Slot != t.Slot) return;
+        if (S.Transfer is not { Parts: not null } t || m.Slot != t.Slot)
+            return;
         t.LookedUp = true;
         (t.Token, t.Bytes) = (m.Token, m.Bytes);
-        foreach (int part in m.Parts) t.Held[part] = true;
+        foreach (int part in m.Parts)
+            t.Held[part] = true;
         Rules.Reached(Rule.PbftPartsHeld, m.Parts.Length > 0);
         PollTransfer();
     }
 
     private void OnStatePart(StatePart m)
     {
-        if (S.Transfer is not { Parts: { } parts } t || m.Slot != t.Slot || (uint)m.Part >= parts.Length || t.Held[m.Part]) return;
+        if (S.Transfer is not { Parts: { } parts } t || m.Slot != t.Slot || (uint)m.Part >= parts.Length || t.Held[m.Part])
+            return;
         bool whole = m.Digest == parts[m.Part];
         Mutants.Swap(Mutant.PbftPartUnchecked, ref whole, true);
         if (!whole)
@@ -98,41 +114,51 @@ internal sealed partial class PbftCore
     /// </summary>
     private void PollTransfer()
     {
-        if (S.Transfer is not { } t) return;
+        if (S.Transfer is not { } t)
+            return;
         bool needed = S.StateLost || t.Slot >= Missing;
         if (!needed || S.CountedNow - t.Moved > 4 * FetchTimeout)
         {
-            if (needed) _out.Log("snapshot transfer timed out: slot", t.Slot);
+            if (needed)
+                _out.Log("snapshot transfer timed out: slot", t.Slot);
             S.Transfer = null;
             return;
         }
         if (t.Parts is null)
         {
-            if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.LastStatus?.Snapshot == t.Slot) is not { } peer) return;
+            if (S.CountedNow < t.ListAskedUntil || NextPeer(p => p.LastStatus?.Snapshot == t.Slot) is not { } peer)
+                return;
             t.ListAskedUntil = S.CountedNow + FetchTimeout / 4;
             _out.Send(peer.Signer.Id, new GetStateList());
             return;
         }
-        if (!t.LookedUp) return;
-        if (Array.TrueForAll(t.Held, static h => h)) Install(t);
-        else RequestParts(t);
+        if (!t.LookedUp)
+            return;
+        if (Array.TrueForAll(t.Held, static h => h))
+            Install(t);
+        else
+            RequestParts(t);
     }
 
     private void RequestParts(StateTransfer t)
     {
         Span<int> busy = stackalloc int[S.Peers.Length];
         for (int part = 0; part < t.Held.Length; part++)
-            if (!t.Held[part] && S.CountedNow < t.Until[part]) busy[t.Asked[part]]++;
+            if (!t.Held[part] && S.CountedNow < t.Until[part])
+                busy[t.Asked[part]]++;
         for (int part = 0; part < t.Held.Length; part++)
         {
-            if (t.Held[part] || S.CountedNow < t.Until[part]) continue;
+            if (t.Held[part] || S.CountedNow < t.Until[part])
+                continue;
             int place = -1;
             for (int i = 0; i < S.Peers.Length && place < 0; i++)
             {
                 t.Turn = (t.Turn + 1) % S.Peers.Length;
-                if (S.Peers[t.Turn].LastStatus?.Snapshot == t.Slot && busy[t.Turn] < _options.MaxPartsInFlight) place = t.Turn;
+                if (S.Peers[t.Turn].LastStatus?.Snapshot == t.Slot && busy[t.Turn] < _options.MaxPartsInFlight)
+                    place = t.Turn;
             }
-            if (place < 0) return;
+            if (place < 0)
+                return;
             busy[place]++;
             (t.Asked[part], t.Until[part]) = (place, S.CountedNow + FetchTimeout / 2);
             _out.Send(S.Peers[place].Signer.Id, new GetStatePart(t.Slot, part));
@@ -151,8 +177,10 @@ internal sealed partial class PbftCore
         bool keepTail = t.Slot <= S.Log.Last;
         _out.PersistSwitch(body, keepTail);
         _out.DeliverInstall(body);
-        if (keepTail) S.Log.BeginAt(t.Slot);
-        else S.Log.Reset(t.Slot, LogTerm);
+        if (keepTail)
+            S.Log.BeginAt(t.Slot);
+        else
+            S.Log.Reset(t.Slot, LogTerm);
         S.Mark.RemoveAll(d => d.Index <= t.Slot);
         S.Snapshot = S.Stored = body.Snapshot;
         (S.Offered, S.OfferedParts) = (t.Target, t.Parts!);
@@ -160,7 +188,8 @@ internal sealed partial class PbftCore
         (S.Executed, S.Applied, S.StateLost, S.WantsState) = (t.Slot, t.Slot, false, false);
         S.FetchedNothing = 0;
         S.Queues.Clear();
-        foreach (var p in S.Proposals) _out.Answer(p.Proposal, AnswerKind.Unknown);
+        foreach (var p in S.Proposals)
+            _out.Answer(p.Proposal, AnswerKind.Unknown);
         S.Proposals.Clear();
         _out.Log("snapshot installed at, tail kept", t.Slot, keepTail ? 1 : 0);
         ExtendLog();

@@ -11,7 +11,8 @@ internal sealed partial class PbftCore
     /// <summary>Complains about a primary that has provably violated the protocol (V2).</summary>
     private void Blame(string reason, long slot)
     {
-        if (S.Blamed) return;
+        if (S.Blamed)
+            return;
         S.Blamed = true;
         Rules.Reached(Rule.PbftPrimaryCaught);
         ReportByzantine(S.Primary, reason, slot);
@@ -27,7 +28,8 @@ internal sealed partial class PbftCore
 
     private void Complain()
     {
-        if (S.Complains) return;
+        if (S.Complains)
+            return;
         S.Complains = true;
         Rules.Reached(Rule.PbftComplained);
         SendStatus();
@@ -35,16 +37,19 @@ internal sealed partial class PbftCore
     }
 
     /// <summary>Returns the view that a peer wants: the next one if it complains, and otherwise its current one.</summary>
-    private long DesiredView(PbftPeer p) => p.LastStatus is { } said && said.View.Configuration == S.Electorate.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
+    private long DesiredView(PbftPeer p) =>
+        p.LastStatus is { } said && said.View.Configuration == S.Electorate.Number ? (long)said.View.Number + (said.Complains ? 1 : 0) : -1;
 
     /// <summary>V3: moves to the highest view that f + 1 members want, so Byzantine members cannot force one (pbft.md §14.12).</summary>
     private void CheckViewChange()
     {
-        if (S.VoterIndex < 0) return;
+        if (S.VoterIndex < 0)
+            return;
         int count = S.Electorate.WeakQuorum;
         Mutants.Swap(Mutant.PbftJoinsTheHighest, ref count, 1);
         long wanted = S.Reach(DesiredView, (long)S.View.Number + (S.Complains ? 1 : 0), count);
-        if (wanted > (long)S.View.Number) LeaveFor(S.View with { Number = (ulong)wanted });
+        if (wanted > (long)S.View.Number)
+            LeaveFor(S.View with { Number = (ulong)wanted });
     }
 
     private void LeaveFor(View view)
@@ -52,12 +57,14 @@ internal sealed partial class PbftCore
         Rules.Reached(Rule.PbftLeftView);
         bool planned = IsTurnOver || PassesOver();
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftTurnTouchesTimeout)) S.Progressed &= !planned;
+        if (Mutants.On(Mutant.PbftTurnTouchesTimeout))
+            S.Progressed &= !planned;
         else
 #endif
-        S.Progressed |= planned;
+            S.Progressed |= planned;
         // T3: each view without progress doubles the timeout of the next one.
-        if (!S.Progressed) S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
+        if (!S.Progressed)
+            S.Timeout = Math.Min(2 * S.Timeout, _options.MaxTimeoutMicros);
         S.TimeoutDecayedAt = S.CountedNow;
         BeginView(view);
         (S.Active, S.Planned) = (false, planned);
@@ -65,7 +72,8 @@ internal sealed partial class PbftCore
         SendViewChange();
         SendStatus();
         TryOpen();
-        if (PassesOver()) Complain();
+        if (PassesOver())
+            Complain();
     }
 
     /// <summary>Enters a view. Discards the votes of the previous view but keeps prepared certificates.</summary>
@@ -76,7 +84,8 @@ internal sealed partial class PbftCore
         {
             slot?.LeaveView(S.Electorate.Voters.Length, S.CountedNow);
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftForgetsPrepared) && slot is not null) slot.Certificate = null;
+            if (Mutants.On(Mutant.PbftForgetsPrepared) && slot is not null)
+                slot.Certificate = null;
 #endif
         }
         (S.Opened, S.OpensView, S.OpenedUpTo) = (null, false, 0);
@@ -86,9 +95,11 @@ internal sealed partial class PbftCore
     private void SettleInView()
     {
         (S.Blamed, S.Complains, S.Progressed, S.ViewDeadline, S.ViewSince) = (false, false, false, Instant.Never, S.CountedNow);
-        if (S.ViewChanges.Length != S.Electorate.Voters.Length) S.ViewChanges = new Signed<ViewChange>?[S.Electorate.Voters.Length];
+        if (S.ViewChanges.Length != S.Electorate.Voters.Length)
+            S.ViewChanges = new Signed<ViewChange>?[S.Electorate.Voters.Length];
         for (int i = 0; i < S.ViewChanges.Length; i++)
-            if (S.ViewChanges[i]?.Statement.View < S.View) S.ViewChanges[i] = null;
+            if (S.ViewChanges[i]?.Statement.View < S.View)
+                S.ViewChanges[i] = null;
         S.Queues.BeginView(S.CountedNow);
         S.Pace.BeginView(S.CountedNow, Math.Max(1, S.Electorate.Voters.Length));
     }
@@ -112,7 +123,8 @@ internal sealed partial class PbftCore
     {
         var prepared = new List<PreparedCertificate>();
         foreach (var slot in S.Slots)
-            if (slot is { Certificate: { } c } && slot.Number > S.Low) prepared.Add(c);
+            if (slot is { Certificate: { } c } && slot.Number > S.Low)
+                prepared.Add(c);
         prepared.Sort(static (a, b) => a.Slot.CompareTo(b.Slot));
         SendToVoters(Unsigned(new ViewChange(S.View, S.Stable, [.. prepared])), S.ViewTicket);
     }
@@ -121,14 +133,21 @@ internal sealed partial class PbftCore
     {
         var change = m.Statement;
         int place = S.Electorate.IndexOf(m.By);
-        if (place < 0 || change.View.Configuration != S.Electorate.Number || change.View < S.View || S.ViewChanges[place]?.Statement.View >= change.View) return;
+        if (
+            place < 0
+            || change.View.Configuration != S.Electorate.Number
+            || change.View < S.View
+            || S.ViewChanges[place]?.Statement.View >= change.View
+        )
+            return;
         if (!NewViewPlan.IsValid(change, S.Electorate, change.Stable is null || IsCertified(change.Stable), _options.Window))
         {
             ReportByzantine(m.By, "an invalid view change", 0);
             return;
         }
         S.ViewChanges[place] = m;
-        if (change.Stable is not null) Adopt(change.Stable);
+        if (change.Stable is not null)
+            Adopt(change.Stable);
         TryOpen();
     }
 
@@ -136,16 +155,20 @@ internal sealed partial class PbftCore
 
     private void TryOpen()
     {
-        if (S.Active || !S.IsPrimary || S.OpensView) return;
+        if (S.Active || !S.IsPrimary || S.OpensView)
+            return;
         var changes = new List<Signed<ViewChange>>();
         foreach (var m in S.ViewChanges)
-            if (m is not null && m.Statement.View == S.View && IsBacked(m)) changes.Add(m);
+            if (m is not null && m.Statement.View == S.View && IsBacked(m))
+                changes.Add(m);
         int enough = S.Electorate.Quorum;
         Mutants.Swap(Mutant.PbftOpensWithFewer, ref enough, S.Electorate.WeakQuorum);
-        if (changes.Count < enough) return;
+        if (changes.Count < enough)
+            return;
         var plan = NewViewPlan.Of(changes);
         var orders = new Signed<PrePrepare>[plan.Chosen.Length];
-        for (int i = 0; i < orders.Length; i++) orders[i] = Unsigned(new PrePrepare(S.View, plan.First + i, plan.Chosen[i]));
+        for (int i = 0; i < orders.Length; i++)
+            orders[i] = Unsigned(new PrePrepare(S.View, plan.First + i, plan.Chosen[i]));
         S.OpensView = true;
         Rules.Reached(Rule.PbftOpenedView);
         var view = Unsigned(new NewView(S.View, [.. changes], orders));
@@ -161,10 +184,12 @@ internal sealed partial class PbftCore
         bool backed = true;
         foreach (var p in m.Statement.Prepared)
         {
-            if (p.Slot <= S.Log.Last || p.Slot <= S.Low || (InRing(p.Slot) is { } slot && slot.BatchOf(p.Digest) is not null)) continue;
+            if (p.Slot <= S.Log.Last || p.Slot <= S.Low || (InRing(p.Slot) is { } slot && slot.BatchOf(p.Digest) is not null))
+                continue;
             backed = false;
             Rules.Reached(Rule.PbftBatchAskedFor);
-            if (m.By != S.Self) _out.Send(m.By.Id, new GetBody(p.Slot, p.Digest));
+            if (m.By != S.Self)
+                _out.Send(m.By.Id, new GetBody(p.Slot, p.Digest));
         }
         return backed;
     }
@@ -180,15 +205,25 @@ internal sealed partial class PbftCore
     private void OnNewView(Signed<NewView> m)
     {
         var view = m.Statement.View;
-        if (S.VoterIndex < 0 || view.Configuration != S.Electorate.Number || view < S.View || (view == S.View && S.Active) || m.By != S.Electorate.PrimaryOf(view)) return;
+        if (
+            S.VoterIndex < 0
+            || view.Configuration != S.Electorate.Number
+            || view < S.View
+            || (view == S.View && S.Active)
+            || m.By != S.Electorate.PrimaryOf(view)
+        )
+            return;
         if (PlanOf(m.Statement) is not { } plan)
         {
-            if (view == S.View) Blame("a new view that contradicts its view changes", 0);
-            else ReportByzantine(m.By, "a new view that contradicts its view changes", 0);
+            if (view == S.View)
+                Blame("a new view that contradicts its view changes", 0);
+            else
+                ReportByzantine(m.By, "a new view that contradicts its view changes", 0);
             return;
         }
         Rules.Reached(Rule.PbftTookView);
-        if (view > S.View) BeginView(view);
+        if (view > S.View)
+            BeginView(view);
         S.Active = true;
         S.Opened = m;
         S.OpenedUpTo = plan.Last;
@@ -200,7 +235,8 @@ internal sealed partial class PbftCore
         BeginTurn(Math.Max(plan.Last, S.Low));
         Mutants.Swap(Mutant.PbftExecutesAgain, ref S.Executed, Math.Min(S.Executed, plan.First - 1));
         Mutants.Swap(Mutant.PbftTimeoutResetByView, ref S.Timeout, _options.TimeoutMicros);
-        if (plan.Stable is not null) Adopt(plan.Stable);
+        if (plan.Stable is not null)
+            Adopt(plan.Stable);
         TakePlan();
         RequestBatches();
         ForwardAgain();
@@ -215,14 +251,26 @@ internal sealed partial class PbftCore
         for (int i = 0; i < m.Changes.Length; i++)
         {
             var c = m.Changes[i];
-            if (i > 0 && c.By.CompareTo(m.Changes[i - 1].By) <= 0) return null;
-            if (c.Statement.View != m.View || S.Electorate.IndexOf(c.By) < 0) return null;
-            if (!NewViewPlan.IsValid(c.Statement, S.Electorate, c.Statement.Stable is null || IsCertified(c.Statement.Stable), _options.Window)) return null;
+            if (i > 0 && c.By.CompareTo(m.Changes[i - 1].By) <= 0)
+                return null;
+            if (c.Statement.View != m.View || S.Electorate.IndexOf(c.By) < 0)
+                return null;
+            if (
+                !NewViewPlan.IsValid(
+                    c.Statement,
+                    S.Electorate,
+                    c.Statement.Stable is null || IsCertified(c.Statement.Stable),
+                    _options.Window
+                )
+            )
+                return null;
         }
-        if (m.Changes.Length < S.Electorate.Quorum) return null;
+        if (m.Changes.Length < S.Electorate.Quorum)
+            return null;
         var plan = NewViewPlan.Of(m.Changes);
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftPlanUnchecked)) return plan;
+        if (Mutants.On(Mutant.PbftPlanUnchecked))
+            return plan;
 #endif
         return plan.Matches(m.Orders, m.View, S.Electorate.PrimaryOf(m.View)) ? plan : null;
     }
@@ -230,14 +278,20 @@ internal sealed partial class PbftCore
     /// <summary>V9: runs the plan's slots through the normal phases, without checking their old timestamps (pbft.md §17 H10).</summary>
     private void TakePlan()
     {
-        if (S.Opened is not { } opened) return;
+        if (S.Opened is not { } opened)
+            return;
         S.OpenedUpTo = Math.Max(S.OpenedUpTo, opened.Statement.Orders.Length == 0 ? 0 : opened.Statement.Orders[^1].Statement.Slot);
         foreach (var order in opened.Statement.Orders)
         {
-            if (At(order.Statement.Slot) is not { } slot || (slot.Order is not null && slot.Order.Statement.Digest == order.Statement.Digest)) continue;
+            if (
+                At(order.Statement.Slot) is not { } slot
+                || (slot.Order is not null && slot.Order.Statement.Digest == order.Statement.Digest)
+            )
+                continue;
             slot.Batch = slot.BatchOf(order.Statement.Digest);
             (slot.Order, slot.OrderRecorded, slot.Early) = (order, true, null);
-            if (slot.Batch is not null) S.Queues.Assign(slot.Batch);
+            if (slot.Batch is not null)
+                S.Queues.Assign(slot.Batch);
         }
     }
 
@@ -249,17 +303,31 @@ internal sealed partial class PbftCore
     /// </summary>
     private void EnterViewByStatus()
     {
-        if (S.VoterIndex < 0) return;
+        if (S.VoterIndex < 0)
+            return;
         foreach (var p in S.Peers)
         {
-            if (p.LastStatus is not { Active: true } said || said.View.Configuration != S.Electorate.Number || said.View < S.View || (said.View == S.View && S.Active)) continue;
+            if (
+                p.LastStatus is not { Active: true } said
+                || said.View.Configuration != S.Electorate.Number
+                || said.View < S.View
+                || (said.View == S.View && S.Active)
+            )
+                continue;
             var view = said.View;
-            if (S.Electorate.PrimaryOf(view) == S.Self) continue;
+            if (S.Electorate.PrimaryOf(view) == S.Self)
+                continue;
             int active = 0;
             foreach (var other in S.Peers)
-                if (other.LastStatus is { Active: true } s && s.View == view && s.OpenedUpTo <= S.Low
-                    && S.Electorate.IndexOf(other.Signer) >= 0) active++;
-            if (active < S.Electorate.WeakQuorum) continue;
+                if (
+                    other.LastStatus is { Active: true } s
+                    && s.View == view
+                    && s.OpenedUpTo <= S.Low
+                    && S.Electorate.IndexOf(other.Signer) >= 0
+                )
+                    active++;
+            if (active < S.Electorate.WeakQuorum)
+                continue;
             Rules.Reached(Rule.PbftEnteredByWord);
             BeginView(view);
             S.Active = true;
@@ -277,7 +345,8 @@ internal sealed partial class PbftCore
     private void DecayTimeout()
     {
         (S.Progressed, S.DecidedSince) = (true, S.CountedNow);
-        if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutDecayedAt < S.Timeout) return;
+        if (S.Timeout <= _options.TimeoutMicros || S.CountedNow - S.TimeoutDecayedAt < S.Timeout)
+            return;
         S.Timeout = Math.Max(_options.TimeoutMicros, S.Timeout / 2);
         S.TimeoutDecayedAt = S.CountedNow;
     }
@@ -285,10 +354,12 @@ internal sealed partial class PbftCore
     /// <summary>T1: starts the timer of a pending view once a quorum has reached it.</summary>
     private void ArmViewDeadline()
     {
-        if (S.Active || S.ViewDeadline != Instant.Never) return;
+        if (S.Active || S.ViewDeadline != Instant.Never)
+            return;
         int count = S.Electorate.Quorum;
         Mutants.Swap(Mutant.PbftViewTimedAtOnce, ref count, 1);
         long there = S.Reach(static p => p.LastStatus is { } s ? (long)s.View.Packed : -1, (long)S.View.Packed, count);
-        if (there >= (long)S.View.Packed) S.ViewDeadline = S.CountedNow + S.Timeout;
+        if (there >= (long)S.View.Packed)
+            S.ViewDeadline = S.CountedNow + S.Timeout;
     }
 }

@@ -38,7 +38,8 @@ internal sealed partial class PbftCore : IProtocolCore
     /// The snapshot that the newest stable checkpoint certifies. The host must store no other, because the store then deletes the previous
     /// snapshot and peers cannot use an uncertified one (pbft.md §17 H5).
     /// </summary>
-    public SnapshotIdentity Certified => S is { StateLost: false, Stable: { State.SnapshotSlot: > 0 } stable } ? IdentityOf(stable.State) : default;
+    public SnapshotIdentity Certified =>
+        S is { StateLost: false, Stable: { State.SnapshotSlot: > 0 } stable } ? IdentityOf(stable.State) : default;
 
     public IProtocolCore Fork() => new PbftCore(this);
 
@@ -49,8 +50,10 @@ internal sealed partial class PbftCore : IProtocolCore
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
         Enter(now, outbox);
-        if (message is HostMessage host) OnHost(host);
-        else if (S.InactiveReason is null) OnMessage(from, message);
+        if (message is HostMessage host)
+            OnHost(host);
+        else if (S.InactiveReason is null)
+            OnMessage(from, message);
     }
 
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
@@ -62,15 +65,18 @@ internal sealed partial class PbftCore : IProtocolCore
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
         Enter(now, outbox);
-        if (upTo <= S.Durable) return;
+        if (upTo <= S.Durable)
+            return;
         S.Durable = upTo;
-        if (S.PendingStable is not null && S.PendingStableTicket <= upTo) MoveWindow();
+        if (S.PendingStable is not null && S.PendingStableTicket <= upTo)
+            MoveWindow();
     }
 
     public void Wake(Instant now, Outbox outbox)
     {
         Enter(now, outbox);
-        if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
+        if (S.CountedNow >= S.HeartbeatDeadline)
+            Heartbeat();
     }
 
     // ---- Properties
@@ -79,7 +85,8 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         get
         {
-            if (S.HeartbeatDeadline == Instant.Never) return Instant.Never;
+            if (S.HeartbeatDeadline == Instant.Never)
+                return Instant.Never;
 
             // A gap between inputs counts for at most 200 ms, so a later deadline needs an intermediate wake-up.
             return S.LastNow + Math.Clamp(S.HeartbeatDeadline - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
@@ -93,9 +100,25 @@ internal sealed partial class PbftCore : IProtocolCore
     public ReplicaStatus StatusAt(Instant now)
     {
         bool serves = S.InactiveReason is null && S.VoterIndex >= 0 && !S.StateLost;
-        long until = !serves ? 0 : S.Electorate.Voters.Length == 1 ? Instant.Never : S.MayServeUntil;
+        long until =
+            !serves ? 0
+            : S.Electorate.Voters.Length == 1 ? Instant.Never
+            : S.MayServeUntil;
         // MayBeHeldBack: each Byzantine member may delay a request during its turn as primary.
-        return new ReplicaStatus(Role.Peer, 0, serves && S.Active ? S.Primary.Id : ReplicaId.None, serves ? MayPropose() : 0, until, S.Executed, Math.Max(S.Executed, ProvenCommit()), 0, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, OrdersRequests: true, MayBeHeldBack: Byzantine.Faults(S.Electorate.Voters.Length) * MaxTimeoutFactor * S.Timeout);
+        return new ReplicaStatus(
+            Role.Peer,
+            0,
+            serves && S.Active ? S.Primary.Id : ReplicaId.None,
+            serves ? MayPropose() : 0,
+            until,
+            S.Executed,
+            Math.Max(S.Executed, ProvenCommit()),
+            0,
+            S.Mark.Count,
+            S.Mark.Count == 0 ? 0 : S.Mark[^1].Index,
+            OrdersRequests: true,
+            MayBeHeldBack: Byzantine.Faults(S.Electorate.Voters.Length) * MaxTimeoutFactor * S.Timeout
+        );
     }
 
     /// <summary>
@@ -104,7 +127,8 @@ internal sealed partial class PbftCore : IProtocolCore
     /// </summary>
     private int MayPropose()
     {
-        if (S.LowSpace || S.Reach(static p => p.LastStatus is { LowSpace: true } ? 1 : 0, 0, S.Electorate.WeakQuorum) >= 1) return 0;
+        if (S.LowSpace || S.Reach(static p => p.LastStatus is { LowSpace: true } ? 1 : 0, 0, S.Electorate.WeakQuorum) >= 1)
+            return 0;
         return (int)Math.Clamp(_options.MaxOriginBytes - S.Queues.BytesOf(S.Self.Directory), 0, int.MaxValue);
     }
 
@@ -115,15 +139,16 @@ internal sealed partial class PbftCore : IProtocolCore
     /// Returns whether a message can still have an effect, so that the host can skip its verification. The message is not yet
     /// authenticated, so a forged one can only cause itself to be dropped.
     /// </summary>
-    public bool Needs(ProtocolMessage message) => message switch
-    {
-        Signed<Prepare> { Statement: var p } =>
-            IsNear(p.Slot, 2) && (p.View != S.View || (p.Slot > S.Log.Last && S.Find(p.Slot) is not { Prepared: true })),
-        Signed<Commit> { Statement: var c } => IsNear(c.Slot, 2) && c.Slot > S.Log.Last && S.Find(c.Slot) is not { Decision: not null },
-        Assignment m => IsNear(m.Order.Statement.Slot, 2),
-        Decisions m => S.Mark.Count > 0 || Array.Exists(m.Entries, d => d.Slot > S.Log.Last && IsNear(d.Slot, 1)),
-        _ => true,
-    };
+    public bool Needs(ProtocolMessage message) =>
+        message switch
+        {
+            Signed<Prepare> { Statement: var p } => IsNear(p.Slot, 2)
+                && (p.View != S.View || (p.Slot > S.Log.Last && S.Find(p.Slot) is not { Prepared: true })),
+            Signed<Commit> { Statement: var c } => IsNear(c.Slot, 2) && c.Slot > S.Log.Last && S.Find(c.Slot) is not { Decision: not null },
+            Assignment m => IsNear(m.Order.Statement.Slot, 2),
+            Decisions m => S.Mark.Count > 0 || Array.Exists(m.Entries, d => d.Slot > S.Log.Last && IsNear(d.Slot, 1)),
+            _ => true,
+        };
 
     /// <summary>
     /// Returns whether a slot is close enough to the stable checkpoint to be processed. A lagging member would otherwise verify all current
@@ -146,15 +171,33 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         switch (message)
         {
-            case Assignment m: OnAssignment(m); break;
-            case Signed<Prepare> m: OnPrepare(m); break;
-            case Signed<Commit> m: OnCommit(m); break;
-            case Signed<Checkpoint> m: OnCheckpoint(m); break;
-            case Signed<ViewChange> m: OnViewChange(m); break;
-            case Signed<NewView> m: OnNewView(m); break;
-            case Request m: OnRequest(from, m); break;
-            case StableCheckpoint m: OnStableCheckpoint(m); break;
-            default: OnPeerMessage(from, message); break;
+            case Assignment m:
+                OnAssignment(m);
+                break;
+            case Signed<Prepare> m:
+                OnPrepare(m);
+                break;
+            case Signed<Commit> m:
+                OnCommit(m);
+                break;
+            case Signed<Checkpoint> m:
+                OnCheckpoint(m);
+                break;
+            case Signed<ViewChange> m:
+                OnViewChange(m);
+                break;
+            case Signed<NewView> m:
+                OnNewView(m);
+                break;
+            case Request m:
+                OnRequest(from, m);
+                break;
+            case StableCheckpoint m:
+                OnStableCheckpoint(m);
+                break;
+            default:
+                OnPeerMessage(from, message);
+                break;
         }
     }
 
@@ -168,17 +211,39 @@ internal sealed partial class PbftCore : IProtocolCore
         }
         switch (message)
         {
-            case Status m: OnStatus(peer, m, from.Old); break;
-            case Heard m: OnHeard(peer, m.Status, from.Old); break;
-            case GetBody m: OnGetBody(peer, m); break;
-            case Body m: OnBody(m); break;
-            case GetDecisions m: OnGetDecisions(peer, m); break;
-            case Decisions m: OnDecisions(m); break;
-            case GetStateList: OnGetStateList(peer); break;
-            case StateList m: OnStateList(m); break;
-            case GetStatePart m: OnGetStatePart(peer, m); break;
-            case StatePart m: OnStatePart(m); break;
-            default: _out.Log("message dropped: not one of PBFT's"); break;
+            case Status m:
+                OnStatus(peer, m, from.Old);
+                break;
+            case Heard m:
+                OnHeard(peer, m.Status, from.Old);
+                break;
+            case GetBody m:
+                OnGetBody(peer, m);
+                break;
+            case Body m:
+                OnBody(m);
+                break;
+            case GetDecisions m:
+                OnGetDecisions(peer, m);
+                break;
+            case Decisions m:
+                OnDecisions(m);
+                break;
+            case GetStateList:
+                OnGetStateList(peer);
+                break;
+            case StateList m:
+                OnStateList(m);
+                break;
+            case GetStatePart m:
+                OnGetStatePart(peer, m);
+                break;
+            case StatePart m:
+                OnStatePart(m);
+                break;
+            default:
+                _out.Log("message dropped: not one of PBFT's");
+                break;
         }
     }
 
@@ -186,24 +251,50 @@ internal sealed partial class PbftCore : IProtocolCore
     {
         switch (message)
         {
-            case CheckpointReached m: OnCheckpointReached(m); break;
-            case MembershipChanged m: OnMembershipChanged(m.Membership); break;
-            case Applied m: OnApplied(m.Index); break;
-            case SnapshotParts m: OnSnapshotParts(m); break;
-            case SnapshotStored m: OnSnapshotStored(m); break;
-            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
-            case PartsHeld m: OnPartsHeld(m); break;
-            case LinkUp m: OnLinkUp(m); break;
-            case LateBeat: SendStatus(); break;
-            case LinkDown m: OnLinkDown(m.Peer); break;
-            case LogSpace m: S.LowSpace = m.Low; break;
+            case CheckpointReached m:
+                OnCheckpointReached(m);
+                break;
+            case MembershipChanged m:
+                OnMembershipChanged(m.Membership);
+                break;
+            case Applied m:
+                OnApplied(m.Index);
+                break;
+            case SnapshotParts m:
+                OnSnapshotParts(m);
+                break;
+            case SnapshotStored m:
+                OnSnapshotStored(m);
+                break;
+            case SnapshotFailed:
+                _out.Log("snapshot failed: the log stays");
+                break;
+            case PartsHeld m:
+                OnPartsHeld(m);
+                break;
+            case LinkUp m:
+                OnLinkUp(m);
+                break;
+            case LateBeat:
+                SendStatus();
+                break;
+            case LinkDown m:
+                OnLinkDown(m.Peer);
+                break;
+            case LogSpace m:
+                S.LowSpace = m.Low;
+                break;
             case AcceptLoss m:
-                _out.Answer(m.Proposal, AnswerKind.Refused,
-                    reason: "PBFT repairs damaged decisions from other members, so there is no loss to accept");
+                _out.Answer(
+                    m.Proposal,
+                    AnswerKind.Refused,
+                    reason: "PBFT repairs damaged decisions from other members, so there is no loss to accept"
+                );
                 break;
             // Undelivered, Delayed and ReceiveFailed need no action, because missing data is requested again. The session layer's
             // heartbeats replace Answered, and Retire has no leadership to hand over.
-            default: break;
+            default:
+                break;
         }
     }
 
@@ -224,7 +315,8 @@ internal sealed partial class PbftCore : IProtocolCore
     }
 
     /// <summary>Wraps a local statement for the host to sign.</summary>
-    private Signed<T> Unsigned<T>(T statement) where T : Statement => new(statement, new Seal(S.Self, default));
+    private Signed<T> Unsigned<T>(T statement)
+        where T : Statement => new(statement, new Seal(S.Self, default));
 
     private Ticket Record(PbftRecord record)
     {
@@ -235,7 +327,8 @@ internal sealed partial class PbftCore : IProtocolCore
     /// <summary>Persists a record that can be deleted once a stable checkpoint covers the slot.</summary>
     private Ticket Record(PbftSlot slot, PbftRecord record)
     {
-        if (slot.FirstRecord == 0) slot.FirstRecord = S.NextRecord;
+        if (slot.FirstRecord == 0)
+            slot.FirstRecord = S.NextRecord;
         return Record(record);
     }
 }

@@ -122,7 +122,8 @@ internal sealed class StateList(long slot, Digest[] parts) : PbftMessage
     {
         var w = new ByteWriter(parts.Length * Digest.Bytes + 4);
         w.Int32(parts.Length);
-        foreach (var p in parts) p.Write(w);
+        foreach (var p in parts)
+            p.Write(w);
         return Digest.Of(w.Written);
     }
 }

@@ -6,7 +6,11 @@ namespace Quorate.Protocols.Pbft;
 /// </summary>
 internal abstract class PbftRecord
 {
-    protected const byte Stable = 1, Assigned = 2, Prepared = 3, Opened = 4, Reached = 5;
+    protected const byte Stable = 1,
+        Assigned = 2,
+        Prepared = 3,
+        Opened = 4,
+        Reached = 5;
 
     public abstract Payload ToPayload();
 
@@ -33,7 +37,12 @@ internal abstract class PbftRecord
 /// <param name="offered">The checkpoint that certifies the local snapshot.</param>
 /// <param name="handovers">The checkpoint at which each membership change took effect. A member that missed changes follows them from one
 /// electorate to the next.</param>
-internal sealed class StableRecord(Electorate[] membership, StableCheckpoint? latest, StableCheckpoint? offered, StableCheckpoint[] handovers) : PbftRecord
+internal sealed class StableRecord(
+    Electorate[] membership,
+    StableCheckpoint? latest,
+    StableCheckpoint? offered,
+    StableCheckpoint[] handovers
+) : PbftRecord
 {
     public Electorate[] Membership { get; } = membership;
     public StableCheckpoint? Latest { get; } = latest;
@@ -45,7 +54,8 @@ internal sealed class StableRecord(Electorate[] membership, StableCheckpoint? la
         var w = new ByteWriter(1024);
         w.Byte(Stable);
         w.Int32(Membership.Length);
-        foreach (var e in Membership) e.Write(w);
+        foreach (var e in Membership)
+            e.Write(w);
         StableCheckpoint?[] proofs = [Latest, Offered, .. Handovers];
         w.Int32(proofs.Length);
         foreach (var p in proofs)
@@ -61,16 +71,21 @@ internal sealed class StableRecord(Electorate[] membership, StableCheckpoint? la
         var membership = new Electorate[r.Count(Electorate.MinBytes)];
         for (int i = 0; i < membership.Length; i++)
         {
-            if (Electorate.Read(ref r) is not { } e) return null;
+            if (Electorate.Read(ref r) is not { } e)
+                return null;
             membership[i] = e;
         }
         var proofs = new StableCheckpoint?[r.Count(1)];
         for (int i = 0; i < proofs.Length; i++)
         {
-            if (!r.Bool()) continue;
-            if ((proofs[i] = StableCheckpoint.Read(ref r)) is null) return null;
+            if (!r.Bool())
+                continue;
+            if ((proofs[i] = StableCheckpoint.Read(ref r)) is null)
+                return null;
         }
-        return r.Ok && r.AtEnd && proofs.Length >= 2 && membership.Length > 0 ? new StableRecord(membership, proofs[0], proofs[1], [.. proofs.Skip(2).Select(p => p!)]) : null;
+        return r.Ok && r.AtEnd && proofs.Length >= 2 && membership.Length > 0
+            ? new StableRecord(membership, proofs[0], proofs[1], [.. proofs.Skip(2).Select(p => p!)])
+            : null;
     }
 }
 
@@ -116,7 +131,8 @@ internal sealed class PreparedRecord(PreparedCertificate certificate, Batch? bat
     internal static PreparedRecord? Read(ref ByteReader r, ReadOnlyMemory<byte> bytes)
     {
         var certificate = PreparedCertificate.Read(ref r);
-        if (!r.Bool()) return r.Ok && r.AtEnd ? new PreparedRecord(certificate, null) : null;
+        if (!r.Bool())
+            return r.Ok && r.AtEnd ? new PreparedRecord(certificate, null) : null;
         return r.Ok && Batch.Read(bytes[r.Position..]) is { } batch ? new PreparedRecord(certificate, batch) : null;
     }
 }

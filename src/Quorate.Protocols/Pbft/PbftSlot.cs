@@ -61,12 +61,17 @@ internal sealed class PbftSlot(long number, int voters)
     /// <summary>Returns the local batch with the given digest, or null.</summary>
     public Batch? BatchOf(Digest digest)
     {
-        if (digest.IsNull) return Pbft.Batch.Null;
-        if (Batch is { } b && b.Digest == digest) return b;
-        if (CertifiedBatch is { } c && c.Digest == digest) return c;
-        if (Early is { } e && e.Batch.Digest == digest) return e.Batch;
+        if (digest.IsNull)
+            return Pbft.Batch.Null;
+        if (Batch is { } b && b.Digest == digest)
+            return b;
+        if (CertifiedBatch is { } c && c.Digest == digest)
+            return c;
+        if (Early is { } e && e.Batch.Digest == digest)
+            return e.Batch;
         foreach (var f in Fetched)
-            if (f.Digest == digest) return f;
+            if (f.Digest == digest)
+                return f;
         return null;
     }
 
@@ -92,7 +97,11 @@ internal sealed class PbftSlot(long number, int voters)
     }
 
     /// <summary>The size of the batches that this slot keeps in memory.</summary>
-    public long HeldBytes => (Batch?.Bytes.Length ?? 0) + (Early?.Batch.Bytes.Length ?? 0) + (CertifiedBatch is { } c && c != Batch ? c.Bytes.Length : 0) + Fetched.Sum(f => (long)f.Bytes.Length);
+    public long HeldBytes =>
+        (Batch?.Bytes.Length ?? 0)
+        + (Early?.Batch.Bytes.Length ?? 0)
+        + (CertifiedBatch is { } c && c != Batch ? c.Bytes.Length : 0)
+        + Fetched.Sum(f => (long)f.Bytes.Length);
 
     public PbftSlot Copy()
     {

@@ -245,7 +245,8 @@ internal sealed class PbftState
     public Electorate? ElectorateAt(long slot)
     {
         for (int i = Electorates.Count - 1; i >= 0; i--)
-            if (Electorates[i].Above < slot) return Electorates[i];
+            if (Electorates[i].Above < slot)
+                return Electorates[i];
         return null;
     }
 
@@ -264,7 +265,8 @@ internal sealed class PbftState
         get
         {
             foreach (var e in Electorates)
-                if (e.Number > Electorate.Number) return e.Above;
+                if (e.Number > Electorate.Number)
+                    return e.Above;
             return long.MaxValue;
         }
     }
@@ -274,7 +276,8 @@ internal sealed class PbftState
     public PbftPeer? Peer(Signer who)
     {
         foreach (var p in Peers)
-            if (p.Signer == who) return p;
+            if (p.Signer == who)
+                return p;
         return null;
     }
 
@@ -282,7 +285,11 @@ internal sealed class PbftState
     public long Reach(Func<PbftPeer, long> others, long own, int count)
     {
         Span<long> values = stackalloc long[Electorate.Voters.Length];
-        for (int i = 0; i < values.Length; i++) values[i] = i == VoterIndex ? own : Peer(Electorate.Voters[i]) is { } p ? others(p) : -1;
+        for (int i = 0; i < values.Length; i++)
+            values[i] =
+                i == VoterIndex ? own
+                : Peer(Electorate.Voters[i]) is { } p ? others(p)
+                : -1;
         return Byzantine.Reached(values, count);
     }
 
@@ -296,7 +303,8 @@ internal sealed class PbftState
         copy.Reached = [.. Reached];
         copy.RecoveredCheckpoints = [.. RecoveredCheckpoints];
         copy.Checkpoints = [];
-        foreach (var (slot, votes) in Checkpoints) copy.Checkpoints.Add(slot, [.. votes]);
+        foreach (var (slot, votes) in Checkpoints)
+            copy.Checkpoints.Add(slot, [.. votes]);
         copy.ViewChanges = [.. ViewChanges];
         copy.Pace = Pace.Copy();
         copy.Queues = Queues.Copy();

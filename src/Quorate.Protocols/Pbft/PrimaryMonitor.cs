@@ -16,8 +16,11 @@ internal sealed class PrimaryMonitor
     /// <summary>The best throughput and latency measured in one view.</summary>
     private readonly record struct Best(View View, long Executed, long Waited);
 
-    private Best[] _best = [];  // recent views, one per voter
-    private long _began, _executed, _known, _waited;
+    private Best[] _best = []; // recent views, one per voter
+    private long _began,
+        _executed,
+        _known,
+        _waited;
     private bool _demand;
     private int _slow;
 
@@ -26,7 +29,8 @@ internal sealed class PrimaryMonitor
 
     public void BeginView(long now, int voters)
     {
-        if (_best.Length != voters) _best = new Best[voters];
+        if (_best.Length != voters)
+            _best = new Best[voters];
         BeginPeriod(now);
         _slow = 0;
     }
@@ -35,7 +39,8 @@ internal sealed class PrimaryMonitor
     public void Executed(long now, long since)
     {
         _executed++;
-        if (since < 0) return;
+        if (since < 0)
+            return;
         _known++;
         _waited += now - since;
     }
@@ -47,19 +52,24 @@ internal sealed class PrimaryMonitor
     public void Sample(long now, View view, bool waits, long timeout)
     {
         _demand &= waits;
-        if (now - _began < PeriodMicros) return;
-        if (_demand && _known > 0) Evaluate(view, _executed * 1_000_000 / (now - _began), Math.Max(1, _waited / _known), timeout);
-        else if (!_demand) _slow = 0;
+        if (now - _began < PeriodMicros)
+            return;
+        if (_demand && _known > 0)
+            Evaluate(view, _executed * 1_000_000 / (now - _began), Math.Max(1, _waited / _known), timeout);
+        else if (!_demand)
+            _slow = 0;
         BeginPeriod(now);
     }
 
     private void Evaluate(View view, long executed, long waited, long timeout)
     {
-        long maxExecuted = 0, minWaited = long.MaxValue;
+        long maxExecuted = 0,
+            minWaited = long.MaxValue;
         bool compared = false;
         foreach (var b in _best)
         {
-            if (b.Waited == 0) continue;
+            if (b.Waited == 0)
+                continue;
             compared |= b.View != view;
             maxExecuted = Math.Max(maxExecuted, b.Executed);
             minWaited = Math.Min(minWaited, b.Waited);
@@ -68,8 +78,10 @@ internal sealed class PrimaryMonitor
         bool slow = minWaited != long.MaxValue && executed < maxExecuted * 9 / 10 && waited > 4 * minWaited + 20_000;
         _slow = slow || (!compared && waited > timeout) ? _slow + 1 : 0;
         ref var mine = ref _best[(int)(view.Number % (ulong)_best.Length)];
-        if (mine.View != view) mine = new Best(view, executed, waited);
-        else mine = new Best(view, Math.Max(mine.Executed, executed), Math.Min(mine.Waited, waited));
+        if (mine.View != view)
+            mine = new Best(view, executed, waited);
+        else
+            mine = new Best(view, Math.Max(mine.Executed, executed), Math.Min(mine.Waited, waited));
     }
 
     private void BeginPeriod(long now)

@@ -75,9 +75,11 @@ internal sealed class RequestQueues
     /// <summary>Queues an envelope. Returns false if it is already known or its origin's queue is full.</summary>
     public bool Add(Envelope envelope, long now, long maxOriginBytes)
     {
-        if (Knows(envelope.Id)) return false;
+        if (Knows(envelope.Id))
+            return false;
         var queue = Find(envelope.Origin);
-        if (queue is not null && queue.Bytes + envelope.Length > maxOriginBytes) return false;
+        if (queue is not null && queue.Bytes + envelope.Length > maxOriginBytes)
+            return false;
         if (queue is null)
         {
             // Insert after all origins that still await their turn. Appending to the list would let clients that send one request at a time
@@ -86,7 +88,8 @@ internal sealed class RequestQueues
             _turn++;
             _byOrigin.Add(envelope.Origin, queue);
         }
-        if (queue.Waiting.Count == 0) queue.BeginWaiting(now);
+        if (queue.Waiting.Count == 0)
+            queue.BeginWaiting(now);
         queue.Waiting.Add(new WaitingEnvelope(envelope, now, false));
         queue.Bytes += envelope.Length;
         Bytes += envelope.Length;
@@ -101,8 +104,10 @@ internal sealed class RequestQueues
     {
         OriginQueue? fullest = null;
         foreach (var q in Origins)
-            if (fullest is null || q.Bytes > fullest.Bytes) fullest = q;
-        if (fullest is not null) RemoveAt(fullest, fullest.Waiting.Count - 1, 0);
+            if (fullest is null || q.Bytes > fullest.Bytes)
+                fullest = q;
+        if (fullest is not null)
+            RemoveAt(fullest, fullest.Waiting.Count - 1, 0);
     }
 
     /// <summary>Takes envelopes round-robin until a batch is full. Returns at least one if any is unassigned.</summary>
@@ -112,7 +117,8 @@ internal sealed class RequestQueues
         long bytes = 0;
         for (int idle = 0; Unassigned > 0 && idle < Origins.Count; _turn++)
         {
-            if (_turn >= Origins.Count) _turn = 0;
+            if (_turn >= Origins.Count)
+                _turn = 0;
             var queue = Origins[_turn];
             int at = queue.Waiting.FindIndex(static w => !w.Assigned);
             if (at < 0)
@@ -121,7 +127,8 @@ internal sealed class RequestQueues
                 continue;
             }
             var next = queue.Waiting[at];
-            if (taken.Count > 0 && bytes + next.Envelope.Length > maxBytes) break;
+            if (taken.Count > 0 && bytes + next.Envelope.Length > maxBytes)
+                break;
             idle = 0;
             bytes += next.Envelope.Length;
             taken.Add(next.Envelope);
@@ -140,13 +147,16 @@ internal sealed class RequestQueues
     {
         foreach (var e in batch.Envelopes)
         {
-            if (!_known.Contains(e.Id) || Find(e.Origin) is not { } queue) continue;
+            if (!_known.Contains(e.Id) || Find(e.Origin) is not { } queue)
+                continue;
             int at = queue.Waiting.FindIndex(w => w.Envelope.Digest == e.Digest);
-            if (queue.Waiting[at].Assigned) continue;
+            if (queue.Waiting[at].Assigned)
+                continue;
             queue.Waiting[at] = queue.Waiting[at] with { Assigned = true };
             Unassigned--;
             UnassignedBytes -= queue.Waiting[at].Envelope.Length;
-            if (queue.Waiting.Count > 1) TurnIsOver(queue); // a drained queue is removed and later rejoins as the last one
+            if (queue.Waiting.Count > 1)
+                TurnIsOver(queue); // a drained queue is removed and later rejoins as the last one
         }
     }
 
@@ -154,7 +164,8 @@ internal sealed class RequestQueues
     {
         int place = Origins.IndexOf(queue);
         Origins.RemoveAt(place);
-        if (place < _turn) _turn--;
+        if (place < _turn)
+            _turn--;
         Origins.Insert(_turn, queue);
         _turn++;
     }
@@ -165,7 +176,8 @@ internal sealed class RequestQueues
         (Unassigned, UnassignedBytes) = (0, Bytes);
         foreach (var q in Origins)
         {
-            for (int i = 0; i < q.Waiting.Count; i++) q.Waiting[i] = q.Waiting[i] with { Assigned = false };
+            for (int i = 0; i < q.Waiting.Count; i++)
+                q.Waiting[i] = q.Waiting[i] with { Assigned = false };
             Unassigned += q.Waiting.Count;
             q.IsSlow = false;
             q.BeginWaiting(now);
@@ -181,7 +193,8 @@ internal sealed class RequestQueues
             Executed++;
             ExecutedAt = now;
         }
-        if (!_known.Contains(id) || Find(id.Origin) is not { } queue) return -1;
+        if (!_known.Contains(id) || Find(id.Origin) is not { } queue)
+            return -1;
         int at = queue.Waiting.FindIndex(w => w.Envelope.Digest == id.Digest);
         long since = queue.Waiting[at].Since;
         RemoveAt(queue, at, now);
@@ -191,7 +204,8 @@ internal sealed class RequestQueues
     /// <summary>Forgets envelopes executed up to a slot. The state machine has applied them, so the host filters out duplicates.</summary>
     public void ForgetExecuted(long upTo)
     {
-        while (_inOrder.TryPeek(out var oldest) && oldest.Slot <= upTo) _executed.Remove(_inOrder.Dequeue().Id);
+        while (_inOrder.TryPeek(out var oldest) && oldest.Slot <= upTo)
+            _executed.Remove(_inOrder.Dequeue().Id);
     }
 
     /// <summary>Drops all waiting envelopes, which an installed snapshot may include. Their senders resend them.</summary>
@@ -211,7 +225,8 @@ internal sealed class RequestQueues
         copy._known = new(_known);
         copy.Origins = [.. Origins.Select(q => q.Copy())];
         copy._byOrigin = [];
-        foreach (var q in copy.Origins) copy._byOrigin.Add(q.Origin, q);
+        foreach (var q in copy.Origins)
+            copy._byOrigin.Add(q.Origin, q);
         return copy;
     }
 
@@ -221,7 +236,8 @@ internal sealed class RequestQueues
     {
         var gone = queue.Waiting[at];
         queue.Waiting.RemoveAt(at);
-        if (at == 0) queue.BeginWaiting(now);
+        if (at == 0)
+            queue.BeginWaiting(now);
         queue.Bytes -= gone.Envelope.Length;
         Bytes -= gone.Envelope.Length;
         if (!gone.Assigned)
@@ -230,10 +246,12 @@ internal sealed class RequestQueues
             UnassignedBytes -= gone.Envelope.Length;
         }
         _known.Remove(gone.Envelope.Id);
-        if (queue.Waiting.Count > 0) return;
+        if (queue.Waiting.Count > 0)
+            return;
         int place = Origins.IndexOf(queue);
         Origins.RemoveAt(place);
         _byOrigin.Remove(queue.Origin);
-        if (place < _turn) _turn--;
+        if (place < _turn)
+            _turn--;
     }
 }

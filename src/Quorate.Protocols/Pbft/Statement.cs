@@ -46,19 +46,31 @@ internal readonly record struct Seal(Signer By, ReadOnlyMemory<byte> Signature)
     public static void WriteAll(ByteWriter w, Seal[] seals)
     {
         w.Int32(seals.Length);
-        foreach (var s in seals) s.Write(w);
+        foreach (var s in seals)
+            s.Write(w);
     }
 
     public static Seal[] ReadAll(ref ByteReader r)
     {
         var seals = new Seal[r.Count(MinBytes)];
-        for (int i = 0; i < seals.Length; i++) seals[i] = Read(ref r);
+        for (int i = 0; i < seals.Length; i++)
+            seals[i] = Read(ref r);
         return seals;
     }
 }
 
 /// <summary>The prefix of all signed data, which prevents a PREPARE from being presented as a COMMIT (pbft.md §10).</summary>
-internal enum StatementTag : byte { Envelope = 1, PrePrepare, Prepare, Commit, Checkpoint, ViewChange, NewView, Reply }
+internal enum StatementTag : byte
+{
+    Envelope = 1,
+    PrePrepare,
+    Prepare,
+    Commit,
+    Checkpoint,
+    ViewChange,
+    NewView,
+    Reply,
+}
 
 /// <summary>A statement that a member signs so that third parties can verify it.</summary>
 internal abstract class Statement
@@ -83,7 +95,8 @@ internal abstract class Statement
 internal abstract class PbftMessage : ProtocolMessage;
 
 /// <summary>A statement and its signature. It counts for the signer, whichever member relayed it (sawtooth-pbft e7b4ba2).</summary>
-internal sealed class Signed<T>(T statement, Seal seal) : PbftMessage where T : Statement
+internal sealed class Signed<T>(T statement, Seal seal) : PbftMessage
+    where T : Statement
 {
     public T Statement { get; } = statement;
     public Seal Seal { get; } = seal;
@@ -179,7 +192,8 @@ internal sealed class ViewChange(View view, StableCheckpoint? stable, PreparedCe
         w.Bool(Stable is not null);
         Stable?.Write(w);
         w.Int32(Prepared.Length);
-        foreach (var p in Prepared) p.Write(w);
+        foreach (var p in Prepared)
+            p.Write(w);
     }
 }
 

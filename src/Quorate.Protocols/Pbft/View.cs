@@ -26,8 +26,11 @@ internal readonly record struct View(uint Configuration, ulong Number) : ICompar
     public int CompareTo(View other) => Packed.CompareTo(other.Packed);
 
     public static bool operator <(View a, View b) => a.Packed < b.Packed;
+
     public static bool operator >(View a, View b) => a.Packed > b.Packed;
+
     public static bool operator <=(View a, View b) => a.Packed <= b.Packed;
+
     public static bool operator >=(View a, View b) => a.Packed >= b.Packed;
 
     public override string ToString() => Configuration == 0 ? $"{Number}" : $"{Configuration}.{Number}";

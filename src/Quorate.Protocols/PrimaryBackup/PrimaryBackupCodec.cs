@@ -9,15 +9,26 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
     public const byte Format = 1;
     private readonly EntryRun _run = new(maxEntryBytes, hasConfigurations: false);
 
-    private enum Kind : byte { ViewNews = 1, Append, AppendReply, InstallSnapshot, ReadIndex, ReadIndexReply }
+    private enum Kind : byte
+    {
+        ViewNews = 1,
+        Append,
+        AppendReply,
+        InstallSnapshot,
+        ReadIndex,
+        ReadIndexReply,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
         into.Byte(Format);
         switch (message)
         {
-            case Append m: return m.Write(into, (byte)Kind.Append, entries);
-            case AppendReply m: WriteReply(into, m); break;
+            case Append m:
+                return m.Write(into, (byte)Kind.Append, entries);
+            case AppendReply m:
+                WriteReply(into, m);
+                break;
             case ViewNews m:
                 into.Byte((byte)Kind.ViewNews);
                 into.Sized(m.Row.Span);
@@ -28,9 +39,14 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
                 into.UInt64(m.Body.Snapshot.Term);
                 into.UInt64(m.Body.Snapshot.Digest);
                 break;
-            case ReadIndex m: m.Write(into, (byte)Kind.ReadIndex); break;
-            case ReadIndexReply m: m.Write(into, (byte)Kind.ReadIndexReply); break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a primary-backup message", nameof(message));
+            case ReadIndex m:
+                m.Write(into, (byte)Kind.ReadIndex);
+                break;
+            case ReadIndexReply m:
+                m.Write(into, (byte)Kind.ReadIndexReply);
+                break;
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a primary-backup message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -38,7 +54,8 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.ViewNews => new ViewNews(Payload.Of(r.Sized().ToArray())),
@@ -63,9 +80,12 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
         ulong term = r.UInt64();
         long prevIndex = r.Int64();
         ulong prevTerm = r.UInt64();
-        long commit = r.Int64(), round = r.Int64(), proven = r.Int64();
+        long commit = r.Int64(),
+            round = r.Int64(),
+            proven = r.Int64();
         ulong provenRun = r.UInt64();
-        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries)) return null;
+        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries))
+            return null;
         return new Append
         {
             Term = term,
@@ -115,7 +135,8 @@ internal sealed class PrimaryBackupCodec(int maxEntryBytes = Limits.MaxEntryByte
     {
         ulong term = r.UInt64();
         var snapshot = new SnapshotIdentity(r.Int64(), r.UInt64(), r.UInt64());
-        return r.Failed || snapshot.Index <= 0 || snapshot.Term > term ? null
+        return r.Failed || snapshot.Index <= 0 || snapshot.Term > term
+            ? null
             : new InstallSnapshot(term, body with { Snapshot = snapshot });
     }
 }

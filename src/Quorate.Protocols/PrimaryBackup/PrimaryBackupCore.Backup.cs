@@ -7,7 +7,8 @@ internal sealed partial class PrimaryBackupCore
 {
     private void OnAppend(Sender from, Append m)
     {
-        if (!AcceptPrimary(from, m.Term, m.Round)) return;
+        if (!AcceptPrimary(from, m.Term, m.Round))
+            return;
         TakeProof(from, m);
         if (S.NeedsState || !Follows(m, out bool diverged))
         {
@@ -37,24 +38,30 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.OldTermTaken, ref present, present || (term < S.Term && !S.IsPrimary));
         if (!present)
         {
-            if (term < S.Term) SendView(from.Id);
-            else _out.Send(from.Id, NewReply(AppendResult.OtherTerm, 0));
+            if (term < S.Term)
+                SendView(from.Id);
+            else
+                _out.Send(from.Id, NewReply(AppendResult.OtherTerm, 0));
             return false;
         }
-        if (S.View.Primary.IsNone) return false; // that incarnation has ended, so it is no longer the primary
+        if (S.View.Primary.IsNone)
+            return false; // that incarnation has ended, so it is no longer the primary
         bool its = from.Id == S.View.Primary.Id || term < S.Term;
         Invariant.That(its, "OnePrimaryPerTerm", $"{from.Id} orders in term {term}, which is {S.View.Primary}'s");
-        if (!from.Old) S.PrimaryContactAt = S.CountedNow;
+        if (!from.Old)
+            S.PrimaryContactAt = S.CountedNow;
 
         // Echoing a round grants a lease, which this replica must wait out if it takes over (§5.2).
-        if (round > 0) S.GrantUntil = Math.Max(S.GrantUntil, S.LastNow + _options.GrantMicros);
+        if (round > 0)
+            S.GrantUntil = Math.Max(S.GrantUntil, S.LastNow + _options.GrantMicros);
         return true;
     }
 
     /// <summary>Extends the permission to serve from a local timestamp that the primary has proven (sessions.md §6.2).</summary>
     private void TakeProof(Sender from, Append m)
     {
-        if (from.Old || m.ProvenRun != S.Self.Run || m.ProvenMicros <= 0 || m.ProvenMicros > S.LastNow) return;
+        if (from.Old || m.ProvenRun != S.Self.Run || m.ProvenMicros <= 0 || m.ProvenMicros > S.LastNow)
+            return;
         S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
         S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
     }
@@ -66,7 +73,8 @@ internal sealed partial class PrimaryBackupCore
     private bool Follows(Append m, out bool diverged)
     {
         diverged = m.PrevIndex < S.Log.BeginIndex && S.MayLose && m.Last > S.Commit;
-        if (m.PrevIndex < S.Log.BeginIndex) return true;
+        if (m.PrevIndex < S.Log.BeginIndex)
+            return true;
         bool follows = S.Log.Matches(m.PrevIndex, m.PrevTerm);
         Mutants.Swap(Mutant.TermsNotCompared, ref follows, m.PrevIndex <= S.Log.Last);
         return follows;
@@ -77,10 +85,12 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private bool LosesDelivered(Append m)
     {
-        if (!S.MayLose) return false;
+        if (!S.MayLose)
+            return false;
         var entries = m.Entries.Span;
         for (int i = 0; i < entries.Length && m.First + i <= S.Commit; i++)
-            if (!IsHeld(m.First + i, entries[i].Term)) return true;
+            if (!IsHeld(m.First + i, entries[i].Term))
+                return true;
         return false;
     }
 
@@ -102,8 +112,10 @@ internal sealed partial class PrimaryBackupCore
         var entries = m.Entries.Span;
         Invariant.That(entries.Length == m.Count, "LogShape", "an Append came without its entries");
         int at = 0;
-        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term)) at++;
-        if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
+        while (at < entries.Length && IsHeld(m.First + at, entries[at].Term))
+            at++;
+        if (at < entries.Length)
+            AppendFrom(m.First + at, entries[at..]);
         long verified = m.PrevIndex + entries.Length;
         return S.MayLose ? verified : Math.Max(verified, Math.Min(S.Commit, S.Log.Last)); // every later primary has the committed entries
     }
@@ -113,7 +125,8 @@ internal sealed partial class PrimaryBackupCore
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
     {
         Rules.Reached(Rule.BackupCutAtConflict, first <= S.Log.Last);
-        if (first <= S.Log.Last) TruncateFrom(first);
+        if (first <= S.Log.Last)
+            TruncateFrom(first);
         int at = 0;
         while (at < entries.Length)
         {
@@ -141,7 +154,15 @@ internal sealed partial class PrimaryBackupCore
     // ---- Replies
 
     private AppendReply NewReply(AppendResult result, long round, long match = 0) =>
-        new() { Term = S.Term, Run = S.Self.Run, Result = result, Match = match, Round = round, SentMicros = S.ClaimedMicros };
+        new()
+        {
+            Term = S.Term,
+            Run = S.Self.Run,
+            Result = result,
+            Match = match,
+            Round = round,
+            SentMicros = S.ClaimedMicros,
+        };
 
     /// <summary>Rejects an Append, hinting at the last index whose term is not above the primary's. Nothing is truncated (§6.2).</summary>
     private void Reject(ReplicaId primary, Append m)
@@ -150,17 +171,20 @@ internal sealed partial class PrimaryBackupCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         long hint = S.Log.LastAtMost(m.PrevIndex, m.PrevTerm);
         S.Log.TryTermOf(hint, out ulong hintTerm);
-        _out.Send(primary, new AppendReply
-        {
-            Term = S.Term,
-            Run = S.Self.Run,
-            Result = S.NeedsState ? AppendResult.NeedsState : AppendResult.Differs,
-            RejectedPrev = m.PrevIndex,
-            HintIndex = hint,
-            HintTerm = hintTerm,
-            Round = m.Round,
-            SentMicros = S.ClaimedMicros,
-        });
+        _out.Send(
+            primary,
+            new AppendReply
+            {
+                Term = S.Term,
+                Run = S.Self.Run,
+                Result = S.NeedsState ? AppendResult.NeedsState : AppendResult.Differs,
+                RejectedPrev = m.PrevIndex,
+                HintIndex = hint,
+                HintTerm = hintTerm,
+                Round = m.Round,
+                SentMicros = S.ClaimedMicros,
+            }
+        );
     }
 
     /// <summary>
@@ -177,13 +201,16 @@ internal sealed partial class PrimaryBackupCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         if (gate.IsNone)
         {
-            if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notification needs no reply
+            if (!newRound && m.Count == 0 && match == S.AckedMatch)
+                return; // a commit notification needs no reply
             S.AckedMatch = match;
             _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, match));
             return;
         }
-        if (newRound) _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex)));
-        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
+        if (newRound)
+            _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex)));
+        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate)
+            return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         _out.Send(from.Id, NewReply(AppendResult.Holds, m.Round, match), gate);

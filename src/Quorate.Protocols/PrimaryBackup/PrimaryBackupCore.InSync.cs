@@ -11,13 +11,16 @@ internal sealed partial class PrimaryBackupCore
     {
         foreach (var p in S.Peers)
         {
-            bool inSync = S.View.IsInSync(p.Identity), asked = S.PendingRequest is { Kind: ViewRequestKind.Add } add
-                && add.Of == p.Identity;
+            bool inSync = S.View.IsInSync(p.Identity),
+                asked = S.PendingRequest is { Kind: ViewRequestKind.Add } add && add.Of == p.Identity;
 #if MUTANTS
             bool leaves = S.PendingRequest is { Kind: ViewRequestKind.Remove } removal && removal.Of == p.Identity;
-            if (Mutants.On(Mutant.ShrunkUnconfirmed) && leaves) inSync = false;
-            if (Mutants.On(Mutant.GrownLate)) asked = false;
-            if (Mutants.On(Mutant.RemovedStillGates) && p.GatesCommits) inSync = true;
+            if (Mutants.On(Mutant.ShrunkUnconfirmed) && leaves)
+                inSync = false;
+            if (Mutants.On(Mutant.GrownLate))
+                asked = false;
+            if (Mutants.On(Mutant.RemovedStillGates) && p.GatesCommits)
+                inSync = true;
 #endif
             p.GatesCommits = inSync || asked;
             p.Electable = p.GatesCommits || S.View.IsEligible(p.Identity);
@@ -27,12 +30,16 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Requests the removal of a lagging peer or the addition of one that has caught up. It runs at every heartbeat.</summary>
     private void MaintainInSyncSet()
     {
-        if (S.DurableIndex >= S.DiskMarkIndex) (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.CountedNow);
-        if (S.PendingRequest is not null) return;
+        if (S.DurableIndex >= S.DiskMarkIndex)
+            (S.DiskMarkIndex, S.DiskMarkAt) = (S.Log.Last, S.CountedNow);
+        if (S.PendingRequest is not null)
+            return;
         foreach (var p in S.Peers)
         {
-            if (p.Match >= S.Log.Last) p.CaughtUpAt = S.CountedNow;
-            if (!p.GatesCommits || !Lags(p)) continue;
+            if (p.Match >= S.Log.Last)
+                p.CaughtUpAt = S.CountedNow;
+            if (!p.GatesCommits || !Lags(p))
+                continue;
             _out.Log("asks for the removal of, match, last", p.Id.Value, p.Match, S.Log.Last, level: 1);
             Rules.Reached(Rule.BackupRemovalAsked);
             Rules.Reached(Rule.BackupDiskLags, HasRecentContact(p));
@@ -42,10 +49,12 @@ internal sealed partial class PrimaryBackupCore
         // An earlier primary's lease may still be valid. A new backup never granted it and could take over without waiting (§5.2, race 23).
         bool waits = S.LastNow < S.GrantUntil;
         Mutants.Swap(Mutant.GrowsWhileWaiting, ref waits, false);
-        if (waits || !S.HandoverTarget.IsNone) return;
+        if (waits || !S.HandoverTarget.IsNone)
+            return;
         foreach (var p in S.Peers)
         {
-            if (p.GatesCommits || !MayJoin(p)) continue;
+            if (p.GatesCommits || !MayJoin(p))
+                continue;
             Rules.Reached(Rule.BackupAdditionAsked);
             Change(ViewRequestKind.Add, p);
             return;
@@ -94,8 +103,10 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Updates the time at which the primary's log ended at a position that the peer has now reached.</summary>
     private void MeasureLag(PeerProgress p)
     {
-        if (p.Match >= S.Log.Last) p.CaughtUpAt = S.CountedNow;
-        if (p.Match < p.MarkIndex) return;
+        if (p.Match >= S.Log.Last)
+            p.CaughtUpAt = S.CountedNow;
+        if (p.Match < p.MarkIndex)
+            return;
         p.CaughtUpAt = Math.Max(p.CaughtUpAt, p.MarkAt);
         (p.MarkIndex, p.MarkAt) = (S.Log.Last, S.CountedNow);
     }

@@ -24,7 +24,8 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         print.Add(S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         print.Add(S.Reads.Forwarded.Count);
         ReplicaState.AddDeadlineOrder(ref print, [S.ReportDeadline, S.RequestDeadline, S.HeartbeatDeadline, S.HandoverDeadline]);
-        if (S.IsPrimary) AddPrimary(ref print);
+        if (S.IsPrimary)
+            AddPrimary(ref print);
     }
 
     private static void AddIncarnation(ref Fingerprint print, in ReplicaIncarnation incarnation)
@@ -40,7 +41,8 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         print.Add(IsLocalDiskStalled);
         print.Add(S.Round - S.Reads.Confirmed);
         print.Add((ulong)S.HandoverTarget.Value);
-        if (S.PendingRequest is { } asked) print.Add(asked.Encode().Span);
+        if (S.PendingRequest is { } asked)
+            print.Add(asked.Encode().Span);
         S.Reads.AddPendingTo(ref print);
         foreach (var p in S.Peers)
         {
@@ -66,8 +68,10 @@ internal sealed partial class PrimaryBackupCore : ICoreMetricsSource
         metrics.Info("eligible", "out-of-sync replicas that still hold every committed entry", string.Join(' ', S.View.Eligible));
         S.CollectLogMetrics(metrics, S.DurableIndex);
         metrics.Counter("lost", "entries that this member delivered and the group then lost", S.Lost);
-        if (!S.IsPrimary) return;
+        if (!S.IsPrimary)
+            return;
         metrics.Gauge("lease", "1 if the primary holds a read lease, otherwise 0", HoldsLease ? 1 : 0);
-        foreach (var p in S.Peers) metrics.Gauge($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
+        foreach (var p in S.Peers)
+            metrics.Gauge($"match.{p.Id.Value}", "the last index that this peer has acknowledged", p.Match);
     }
 }

@@ -22,11 +22,13 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     public bool HoldsLeaseAt(long now)
     {
-        if (!S.IsPrimary || S.IsResigning) return false;
+        if (!S.IsPrimary || S.IsResigning)
+            return false;
         long lease = _options.PrimaryLease;
         Mutants.Swap(Mutant.LeaseWithoutBound, ref lease, _options.LeaseMicros * 2);
         foreach (var p in S.Peers)
-            if (p.Electable && (p.AckedRound == 0 || now >= p.LeaseFrom + lease)) return false;
+            if (p.Electable && (p.AckedRound == 0 || now >= p.LeaseFrom + lease))
+                return false;
         return true;
     }
 
@@ -35,9 +37,11 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Records a peer's acknowledgment of a round. The lease runs from the round's start, not from the reply (race 12).</summary>
     private void TakeEcho(PeerProgress p, long round)
     {
-        if (round <= p.AckedRound || round > S.Round) return;
+        if (round <= p.AckedRound || round > S.Round)
+            return;
         p.AckedRound = round;
-        if (!S.Reads.TryGetStart(round, out long from)) return;
+        if (!S.Reads.TryGetStart(round, out long from))
+            return;
         Mutants.Swap(Mutant.LeaseFromReceipt, ref from, S.LastNow);
         p.LeaseFrom = from;
     }
@@ -45,28 +49,35 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Confirms the latest round that every electable replica acknowledged: none had taken over when it started (§5.3).</summary>
     private void ConfirmRounds()
     {
-        if (!S.IsPrimary || S.IsResigning) return;
+        if (!S.IsPrimary || S.IsResigning)
+            return;
         long round = S.Round;
         foreach (var p in S.Peers)
-            if (p.Electable) round = Math.Min(round, p.AckedRound);
+            if (p.Electable)
+                round = Math.Min(round, p.AckedRound);
 #if MUTANTS
         if (Mutants.On(Mutant.OneEchoIsEnough))
-            foreach (var p in S.Peers) round = Math.Max(round, p.AckedRound);
+            foreach (var p in S.Peers)
+                round = Math.Max(round, p.AckedRound);
 #endif
-        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
-        if (S.Reads.AnswerConfirmed(_out)) StartReadRound();
+        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil))
+            return;
+        if (S.Reads.AnswerConfirmed(_out))
+            StartReadRound();
     }
 
     /// <summary>Queues, answers or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.RefuseIfFull(read, S.IsResigning ? 0 : _options.MaxPendingReads, _out)) return false; // a resigning primary takes none
+        if (S.Reads.RefuseIfFull(read, S.IsResigning ? 0 : _options.MaxPendingReads, _out))
+            return false; // a resigning primary takes none
         bool open = S.TermIsOpen; // race 10
         Mutants.Swap(Mutant.ReadsBeforeTakeover, ref open, true);
         Rules.Reached(Rule.BackupReadWaited, !open);
         Rules.Reached(Rule.BackupReadByLease, open && HoldsLease);
         Rules.Reached(Rule.BackupReadByRound, open && !HoldsLease);
-        if (!open || !HoldsLease) return S.Reads.Enqueue(read, open, S.Commit);
+        if (!open || !HoldsLease)
+            return S.Reads.Enqueue(read, open, S.Commit);
         S.Reads.Answer(read, S.Commit, _out);
         return false;
     }
@@ -74,7 +85,8 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
     private void StartReadRound()
     {
-        if (!S.IsPrimary || S.Reads.IsSaturated) return;
+        if (!S.IsPrimary || S.Reads.IsSaturated)
+            return;
         StartRound();
         Broadcast();
         ConfirmRounds();
@@ -83,8 +95,10 @@ internal sealed partial class PrimaryBackupCore
     private void OnReadIndex(Sender from, ReadIndex m)
     {
         var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (!S.IsPrimary) S.Reads.Refuse(read, _out);
-        else if (QueueRead(read)) StartReadRound();
+        if (!S.IsPrimary)
+            S.Reads.Refuse(read, _out);
+        else if (QueueRead(read))
+            StartReadRound();
     }
 
     private void ForwardRead(long proposal)
@@ -95,6 +109,7 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Run == S.Self.Run) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
+        if (m.Run == S.Self.Run)
+            S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

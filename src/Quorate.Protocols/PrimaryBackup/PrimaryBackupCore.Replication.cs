@@ -9,10 +9,14 @@ internal sealed partial class PrimaryBackupCore
 
     private void ProposeCommand(in Proposal p)
     {
-        if (!S.IsPrimary) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (!S.HandoverTarget.IsNone || MayPropose() < p.Payload.Length) _out.Answer(p.Id, AnswerKind.Busy);
-        else AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        if (!S.IsPrimary)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (p.Payload.Length > _options.MaxEntryBytes)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
+        else if (!S.HandoverTarget.IsNone || MayPropose() < p.Payload.Length)
+            _out.Answer(p.Id, AnswerKind.Busy);
+        else
+            AppendEntry(new Entry(EntryKind.Command, p.Payload));
     }
 
     /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
@@ -30,7 +34,8 @@ internal sealed partial class PrimaryBackupCore
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         StartRound();
-        foreach (var p in S.Peers) SendHeartbeat(p);
+        foreach (var p in S.Peers)
+            SendHeartbeat(p);
         ConfirmRounds(); // needed when no other replica could take over
     }
 
@@ -40,16 +45,19 @@ internal sealed partial class PrimaryBackupCore
         foreach (var p in S.Peers)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendHeartbeat(p);
+            if (p.RoundSent < S.Round)
+                SendHeartbeat(p);
         }
     }
 
     private void SendEntries(PeerProgress p)
     {
-        if (p.IsBlocked) return;
+        if (p.IsBlocked)
+            return;
         if (RequiresSnapshot(p))
         {
-            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
+            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot)
+                SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
@@ -57,7 +65,8 @@ internal sealed partial class PrimaryBackupCore
             SendAppend(p, p.Next, p.StartProbe(S.Log, _options.Window));
             return;
         }
-        while (p.TryReserve(S.Log, S.Log.Last, _options.Window, out long first, out long last)) SendAppend(p, first, last);
+        while (p.TryReserve(S.Log, S.Log.Last, _options.Window, out long first, out long last))
+            SendAppend(p, first, last);
     }
 
     /// <summary>Sends an empty Append with the commit index and the round. It also detects lost messages when the window is full.</summary>
@@ -72,37 +81,45 @@ internal sealed partial class PrimaryBackupCore
         S.Log.TryTermOf(first - 1, out ulong prevTerm);
         p.RoundSent = S.Round;
         p.CommitSent = S.Commit;
-        _out.Send(p.Id, new Append
-        {
-            Term = S.Term,
-            PrevIndex = first - 1,
-            PrevTerm = prevTerm,
-            Last = last,
-            Commit = S.Commit,
-            Round = S.Round,
-            ProvenMicros = p.Proven,
-            ProvenRun = p.Identity.Run,
-        });
+        _out.Send(
+            p.Id,
+            new Append
+            {
+                Term = S.Term,
+                PrevIndex = first - 1,
+                PrevTerm = prevTerm,
+                Last = last,
+                Commit = S.Commit,
+                Round = S.Round,
+                ProvenMicros = p.Proven,
+                ProvenRun = p.Identity.Run,
+            }
+        );
     }
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     private void StopReplicating(ReplicaId peer)
     {
-        if (S.IsPrimary && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
+        if (S.IsPrimary && S.Peer(peer) is { } p)
+            p.ProbeAfterLoss(S.Log);
     }
 
     /// <summary>Pauses or resumes a peer whose entries the host must read from disk. Heartbeats continue meanwhile (DESIGN §4).</summary>
     private void OnDelayed(Delayed m)
     {
-        if (!S.IsPrimary || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
+        if (!S.IsPrimary || S.Peer(m.To) is not { } p || p.Delayed == m.Waits)
+            return;
         p.Delayed = m.Waits;
-        if (p.Delayed) SendHeartbeat(p);
-        else SendEntries(p);
+        if (p.Delayed)
+            SendHeartbeat(p);
+        else
+            SendEntries(p);
     }
 
     private void OnLinkUp(LinkUp m)
     {
-        if (!S.IsPrimary || S.Peer(m.Peer) is not { } p) return;
+        if (!S.IsPrimary || S.Peer(m.Peer) is not { } p)
+            return;
         StopReplicating(m.Peer);
         SendView(m.Peer);
         SendHeartbeat(p);
@@ -111,7 +128,8 @@ internal sealed partial class PrimaryBackupCore
     private void OnLinkDown(ReplicaId peer)
     {
         StopReplicating(peer);
-        if (S.Role != ReplicaRole.Backup || peer != S.View.Primary.Id) return;
+        if (S.Role != ReplicaRole.Backup || peer != S.View.Primary.Id)
+            return;
         S.PrimaryContactAt = S.CountedNow - _options.SilenceMicros; // only a hint: the root needs more than one report
         S.ReportDeadline = S.CountedNow;
     }
@@ -120,27 +138,38 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
-        if (!S.IsPrimary || AcceptSender(from, m) is not { } p) return;
-        if (m.Result == AppendResult.OtherTerm && m.Term < S.Term) SendView(p.Id);
-        if (m.Term != S.Term) return;
-        if (!from.Old) TakeEcho(p, m.Round);
+        if (!S.IsPrimary || AcceptSender(from, m) is not { } p)
+            return;
+        if (m.Result == AppendResult.OtherTerm && m.Term < S.Term)
+            SendView(p.Id);
+        if (m.Term != S.Term)
+            return;
+        if (!from.Old)
+            TakeEcho(p, m.Round);
         switch (m.Result)
         {
-            case AppendResult.Holds: TakeMatch(p, m.Match); break;
-            case AppendResult.Differs: TakeRejection(p, m); break;
+            case AppendResult.Holds:
+                TakeMatch(p, m.Match);
+                break;
+            case AppendResult.Differs:
+                TakeRejection(p, m);
+                break;
             case AppendResult.NeedsState when p.State != ProgressState.Snapshot && m.RejectedPrev >= p.Match:
                 p.NeedsSnapshot = true;
                 p.BecomeProbe(p.Next);
                 break;
             case AppendResult.NotStored or AppendResult.TooOld when p.State == ProgressState.Snapshot:
-                if (m.Result == AppendResult.TooOld) p.RefusedSnapshot = p.SnapshotIndex;
+                if (m.Result == AppendResult.TooOld)
+                    p.RefusedSnapshot = p.SnapshotIndex;
                 p.BecomeProbe(p.Match + 1);
                 return; // the next heartbeat retries
-            default: break;
+            default:
+                break;
         }
         ConfirmRounds();
         AdvanceCommit();
-        if (S.IsPrimary) SendEntries(p);
+        if (S.IsPrimary)
+            SendEntries(p);
     }
 
     /// <summary>
@@ -148,10 +177,12 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private PeerProgress? AcceptSender(Sender from, AppendReply m)
     {
-        if (S.Peer(from.Id) is not { } p) return null;
+        if (S.Peer(from.Id) is not { } p)
+            return null;
         bool itself = p.Identity.Directory == from.Directory && p.Identity.Run == m.Run;
         Mutants.Swap(Mutant.AckByNamesake, ref itself, true);
-        if (!itself) return null;
+        if (!itself)
+            return null;
         p.RecordContact(from, S.CountedNow, m.SentMicros);
         return p;
     }
@@ -167,7 +198,8 @@ internal sealed partial class PrimaryBackupCore
 
     private void TakeRejection(PeerProgress p, AppendReply m)
     {
-        if (!p.IsStaleRejection(m.RejectedPrev, S.Log)) p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
+        if (!p.IsStaleRejection(m.RejectedPrev, S.Log))
+            p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
     }
 
     // ---- Committing
@@ -178,28 +210,34 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void AdvanceCommit()
     {
-        if (!S.IsPrimary) return;
+        if (!S.IsPrimary)
+            return;
         bool waits = S.LastNow < S.GrantUntil;
         Mutants.Swap(Mutant.CommitsOverOldLease, ref waits, false);
         bool enough = S.View.MayCommit;
         Mutants.Swap(Mutant.MinInSyncIgnored, ref enough, true);
         Rules.Reached(Rule.BackupTooFew, !enough);
-        if (waits || !enough) return;
+        if (waits || !enough)
+            return;
         long index = HeldByAll();
-        if (index <= S.Commit || !S.Log.TryTermOf(index, out ulong term)) return;
+        if (index <= S.Commit || !S.Log.TryTermOf(index, out ulong term))
+            return;
         bool ownTerm = term == S.Term;
         Mutants.Swap(Mutant.CommitsOldTerm, ref ownTerm, true);
         Rules.Reached(Rule.BackupOldTermNotClosed, !ownTerm);
-        if (!ownTerm) return;
+        if (!ownTerm)
+            return;
         bool opens = S.Commit < S.TermStart && index >= S.TermStart;
         Rules.Reached(Rule.BackupCommitted);
         Rules.Reached(Rule.BackupTermOpened, opens);
         DeliverTo(index);
-        if (opens && S.Reads.Open(S.Commit)) StartReadRound();
+        if (opens && S.Reads.Open(S.Commit))
+            StartReadRound();
         foreach (var p in S.Peers)
         {
             // Notify idle peers at once, because reads at a backup wait for the commit index.
-            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p);
+            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit)
+                SendHeartbeat(p);
         }
         HandOverWhenAllIsCommitted();
     }
@@ -210,8 +248,10 @@ internal sealed partial class PrimaryBackupCore
         Mutants.Swap(Mutant.PrimaryCountsUnsynced, ref index, S.Log.Last);
         long lag = S.View.Mode == ReplicationMode.Async ? _options.AsyncMaxLag : 0;
         foreach (var p in S.Peers)
-            if (p.GatesCommits) index = Math.Min(index, p.Match + lag);
-        if (lag == 0) return index;
+            if (p.GatesCommits)
+                index = Math.Min(index, p.Match + lag);
+        if (lag == 0)
+            return index;
         // In asynchronous mode, no acknowledgment proves that this replica is still the primary, so the lease must (race 5).
         bool leased = HoldsLease;
         Mutants.Swap(Mutant.AsyncWithoutLease, ref leased, true);
@@ -220,7 +260,8 @@ internal sealed partial class PrimaryBackupCore
 
     private void DeliverTo(long index)
     {
-        if (index <= S.Commit) return;
+        if (index <= S.Commit)
+            return;
         _out.Deliver(S.Commit + 1, index);
         S.Commit = index;
     }

@@ -12,7 +12,8 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        if (S.IsSuperseded(snapshot) || S.NeedsState) return;
+        if (S.IsSuperseded(snapshot) || S.NeedsState)
+            return;
         bool sound = snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term);
         Invariant.That(sound, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
@@ -25,9 +26,11 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Returns whether a new snapshot is needed now, because no stored one can restore a peer's lost or diverged state.</summary>
     private bool WantsSnapshot()
     {
-        if (!S.TermIsOpen) return false;
+        if (!S.TermIsOpen)
+            return false;
         foreach (var p in S.Peers)
-            if (RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
+            if (RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p))
+                return true;
         return false;
     }
 
@@ -46,14 +49,16 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnInstallSnapshot(Sender from, InstallSnapshot m)
     {
-        if (!AcceptPrimary(from, m.Term, 0)) return;
+        if (!AcceptPrimary(from, m.Term, 0))
+            return;
         var snapshot = m.Body.Snapshot;
         if (S.NeedsState && snapshot.Index < S.Log.BeginIndex)
         {
             _out.Send(from.Id, NewReply(AppendResult.TooOld, 0)); // the start of a log never moves backward
             return;
         }
-        if (S.NeedsState || snapshot.Index > S.Commit) Install(m);
+        if (S.NeedsState || snapshot.Index > S.Commit)
+            Install(m);
         // The reported index must be durable, so also wait for earlier pending writes.
         long match = S.MayLose ? snapshot.Index : Math.Max(snapshot.Index, S.Commit);
         var gate = S.GateFor(match);

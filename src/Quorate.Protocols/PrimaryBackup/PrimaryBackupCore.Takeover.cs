@@ -8,9 +8,11 @@ internal sealed partial class PrimaryBackupCore
     /// <summary>Becomes the primary. The whole log is kept, because any entry in it may have been acknowledged to a client.</summary>
     private void TakeOver()
     {
-        if (S.IsPrimary) S.Reads.RefusePending(_out);
+        if (S.IsPrimary)
+            S.Reads.RefusePending(_out);
         S.Role = ReplicaRole.Primary;
-        if (S.View.Released) S.GrantUntil = 0; // the previous primary waited out all older leases and released its own
+        if (S.View.Released)
+            S.GrantUntil = 0; // the previous primary waited out all older leases and released its own
         Mutants.Swap(Mutant.GrantForgottenInNewTerm, ref S.GrantUntil, 0);
         S.Reads.BeginLeadership();
         S.Peers = [];
@@ -42,7 +44,8 @@ internal sealed partial class PrimaryBackupCore
         AppendEntry(new Entry(EntryKind.TermOpened, tellsLoss ? LossTold() : Payload.Of([raises])));
         PersistBatch(S.TermStart, S.Term);
         StartRound();
-        foreach (var p in S.Peers) SendView(p.Id);
+        foreach (var p in S.Peers)
+            SendView(p.Id);
         Broadcast();
     }
 
@@ -79,11 +82,16 @@ internal sealed partial class PrimaryBackupCore
     {
         var p = new PeerProgress(incarnation)
         {
-            Next = S.Log.Last + 1, Contact = S.CountedNow, CaughtUpAt = S.CountedNow, MarkIndex = S.Log.Last, MarkAt = S.CountedNow,
+            Next = S.Log.Last + 1,
+            Contact = S.CountedNow,
+            CaughtUpAt = S.CountedNow,
+            MarkIndex = S.Log.Last,
+            MarkAt = S.CountedNow,
         };
 #if MUTANTS
         // The new incarnation inherits the progress of the previous one.
-        if (Mutants.On(Mutant.AckByNamesake) && S.Peer(incarnation.Id) is { } former) (p.Match, p.Next) = (former.Match, former.Match + 1);
+        if (Mutants.On(Mutant.AckByNamesake) && S.Peer(incarnation.Id) is { } former)
+            (p.Match, p.Next) = (former.Match, former.Match + 1);
 #endif
         return p;
     }
@@ -99,9 +107,12 @@ internal sealed partial class PrimaryBackupCore
 
     private void ProposeHandover(in Proposal p)
     {
-        if (!S.IsPrimary) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (!S.HandoverTarget.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: "a handover is under way");
-        else if (p.Target == S.Self.Id) _out.Answer(p.Id, AnswerKind.Done);
+        if (!S.IsPrimary)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (!S.HandoverTarget.IsNone)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "a handover is under way");
+        else if (p.Target == S.Self.Id)
+            _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseTarget(p.Target) is not { } target)
         {
             string reason = p.Target.IsNone ? "no other replica is in sync" : $"{p.Target} is not in sync";
@@ -117,7 +128,8 @@ internal sealed partial class PrimaryBackupCore
     private void OnRetire()
     {
         S.Retiring = true;
-        if (S.IsPrimary && S.HandoverTarget.IsNone && ChooseTarget(ReplicaId.None) is { } target) BeginHandover(target);
+        if (S.IsPrimary && S.HandoverTarget.IsNone && ChooseTarget(ReplicaId.None) is { } target)
+            BeginHandover(target);
     }
 
     /// <summary>Returns the named in-sync peer or, if none is named, the most up-to-date one that replied recently.</summary>
@@ -126,9 +138,12 @@ internal sealed partial class PrimaryBackupCore
         PeerProgress? best = null;
         foreach (var p in S.Peers)
         {
-            if (!S.View.IsInSync(p.Identity)) continue;
-            if (p.Id == named) return p;
-            if (named.IsNone && HasRecentContact(p) && (best is null || p.Match > best.Match)) best = p;
+            if (!S.View.IsInSync(p.Identity))
+                continue;
+            if (p.Id == named)
+                return p;
+            if (named.IsNone && HasRecentContact(p) && (best is null || p.Match > best.Match))
+                best = p;
         }
         return best;
     }
@@ -148,8 +163,10 @@ internal sealed partial class PrimaryBackupCore
     /// </summary>
     private void HandOverWhenAllIsCommitted()
     {
-        if (S.HandoverTarget.IsNone || S.PendingRequest is not null || !S.TermIsOpen || S.Commit != S.Log.Last) return;
-        if (S.Peer(S.HandoverTarget) is not { } p || !S.View.IsInSync(p.Identity) || p.Match != S.Log.Last) return;
+        if (S.HandoverTarget.IsNone || S.PendingRequest is not null || !S.TermIsOpen || S.Commit != S.Log.Last)
+            return;
+        if (S.Peer(S.HandoverTarget) is not { } p || !S.View.IsInSync(p.Identity) || p.Match != S.Log.Last)
+            return;
         // From now on the primary answers no requests, unless a newer view confirms that it is still the primary.
         S.HandoverDeadline = Instant.Never;
         Rules.Reached(Rule.BackupResigned);
@@ -162,12 +179,14 @@ internal sealed partial class PrimaryBackupCore
         Rules.Reached(Rule.BackupHandoverGivenUp);
         _out.Log("handover given up: " + reason);
         EndHandover(AnswerKind.Busy, reason);
-        if (S.Retiring) OnRetire();
+        if (S.Retiring)
+            OnRetire();
     }
 
     private void EndHandover(AnswerKind answer, string? why = null)
     {
-        if (S.HandoverProposal != 0) _out.Answer(S.HandoverProposal, answer, reason: why);
+        if (S.HandoverProposal != 0)
+            _out.Answer(S.HandoverProposal, answer, reason: why);
         S.HandoverProposal = 0;
         S.HandoverTarget = ReplicaId.None;
         S.HandoverDeadline = Instant.Never;

@@ -8,7 +8,14 @@ internal sealed partial class PrimaryBackupCore
     private void SendRequest(ViewRequest request) => _out.Ask(request.Encode());
 
     private ViewRequest NewRequest(ViewRequestKind kind, ulong term, bool well) =>
-        new(kind, S.Self) { Term = term, Version = S.View.Version, Well = well, LastTerm = S.Log.LastTerm, Last = S.Log.Last };
+        new(kind, S.Self)
+        {
+            Term = term,
+            Version = S.View.Version,
+            Well = well,
+            LastTerm = S.Log.LastTerm,
+            Last = S.Log.Last,
+        };
 
     /// <summary>
     /// Requests registration until a view lists this incarnation. A new directory is accepted only if the request names the current version
@@ -32,8 +39,10 @@ internal sealed partial class PrimaryBackupCore
             return;
         }
         S.ReportDeadline = S.CountedNow + _options.ReportMicros;
-        if (S.NeedsState) return; // this replica could not take over, so it must not appear available
-        bool hears = S.IsPrimary ? !IsLocalDiskStalled
+        if (S.NeedsState)
+            return; // this replica could not take over, so it must not appear available
+        bool hears = S.IsPrimary
+            ? !IsLocalDiskStalled
             : (!S.View.Primary.IsNone && S.CountedNow - S.PrimaryContactAt < _options.SilenceMicros);
         SendRequest(NewRequest(ViewRequestKind.Report, S.View.Term, hears));
     }
@@ -42,7 +51,8 @@ internal sealed partial class PrimaryBackupCore
     private void ResendRequest()
     {
         S.RequestDeadline = Instant.Never;
-        if (S.PendingRequest is null) return;
+        if (S.PendingRequest is null)
+            return;
         Rules.Reached(Rule.BackupAskedAgain, S.RequestWasSent);
         S.RequestWasSent = true;
         SendRequest(S.PendingRequest);
@@ -60,7 +70,8 @@ internal sealed partial class PrimaryBackupCore
 
     private void OnView(in Payload bytes)
     {
-        if (View.Decode(bytes.Span) is not { } row || row.Version <= S.View.Version) return;
+        if (View.Decode(bytes.Span) is not { } row || row.Version <= S.View.Version)
+            return;
         var before = S.View;
         S.View = row;
         bool resigned = S.IsResigning;
@@ -72,23 +83,30 @@ internal sealed partial class PrimaryBackupCore
             S.Term = row.Term;
             S.PromiseTicket = _out.PersistPromise(new Promise(S.Term, row.Primary.Id.Value, row.Primary.Directory, row.Primary.Run));
         }
-        if (before.Term != row.Term || before.Primary != row.Primary) ForgetPrimary();
+        if (before.Term != row.Term || before.Primary != row.Primary)
+            ForgetPrimary();
         if (!row.Lists(S.Self))
         {
             Unregister();
             return;
         }
-        if (S.Role == ReplicaRole.Unregistered) AssumeRole();
+        if (S.Role == ReplicaRole.Unregistered)
+            AssumeRole();
         if (row.Primary == S.Self && !S.NeedsState)
         {
-            if (!S.IsPrimary || before.Term != row.Term) TakeOver();
-            else OnReplicasChanged();
-            if (resigned && S.IsPrimary) AbortHandover("the management group refused it");
+            if (!S.IsPrimary || before.Term != row.Term)
+                TakeOver();
+            else
+                OnReplicasChanged();
+            if (resigned && S.IsPrimary)
+                AbortHandover("the management group refused it");
             return;
         }
-        if (S.IsPrimary) StepDown("another row");
+        if (S.IsPrimary)
+            StepDown("another row");
         S.Role = row.IsInSync(S.Self) ? ReplicaRole.Backup : ReplicaRole.Learner;
-        if (row.Primary == S.Self) _out.Log("named primary without a state: somebody else must take over", level: 3);
+        if (row.Primary == S.Self)
+            _out.Log("named primary without a state: somebody else must take over", level: 3);
     }
 
     /// <summary>Completes registration. Damaged entries are truncated now, because the view already accounts for their loss.</summary>
@@ -110,7 +128,8 @@ internal sealed partial class PrimaryBackupCore
     private void Unregister()
     {
         Rules.Reached(Rule.BackupStoodAside, S.Role != ReplicaRole.Unregistered);
-        if (S.IsPrimary) StepDown("no seat any more");
+        if (S.IsPrimary)
+            StepDown("no seat any more");
         S.Role = ReplicaRole.Unregistered;
         S.ReportDeadline = Math.Min(S.ReportDeadline, S.CountedNow + _options.RetryMicros / 4);
     }
@@ -125,8 +144,11 @@ internal sealed partial class PrimaryBackupCore
     }
 
     private ClusterConfiguration ToConfiguration(View row) =>
-        new(row.InSync.Concat(row.Eligible).Concat(row.Learners).Select(s =>
-            new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _initialConfiguration.Find(s.Id)?.Address ?? "")));
+        new(
+            row.InSync.Concat(row.Eligible)
+                .Concat(row.Learners)
+                .Select(s => new ConfiguredMember(s.Id, s.Directory, row.IsInSync(s), _initialConfiguration.Find(s.Id)?.Address ?? ""))
+        );
 
     /// <summary>Steps down and refuses pending reads, but not appended entries, which the successor may commit (§3.6).</summary>
     private void StepDown(string reason)

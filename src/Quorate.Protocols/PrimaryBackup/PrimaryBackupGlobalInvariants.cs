@@ -40,7 +40,11 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     public PrimaryBackupGlobalInvariants Copy(IPrimaryBackupWitness witness) =>
         new(witness, Row)
         {
-            _primaries = new(_primaries), _appended = _appended.Copy(), _delivered = new(_delivered), _decided = [.. _decided], Lost = Lost,
+            _primaries = new(_primaries),
+            _appended = _appended.Copy(),
+            _delivered = new(_delivered),
+            _decided = [.. _decided],
+            Lost = Lost,
         };
 
     /// <summary>Adds the history that can still affect an invariant: the view and the committed entries.</summary>
@@ -73,7 +77,8 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
             Invariant.That(row.IsInSync(row.Primary), "ElectFromInSync", $"{row}");
         }
         Row = row;
-        if (!lost) HoldCommitted("the row is " + row);
+        if (!lost)
+            HoldCommitted("the row is " + row);
     }
 
     /// <summary>
@@ -82,13 +87,18 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// </summary>
     private void HoldCommitted(string when)
     {
-        if (_decided.Count == 0 || MayLose) return;
+        if (_decided.Count == 0 || MayLose)
+            return;
         foreach (var incarnation in Row.InSync.Concat(Row.Eligible))
         {
             long last = _decided.Count;
-            if (witness.DurableLog(incarnation.Id, incarnation.Directory) is not { } log || log.BeginIndex >= last) continue;
-            Invariant.That(log.Matches(last, _decided[^1].Term), "InSyncHasCommitted",
-                $"{incarnation} holds {log.Last} of term {log.LastTerm}; ({last}, {_decided[^1].Term}) is committed; {when}");
+            if (witness.DurableLog(incarnation.Id, incarnation.Directory) is not { } log || log.BeginIndex >= last)
+                continue;
+            Invariant.That(
+                log.Matches(last, _decided[^1].Term),
+                "InSyncHasCommitted",
+                $"{incarnation} holds {log.Last} of term {log.LastTerm}; ({last}, {_decided[^1].Term}) is committed; {when}"
+            );
         }
     }
 
@@ -97,8 +107,10 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// <summary>Records an append by a primary, and checks that only one incarnation appends in each term (PB1).</summary>
     public void Orders(ReplicaIncarnation incarnation, ulong term)
     {
-        if (!_primaries.TryGetValue(term, out var other)) _primaries.Add(term, incarnation);
-        else Invariant.That(other == incarnation, "OnePrimaryPerTerm", $"{other} and {incarnation} order in term {term}");
+        if (!_primaries.TryGetValue(term, out var other))
+            _primaries.Add(term, incarnation);
+        else
+            Invariant.That(other == incarnation, "OnePrimaryPerTerm", $"{other} and {incarnation} order in term {term}");
     }
 
     /// <summary>
@@ -116,9 +128,11 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// <summary>Records that a replica installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
-        Invariant.That(snapshot.Index <= _decided.Count
-            && _decided[(int)snapshot.Index - 1].Term == snapshot.Term, "SnapshotSound",
-            $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry");
+        Invariant.That(
+            snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term,
+            "SnapshotSound",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry"
+        );
         _delivered[id.Value] = snapshot.Index;
     }
 
@@ -128,8 +142,11 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// </summary>
     public void Delivered(ReplicaId id, long index, ulong term, EntryKind kind, uint checksum)
     {
-        Invariant.That(index == _delivered.GetValueOrDefault(id.Value) + 1, "SameDeliveries",
-            $"{id} delivers {index} behind {_delivered.GetValueOrDefault(id.Value)}");
+        Invariant.That(
+            index == _delivered.GetValueOrDefault(id.Value) + 1,
+            "SameDeliveries",
+            $"{id} delivers {index} behind {_delivered.GetValueOrDefault(id.Value)}"
+        );
         _delivered[id.Value] = index;
         if (MayLose && index <= _decided.Count && term > _decided[(int)index - 1].Term)
         {
@@ -142,17 +159,24 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
             HoldCommitted($"{id} delivers it");
         }
         var d = _decided[(int)index - 1];
-        Invariant.That(d == new Decided(term, kind, checksum), "SameDeliveries",
-            $"{id} delivers ({index}, {term}), decided was term {d.Term}");
+        Invariant.That(
+            d == new Decided(term, kind, checksum),
+            "SameDeliveries",
+            $"{id} delivers ({index}, {term}), decided was term {d.Term}"
+        );
     }
 
     /// <summary>Checks that a primary whose term is open has every committed entry (PB5).</summary>
     public void Opened(PrimaryBackupState primary)
     {
-        if (primary.MayLose || _decided.Count == 0 || primary.Log.BeginIndex >= _decided.Count) return;
+        if (primary.MayLose || _decided.Count == 0 || primary.Log.BeginIndex >= _decided.Count)
+            return;
         bool holds = primary.Log.Matches(_decided.Count, _decided[^1].Term) || primary.Term < Row.Term;
-        Invariant.That(holds, "CommittedStays",
-            $"{primary.Self} opens term {primary.Term} without ({_decided.Count}, {_decided[^1].Term})");
+        Invariant.That(
+            holds,
+            "CommittedStays",
+            $"{primary.Self} opens term {primary.Term} without ({_decided.Count}, {_decided[^1].Term})"
+        );
     }
 
     // ---- Messages and leases
@@ -160,22 +184,31 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// <summary>Checks that the entries covered by an outgoing acknowledgment are durable and match the primary's (PB13).</summary>
     public void OnSend(ReplicaId from, ulong directory, ProtocolMessage message)
     {
-        if (message is not AppendReply { Result: AppendResult.Holds, Match: > 0 } m) return;
+        if (message is not AppendReply { Result: AppendResult.Holds, Match: > 0 } m)
+            return;
         var log = witness.DurableLog(from, directory);
         Invariant.That(log is not null && log.Last >= m.Match, "AckIsDurable", $"{from} acknowledges {m.Match}, durable is {log?.Last}");
-        if (witness.LogOfPrimary(m.Term) is not { } primaryLog || m.Match < log!.BeginIndex || m.Match < primaryLog.BeginIndex) return;
+        if (witness.LogOfPrimary(m.Term) is not { } primaryLog || m.Match < log!.BeginIndex || m.Match < primaryLog.BeginIndex)
+            return;
         log.TryTermOf(m.Match, out ulong own);
-        Invariant.That(primaryLog.Matches(m.Match, own), "AckIsDurable",
-            $"{from} acknowledges ({m.Match}, {own}), which is not its primary's");
+        Invariant.That(
+            primaryLog.Matches(m.Match, own),
+            "AckIsDurable",
+            $"{from} acknowledges ({m.Match}, {own}), which is not its primary's"
+        );
     }
 
     /// <summary>Checks that no primary of an older term holds a lease at the simulation time when a newer primary answers (PB12).</summary>
     public static void Answers(PrimaryBackupState by, PrimaryBackupCore other, long othersNow)
     {
         var s = other.State;
-        if (!s.IsPrimary || s.Term >= by.Term || s.Log.Last < s.TermStart) return;
-        Invariant.That(!other.HoldsLeaseAt(othersNow), "LeasesAreDisjoint",
-            $"{by.Self} answers in term {by.Term} while {s.Self} holds its lease of term {s.Term}");
+        if (!s.IsPrimary || s.Term >= by.Term || s.Log.Last < s.TermStart)
+            return;
+        Invariant.That(
+            !other.HoldsLeaseAt(othersNow),
+            "LeasesAreDisjoint",
+            $"{by.Self} answers in term {by.Term} while {s.Self} holds its lease of term {s.Term}"
+        );
     }
 
     /// <summary>
@@ -183,6 +216,9 @@ internal sealed class PrimaryBackupGlobalInvariants(IPrimaryBackupWitness witnes
     /// (sessions.md §6.2). Both times are simulation times.
     /// </summary>
     public static void OnServePermitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherAt) =>
-        Invariant.That(higherTerm <= term || higherAt >= sentAt, "ServeProven",
-            $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} answered from {higherAt}");
+        Invariant.That(
+            higherTerm <= term || higherAt >= sentAt,
+            "ServeProven",
+            $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} answered from {higherAt}"
+        );
 }

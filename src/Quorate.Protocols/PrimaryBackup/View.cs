@@ -69,9 +69,18 @@ internal sealed record View
     public ulong LossTerm { get; init; }
 
     /// <summary>Creates the first view. All replicas are in sync, because the log is empty.</summary>
-    public static View CreateInitial(IEnumerable<ReplicaIncarnation> replicas, byte minInSync = 1,
-        ReplicationMode mode = ReplicationMode.Sync) =>
-        new() { Version = 1, InSync = [.. replicas.OrderBy(s => s.Id)], MinInSync = minInSync, Mode = mode };
+    public static View CreateInitial(
+        IEnumerable<ReplicaIncarnation> replicas,
+        byte minInSync = 1,
+        ReplicationMode mode = ReplicationMode.Sync
+    ) =>
+        new()
+        {
+            Version = 1,
+            InSync = [.. replicas.OrderBy(s => s.Id)],
+            MinInSync = minInSync,
+            Mode = mode,
+        };
 
     public bool IsInSync(in ReplicaIncarnation incarnation) => Array.IndexOf(InSync, incarnation) >= 0;
 
@@ -84,8 +93,9 @@ internal sealed record View
     public ReplicaIncarnation IncarnationOf(ReplicaId id)
     {
         foreach (var list in (ReadOnlySpan<ReplicaIncarnation[]>)[InSync, Eligible, Learners])
-            foreach (var incarnation in list)
-                if (incarnation.Id == id) return incarnation;
+        foreach (var incarnation in list)
+            if (incarnation.Id == id)
+                return incarnation;
         return ReplicaIncarnation.None;
     }
 
@@ -102,7 +112,8 @@ internal sealed record View
         foreach (var list in (ReadOnlySpan<ReplicaIncarnation[]>)[InSync, Eligible, Learners])
         {
             w.Int32(list.Length);
-            foreach (var incarnation in list) WriteIncarnation(w, incarnation);
+            foreach (var incarnation in list)
+                WriteIncarnation(w, incarnation);
         }
         w.Byte(MinInSync);
         w.Byte((byte)Mode);
@@ -116,7 +127,8 @@ internal sealed record View
     public static View? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var view = new View
         {
             Term = r.UInt64(),
@@ -146,7 +158,8 @@ internal sealed record View
     internal static ReplicaIncarnation[] ReadIncarnations(ref ByteReader r)
     {
         var replicas = new ReplicaIncarnation[r.Count(IncarnationBytes)];
-        for (int i = 0; i < replicas.Length; i++) replicas[i] = ReadIncarnation(ref r);
+        for (int i = 0; i < replicas.Length; i++)
+            replicas[i] = ReadIncarnation(ref r);
         return replicas;
     }
 

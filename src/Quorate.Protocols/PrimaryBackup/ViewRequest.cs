@@ -72,7 +72,8 @@ internal sealed record ViewRequest(ViewRequestKind Kind, ReplicaIncarnation By =
         w.UInt64(LastTerm);
         w.Int64(Last);
         w.Int32(Silent.Length);
-        foreach (var incarnation in Silent) View.WriteIncarnation(w, incarnation);
+        foreach (var incarnation in Silent)
+            View.WriteIncarnation(w, incarnation);
         return Payload.Of(w.Written.ToArray());
     }
 
@@ -80,7 +81,8 @@ internal sealed record ViewRequest(ViewRequestKind Kind, ReplicaIncarnation By =
     public static ViewRequest? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var request = new ViewRequest((ViewRequestKind)r.Byte(), View.ReadIncarnation(ref r), View.ReadIncarnation(ref r))
         {
             Term = r.UInt64(),

@@ -19,9 +19,10 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     public void Receive(long now, ViewRequest report)
     {
         int at = _reports.FindIndex(h => h.Report.By.Id == report.By.Id);
-        if (at < 0) _reports.Add((now, report));
-        else if (_reports[at].Report.By.Directory != report.By.Directory
-            || _reports[at].Report.By.Run <= report.By.Run) _reports[at] = (now, report);
+        if (at < 0)
+            _reports.Add((now, report));
+        else if (_reports[at].Report.By.Directory != report.By.Directory || _reports[at].Report.By.Run <= report.By.Run)
+            _reports[at] = (now, report);
     }
 
     /// <summary>
@@ -34,24 +35,36 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     {
         bool hasWaited = now - began >= timeoutMicros;
         Mutants.Swap(Mutant.SilentBeforeItsTerm, ref hasWaited, true);
-        if (Array.Exists(row.InSync, s => IsReporting(now, s)) || Array.Exists(row.Eligible, s => IsReporting(now, s))) _reportedAt = now;
+        if (Array.Exists(row.InSync, s => IsReporting(now, s)) || Array.Exists(row.Eligible, s => IsReporting(now, s)))
+            _reportedAt = now;
         bool givesUp = GivesUp(now, row);
         if (!row.Primary.IsNone && !givesUp)
         {
-            if (IsReporting(now, row.Primary)) _suspectedAt = Instant.Never;
-            if (!hasWaited || IsReporting(now, row.Primary)) return null;
-            bool isMissed = Array.Exists(row.InSync, s => SuspectsPrimary(now, s))
-                || Array.Exists(row.Eligible, s => SuspectsPrimary(now, s));
+            if (IsReporting(now, row.Primary))
+                _suspectedAt = Instant.Never;
+            if (!hasWaited || IsReporting(now, row.Primary))
+                return null;
+            bool isMissed =
+                Array.Exists(row.InSync, s => SuspectsPrimary(now, s)) || Array.Exists(row.Eligible, s => SuspectsPrimary(now, s));
             Mutants.Swap(Mutant.OneWordIsEnough, ref isMissed, true);
-            if (!isMissed) return Vacancy(now, row);
+            if (!isMissed)
+                return Vacancy(now, row);
         }
         var candidate = Best(now, row, row.InSync);
-        if (candidate.IsNone && hasWaited && !Array.Exists(row.InSync, s => IsReporting(now, s))) candidate = Best(now, row, row.Eligible);
-        if (candidate.IsNone) return Vacancy(now, row);
+        if (candidate.IsNone && hasWaited && !Array.Exists(row.InSync, s => IsReporting(now, s)))
+            candidate = Best(now, row, row.Eligible);
+        if (candidate.IsNone)
+            return Vacancy(now, row);
         _suspectedAt = Math.Min(_suspectedAt, now);
-        if (row.Mode == ReplicationMode.Async && AwaitsReports(now, row)) return null;
+        if (row.Mode == ReplicationMode.Async && AwaitsReports(now, row))
+            return null;
         var silent = row.InSync.Where(s => !IsReporting(now, s) || (givesUp && s == row.Primary)).ToArray();
-        return new ViewRequest(ViewRequestKind.Elect, Of: candidate) { Term = row.Term, Version = row.Version, Silent = silent };
+        return new ViewRequest(ViewRequestKind.Elect, Of: candidate)
+        {
+            Term = row.Term,
+            Version = row.Version,
+            Silent = silent,
+        };
     }
 
     /// <summary>
@@ -60,7 +73,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// </summary>
     private bool AwaitsReports(long now, View row)
     {
-        bool awaits = now - _suspectedAt < timeoutMicros
+        bool awaits =
+            now - _suspectedAt < timeoutMicros
             && Array.Exists(row.InSync, s => s != row.Primary && IsReporting(now, s) && !SuspectsPrimary(now, s));
         Mutants.Swap(Mutant.ElectsByOldReports, ref awaits, false);
         return awaits;
@@ -75,9 +89,16 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     /// </summary>
     private ViewRequest? Vacancy(long now, View row)
     {
-        if (row.Primary.IsNone || now - Math.Max(began, _reportedAt) < VacantAfter * timeoutMicros) return null;
-        if (Array.Exists(row.Learners, s => IsReporting(now, s) && !SuspectsPrimary(now, s))) return null;
-        return new ViewRequest(ViewRequestKind.Elect) { Term = row.Term, Version = row.Version, Silent = [.. row.InSync, .. row.Eligible] };
+        if (row.Primary.IsNone || now - Math.Max(began, _reportedAt) < VacantAfter * timeoutMicros)
+            return null;
+        if (Array.Exists(row.Learners, s => IsReporting(now, s) && !SuspectsPrimary(now, s)))
+            return null;
+        return new ViewRequest(ViewRequestKind.Elect)
+        {
+            Term = row.Term,
+            Version = row.Version,
+            Silent = [.. row.InSync, .. row.Eligible],
+        };
     }
 
     /// <summary>Returns the reporting learner with the most up-to-date log, or none if no reporting learner has any entries.</summary>
@@ -86,8 +107,11 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         var best = ReplicaIncarnation.None;
         ViewRequest? bestReport = null;
         foreach (var incarnation in row.Learners)
-            if (IsReporting(now, incarnation) && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report
-                && (bestReport is null || IsLonger(report, bestReport)))
+            if (
+                IsReporting(now, incarnation)
+                && ReportOf(incarnation)!.Value.Report is { LastTerm: > 0 } report
+                && (bestReport is null || IsLonger(report, bestReport))
+            )
                 (best, bestReport) = (incarnation, report);
         return best;
     }
@@ -102,7 +126,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
         {
             var incarnation = heard[(i + rotation) % heard.Length];
             var report = ReportOf(incarnation)!.Value.Report;
-            if (bestReport is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bestReport))) continue;
+            if (bestReport is not null && (row.Mode == ReplicationMode.Sync || !IsLonger(report, bestReport)))
+                continue;
             (best, bestReport) = (incarnation, report);
         }
         return best;
@@ -119,7 +144,8 @@ internal sealed class ViewWatch(long began, long timeoutMicros, int rotation = 0
     private (long At, ViewRequest Report)? ReportOf(ReplicaIncarnation incarnation)
     {
         foreach (var heard in _reports)
-            if (heard.Report.By == incarnation) return heard;
+            if (heard.Report.By == incarnation)
+                return heard;
         return null;
     }
 }

@@ -16,7 +16,8 @@ internal static class Byzantine
     public static int Quorum(int voters)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftQuorumTwoFPlusOne)) return 2 * Faults(voters) + 1;
+        if (Mutants.On(Mutant.PbftQuorumTwoFPlusOne))
+            return 2 * Faults(voters) + 1;
 #endif
         return (voters + Faults(voters)) / 2 + 1;
     }
@@ -27,7 +28,8 @@ internal static class Byzantine
     /// </summary>
     public static long Reached(Span<long> values, int count)
     {
-        if (values.Length < count || count <= 0) return Majorities.Nothing;
+        if (values.Length < count || count <= 0)
+            return Majorities.Nothing;
         values.Sort();
         return values[^count];
     }

@@ -19,7 +19,8 @@ internal static class Majorities
     public static int Of(int voters) => voters / 2 + 1;
 
     /// <summary>Returns the highest value that a majority has reached. A joint configuration needs a majority of each half.</summary>
-    public static long Reached<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues, allows ref struct
+    public static long Reached<T>(ClusterConfiguration configuration, in T values)
+        where T : struct, IVoterValues, allows ref struct
     {
         long reached = ReachedBy(configuration.Members, values);
         return configuration.Outgoing.Length == 0 ? reached : Math.Min(reached, ReachedBy(configuration.Outgoing, values));
@@ -29,39 +30,48 @@ internal static class Majorities
     /// Returns whether the voters with a value of at least 1 intersect every majority. In a joint configuration one half suffices, because
     /// its quorums contain a majority of each.
     /// </summary>
-    public static bool IntersectsEveryMajority<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues,
-        allows ref struct =>
+    public static bool IntersectsEveryMajority<T>(ClusterConfiguration configuration, in T values)
+        where T : struct, IVoterValues, allows ref struct =>
         IntersectsEveryMajority(configuration.Members, values) || IntersectsEveryMajority(configuration.Outgoing, values);
 
-    private static bool IntersectsEveryMajority<T>(ConfiguredMember[] members, in T values) where T : struct, IVoterValues,
-        allows ref struct
+    private static bool IntersectsEveryMajority<T>(ConfiguredMember[] members, in T values)
+        where T : struct, IVoterValues, allows ref struct
     {
-        int voters = 0, others = 0;
+        int voters = 0,
+            others = 0;
         foreach (var m in members)
         {
-            if (!m.Voter) continue;
+            if (!m.Voter)
+                continue;
             voters++;
-            if (values.ValueOf(m) < 1) others++;
+            if (values.ValueOf(m) < 1)
+                others++;
         }
         return voters > 0 && others < Of(voters);
     }
 
-    private static long ReachedBy<T>(ConfiguredMember[] members, in T values) where T : struct, IVoterValues, allows ref struct
+    private static long ReachedBy<T>(ConfiguredMember[] members, in T values)
+        where T : struct, IVoterValues, allows ref struct
     {
         Span<long> sorted = stackalloc long[members.Length];
         int voters = 0;
         foreach (var m in members)
         {
-            if (!m.Voter) continue;
+            if (!m.Voter)
+                continue;
             long value = values.ValueOf(m);
             int at = voters++; // insertion sort, because there are few voters
-            for (; at > 0 && sorted[at - 1] > value; at--) sorted[at] = sorted[at - 1];
+            for (; at > 0 && sorted[at - 1] > value; at--)
+                sorted[at] = sorted[at - 1];
             sorted[at] = value;
         }
-        if (voters == 0) return Nothing;
+        if (voters == 0)
+            return Nothing;
 #if MUTANTS
-        if (Mutants.On(Mutant.EvenMajorityIsHalf)) return sorted[voters - (voters + 1) / 2];
-        if (Mutants.On(Mutant.QuorumIsTheRest)) return sorted[voters - Math.Max(1, voters - Of(voters))];
+        if (Mutants.On(Mutant.EvenMajorityIsHalf))
+            return sorted[voters - (voters + 1) / 2];
+        if (Mutants.On(Mutant.QuorumIsTheRest))
+            return sorted[voters - Math.Max(1, voters - Of(voters))];
 #endif
         return sorted[voters - Of(voters)];
     }

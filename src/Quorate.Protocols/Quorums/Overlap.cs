@@ -11,12 +11,16 @@ internal static class Overlap
     {
         var voters = new List<(ReplicaId, ulong)>();
         foreach (var m in before.Members.Concat(after.Members))
-            if (m.Voter && !voters.Contains((m.Id, m.Directory))) voters.Add((m.Id, m.Directory));
+            if (m.Voter && !voters.Contains((m.Id, m.Directory)))
+                voters.Add((m.Id, m.Directory));
         for (uint set = 0; set < 1u << voters.Count; set++)
         {
-            Chosen some = new(voters, set), rest = new(voters, ~set);
-            if (Decides(before, some) && CanElectAndDecide(after, rest)) return false;
-            if (Decides(after, some) && CanElectAndDecide(before, rest)) return false;
+            Chosen some = new(voters, set),
+                rest = new(voters, ~set);
+            if (Decides(before, some) && CanElectAndDecide(after, rest))
+                return false;
+            if (Decides(after, some) && CanElectAndDecide(before, rest))
+                return false;
         }
         return true;
     }
@@ -29,6 +33,7 @@ internal static class Overlap
 
     private readonly struct Chosen(List<(ReplicaId, ulong)> voters, uint set) : IVoterValues
     {
-        public long ValueOf(ConfiguredMember voter) => voters.IndexOf((voter.Id, voter.Directory)) is var at and >= 0 && (set >> at & 1) != 0 ? 1 : 0;
+        public long ValueOf(ConfiguredMember voter) =>
+            voters.IndexOf((voter.Id, voter.Directory)) is var at and >= 0 && (set >> at & 1) != 0 ? 1 : 0;
     }
 }

@@ -9,19 +9,45 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
     public const byte Format = 1;
     private readonly EntryRun _run = new(maxEntryBytes, hasConfigurations: true);
 
-    private enum Kind : byte { PreVote = 1, PreVoteReply, RequestVote, VoteReply, Append, AppendReply, InstallSnapshot, InstallReply, TimeoutNow, ReadIndex, ReadIndexReply, LossQuestion, LossAnswer }
+    private enum Kind : byte
+    {
+        PreVote = 1,
+        PreVoteReply,
+        RequestVote,
+        VoteReply,
+        Append,
+        AppendReply,
+        InstallSnapshot,
+        InstallReply,
+        TimeoutNow,
+        ReadIndex,
+        ReadIndexReply,
+        LossQuestion,
+        LossAnswer,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
         into.Byte(Format);
         switch (message)
         {
-            case PreVote m: WriteVoteRequest(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false); break;
-            case PreVoteReply m: WriteVoteReply(into, Kind.PreVoteReply, m.Term, m.Granted); break;
-            case RequestVote m: WriteVoteRequest(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer); break;
-            case VoteReply m: WriteVoteReply(into, Kind.VoteReply, m.Term, m.Granted); break;
-            case Append m: return m.Write(into, (byte)Kind.Append, entries);
-            case AppendReply m: WriteAppendReply(into, m); break;
+            case PreVote m:
+                WriteVoteRequest(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false);
+                break;
+            case PreVoteReply m:
+                WriteVoteReply(into, Kind.PreVoteReply, m.Term, m.Granted);
+                break;
+            case RequestVote m:
+                WriteVoteRequest(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer);
+                break;
+            case VoteReply m:
+                WriteVoteReply(into, Kind.VoteReply, m.Term, m.Granted);
+                break;
+            case Append m:
+                return m.Write(into, (byte)Kind.Append, entries);
+            case AppendReply m:
+                WriteAppendReply(into, m);
+                break;
             case InstallSnapshot m:
                 Begin(into, Kind.InstallSnapshot, m.Term);
                 into.WriteSnapshot(m.Body.Snapshot, m.Configuration);
@@ -33,9 +59,15 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
                 into.Int64(m.SentMicros);
                 into.Bool(m.TooOld);
                 break;
-            case TimeoutNow m: Begin(into, Kind.TimeoutNow, m.Term); break;
-            case ReadIndex m: m.Write(into, (byte)Kind.ReadIndex); break;
-            case ReadIndexReply m: m.Write(into, (byte)Kind.ReadIndexReply); break;
+            case TimeoutNow m:
+                Begin(into, Kind.TimeoutNow, m.Term);
+                break;
+            case ReadIndex m:
+                m.Write(into, (byte)Kind.ReadIndex);
+                break;
+            case ReadIndexReply m:
+                m.Write(into, (byte)Kind.ReadIndexReply);
+                break;
             case LossQuestion m:
                 Begin(into, Kind.LossQuestion, m.Term);
                 into.UInt64(m.Run);
@@ -46,9 +78,11 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
                 into.UInt64(m.Asked);
                 into.UInt64(m.Run);
                 into.WriteDamaged(m.Entries);
-                foreach (var word in m.Words) into.Byte((byte)word);
+                foreach (var word in m.Words)
+                    into.Byte((byte)word);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a Raft message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a Raft message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -56,7 +90,8 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.PreVote => new PreVote(r.UInt64(), r.Int64(), ReadVoteRequestEnd(ref r, out _)),
@@ -109,10 +144,24 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         ulong term = r.UInt64();
         long prevIndex = r.Int64();
         ulong prevTerm = r.UInt64();
-        long commit = r.Int64(), round = r.Int64(), proven = r.Int64();
+        long commit = r.Int64(),
+            round = r.Int64(),
+            proven = r.Int64();
         ulong provenRun = r.UInt64();
-        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries)) return null;
-        return new Append { Term = term, PrevIndex = prevIndex, PrevTerm = prevTerm, Last = prevIndex + entries.Length, Commit = commit, Round = round, ProvenMicros = proven, ProvenRun = provenRun, Entries = entries };
+        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevTerm, term, chunks, out var entries))
+            return null;
+        return new Append
+        {
+            Term = term,
+            PrevIndex = prevIndex,
+            PrevTerm = prevTerm,
+            Last = prevIndex + entries.Length,
+            Commit = commit,
+            Round = round,
+            ProvenMicros = proven,
+            ProvenRun = provenRun,
+            Entries = entries,
+        };
     }
 
     private static void WriteAppendReply(ByteWriter w, AppendReply m)
@@ -128,42 +177,49 @@ internal sealed class RaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) : IPro
         w.Int64(m.SentMicros);
     }
 
-    private static AppendReply ReadAppendReply(ref ByteReader r) => new()
-    {
-        Term = r.UInt64(),
-        Ok = r.Bool(),
-        Match = r.Int64(),
-        RejectedPrev = r.Int64(),
-        HintIndex = r.Int64(),
-        HintTerm = r.UInt64(),
-        Round = r.Int64(),
-        Run = r.UInt64(),
-        SentMicros = r.Int64(),
-    };
+    private static AppendReply ReadAppendReply(ref ByteReader r) =>
+        new()
+        {
+            Term = r.UInt64(),
+            Ok = r.Bool(),
+            Match = r.Int64(),
+            RejectedPrev = r.Int64(),
+            HintIndex = r.Int64(),
+            HintTerm = r.UInt64(),
+            Round = r.Int64(),
+            Run = r.UInt64(),
+            SentMicros = r.Int64(),
+        };
 
     /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static InstallSnapshot? ReadInstall(ref ByteReader r, BodyHandle body)
     {
         ulong term = r.UInt64();
-        if (MessageFields.ReadSnapshot(ref r) is not { } offered || offered.Snapshot.Term > term) return null;
+        if (MessageFields.ReadSnapshot(ref r) is not { } offered || offered.Snapshot.Term > term)
+            return null;
         return new InstallSnapshot(term, offered.Configuration, body with { Snapshot = offered.Snapshot });
     }
 
     private static LossQuestion? ReadQuery(ref ByteReader r)
     {
-        ulong term = r.UInt64(), run = r.UInt64();
+        ulong term = r.UInt64(),
+            run = r.UInt64();
         return MessageFields.ReadDamaged(ref r) is { } entries ? new LossQuestion(term, run, entries) : null;
     }
 
     private static LossAnswer? ReadLossAnswer(ref ByteReader r)
     {
-        ulong term = r.UInt64(), asked = r.UInt64(), run = r.UInt64();
-        if (MessageFields.ReadDamaged(ref r) is not { } entries || asked > term) return null;
+        ulong term = r.UInt64(),
+            asked = r.UInt64(),
+            run = r.UInt64();
+        if (MessageFields.ReadDamaged(ref r) is not { } entries || asked > term)
+            return null;
         var words = new LossEvidence[entries.Length];
         for (int i = 0; i < words.Length; i++)
         {
             words[i] = (LossEvidence)r.Byte();
-            if (words[i] is not (LossEvidence.Had or LossEvidence.NotThisEntry or LossEvidence.NothingOfItsTerm)) return null;
+            if (words[i] is not (LossEvidence.Had or LossEvidence.NotThisEntry or LossEvidence.NothingOfItsTerm))
+                return null;
         }
         return new LossAnswer(term, asked, run, entries, words);
     }

@@ -12,40 +12,50 @@ internal sealed partial class RaftCore
     /// </summary>
     private void ArmElection(long min = -1)
     {
-        if (min < 0) min = _options.ElectionTimeoutMicros;
+        if (min < 0)
+            min = _options.ElectionTimeoutMicros;
         // With low disk space it would win and then stall, so let others campaign first (raft.md §15.3.3).
-        if (S.LogSpaceLow) min += _options.ElectionSpreadMicros;
+        if (S.LogSpaceLow)
+            min += _options.ElectionSpreadMicros;
         bool electable = S.Electable;
         Mutants.Swap(Mutant.NonVoterCampaigns, ref electable, true);
         S.ElectionDeadline = electable ? S.CountedNow + min + S.Rng.Below(_options.ElectionSpreadMicros) : Instant.Never;
     }
 
     /// <summary>Gets whether the replica may campaign: it is electable, has no damaged entries, and is not shutting down.</summary>
-    private bool MayCampaign => S.Electable && S.Damaged.Count == 0 && !S.Retiring
+    private bool MayCampaign =>
+        S.Electable && S.Damaged.Count == 0 && !S.Retiring
 #if MUTANTS
-        || (Mutants.On(Mutant.MarkedStands) && S.Electable) || (Mutants.On(Mutant.NonVoterCampaigns) && S.Damaged.Count == 0 && !S.Retiring)
+        || (Mutants.On(Mutant.MarkedStands) && S.Electable)
+        || (Mutants.On(Mutant.NonVoterCampaigns) && S.Damaged.Count == 0 && !S.Retiring)
 #endif
-        ;
+    ;
 
     private void BecomeFollower(ReplicaId leader, string reason)
     {
         bool changed = S.Role != Role.Follower;
-        if (S.Role == Role.Leader) ReleaseLeadership();
-        if (S.Leader != leader) S.Reads.RefuseForwarded(_out);
-        if (changed) _out.Log("follower: " + reason, (long)S.Term);
+        if (S.Role == Role.Leader)
+            ReleaseLeadership();
+        if (S.Leader != leader)
+            S.Reads.RefuseForwarded(_out);
+        if (changed)
+            _out.Log("follower: " + reason, (long)S.Term);
         S.Role = Role.Follower;
         S.Leader = leader;
         S.Ballots.Clear();
         Mutants.Swap(Mutant.VoteForgottenInTerm, ref S.VotedFor, changed ? ReplicaId.None : S.VotedFor);
-        if (changed) ArmElection();
+        if (changed)
+            ArmElection();
     }
 
     /// <summary>Clears the leader state. The outcome of an uncommitted proposal is unknown, never refused (raft.md §5.3.5).</summary>
     private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
-        if (S.ChangeIndex > 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
-        if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, S.TransferSent ? AnswerKind.Done : AnswerKind.Unknown);
+        if (S.ChangeIndex > 0)
+            _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
+        if (S.TransferProposal != 0)
+            _out.Answer(S.TransferProposal, S.TransferSent ? AnswerKind.Done : AnswerKind.Unknown);
         S.ChangeIndex = S.ChangeProposal = S.TransferProposal = 0;
         S.TransferTarget = ReplicaId.None;
         S.TransferSent = false;
@@ -59,11 +69,14 @@ internal sealed partial class RaftCore
 
     private void OnElectionTimeout()
     {
-        if (S.Role == Role.Leader) S.ElectionDeadline = Instant.Never;
-        else if (MayCampaign) BecomePreCandidate();
+        if (S.Role == Role.Leader)
+            S.ElectionDeadline = Instant.Never;
+        else if (MayCampaign)
+            BecomePreCandidate();
         else
         {
-            if (S.Damaged.Count > 0 && !S.Retiring) SendLossQueries(); // there is no leader to repair the damage
+            if (S.Damaged.Count > 0 && !S.Retiring)
+                SendLossQueries(); // there is no leader to repair the damage
             ArmElection();
         }
     }
@@ -91,7 +104,8 @@ internal sealed partial class RaftCore
             S.HintedTries++;
             S.ElectionDeadline = RetryPreVoteSoon();
         }
-        else ArmElection();
+        else
+            ArmElection();
         _out.Log("pre-candidate for term", (long)S.Term + 1);
         S.Ballots.Add(new Ballot(S.Self, S.Directory, true)); // a pre-vote is not a promise, so it is not persisted
         SendToVoters(new PreVote(S.Term + 1, S.Log.Last, S.Log.LastTerm), Ticket.None);
@@ -102,7 +116,8 @@ internal sealed partial class RaftCore
 
     private void BecomeCandidateIfPreElected()
     {
-        if (S.Role == Role.PreCandidate && Majorities.Reached(S.Configuration, new BallotValues(S, true)) >= 1) BecomeCandidate(false);
+        if (S.Role == Role.PreCandidate && Majorities.Reached(S.Configuration, new BallotValues(S, true)) >= 1)
+            BecomeCandidate(false);
     }
 
     private void BecomeCandidate(bool transfer)
@@ -128,17 +143,22 @@ internal sealed partial class RaftCore
 
     private void BecomeLeaderIfElected()
     {
-        if (S.Role != Role.Candidate) return;
-        if (!S.PromisePending) Count(new Ballot(S.Self, S.Directory, true)); // the candidate's own vote counts once it is durable
-        if (Majorities.Reached(S.Configuration, new BallotValues(S, true)) >= 1) BecomeLeader();
+        if (S.Role != Role.Candidate)
+            return;
+        if (!S.PromisePending)
+            Count(new Ballot(S.Self, S.Directory, true)); // the candidate's own vote counts once it is durable
+        if (Majorities.Reached(S.Configuration, new BallotValues(S, true)) >= 1)
+            BecomeLeader();
     }
 
     private void SendToVoters(RaftMessage message, Ticket after)
     {
         foreach (var m in S.Configuration.Members)
-            if (m.Voter && m.Id != S.Self) _out.Send(m.Id, message, after);
+            if (m.Voter && m.Id != S.Self)
+                _out.Send(m.Id, message, after);
         foreach (var m in S.Configuration.Outgoing)
-            if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true }) _out.Send(m.Id, message, after);
+            if (m.Voter && m.Id != S.Self && S.Configuration.Find(m.Id) is not { Voter: true })
+                _out.Send(m.Id, message, after);
     }
 
     /// <summary>Records a response, counting each voter once (bug 4). A later refusal does not replace a grant.</summary>
@@ -146,8 +166,10 @@ internal sealed partial class RaftCore
     {
         for (int i = 0; i < S.Ballots.Count; i++)
         {
-            if (S.Ballots[i].Id != ballot.Id || S.Ballots[i].Directory != ballot.Directory) continue;
-            if (!S.Ballots[i].Granted) S.Ballots[i] = ballot;
+            if (S.Ballots[i].Id != ballot.Id || S.Ballots[i].Directory != ballot.Directory)
+                continue;
+            if (!S.Ballots[i].Granted)
+                S.Ballots[i] = ballot;
             return;
         }
         S.Ballots.Add(ballot);
@@ -156,12 +178,15 @@ internal sealed partial class RaftCore
     /// <summary>Abandons the campaign without waiting for the timeout if too many voters have refused (raft.md §4.11).</summary>
     private void BecomeFollowerIfDefeated()
     {
-        if (Majorities.Reached(S.Configuration, new BallotValues(S, false)) >= 1) return;
+        if (Majorities.Reached(S.Configuration, new BallotValues(S, false)) >= 1)
+            return;
         Rules.Reached(Rule.GaveHopelessCampaignUp);
         long deadline = S.ElectionDeadline;
         BecomeFollower(ReplicaId.None, "refused by too many");
-        if (S.LeaderSuspected && S.HintedTries < 3) S.ElectionDeadline = deadline;
-        else ArmElection(_options.ElectionTimeoutMicros / 3);
+        if (S.LeaderSuspected && S.HintedTries < 3)
+            S.ElectionDeadline = deadline;
+        else
+            ArmElection(_options.ElectionTimeoutMicros / 3);
     }
 
     // ---- Handling vote messages
@@ -172,8 +197,10 @@ internal sealed partial class RaftCore
     /// </summary>
     private bool IsSticky(ReplicaId asker)
     {
-        if (S.Role == Role.Leader) return true;
-        if (S.LeaderSuspected || asker == S.Leader) return false;
+        if (S.Role == Role.Leader)
+            return true;
+        if (S.LeaderSuspected || asker == S.Leader)
+            return false;
         return S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros;
     }
 
@@ -184,27 +211,35 @@ internal sealed partial class RaftCore
     private bool IsUpToDate(ulong lastTerm, long lastIndex)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.LogNotComparedInVotes)) return true;
+        if (Mutants.On(Mutant.LogNotComparedInVotes))
+            return true;
 #endif
-        if (IsBehind(lastTerm, lastIndex, S.Log.LastTerm, S.Log.Last)) return false;
+        if (IsBehind(lastTerm, lastIndex, S.Log.LastTerm, S.Log.Last))
+            return false;
 #if MUTANTS
-        if (Mutants.On(Mutant.MarkIgnoredInVotes)) return true;
+        if (Mutants.On(Mutant.MarkIgnoredInVotes))
+            return true;
 #endif
         Rules.Reached(Rule.MarkJudgedInVote, S.Damaged.Count > 0);
         foreach (var d in S.Damaged)
-            if (IsBehind(lastTerm, lastIndex, d.Term, d.Index)) return false;
+            if (IsBehind(lastTerm, lastIndex, d.Term, d.Index))
+                return false;
         return true;
     }
 
-    private static bool IsBehind(ulong term, long index, ulong otherTerm, long otherIndex) => term != otherTerm ? term < otherTerm : index < otherIndex;
+    private static bool IsBehind(ulong term, long index, ulong otherTerm, long otherIndex) =>
+        term != otherTerm ? term < otherTerm : index < otherIndex;
 
     private void OnPreVote(Sender from, PreVote m)
     {
         bool granted = m.NextTerm > S.Term && IsUpToDate(m.LastTerm, m.LastIndex) && !IsSticky(from.Id);
 #if MUTANTS
-        if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes) granted = false;
-        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted) S.LeaderContactAt = S.CountedNow;
-        if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted) ArmElection();
+        if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes)
+            granted = false;
+        if (Mutants.On(Mutant.PreVoteGrantIsContact) && granted)
+            S.LeaderContactAt = S.CountedNow;
+        if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted)
+            ArmElection();
 #endif
         Rules.Reached(Rule.PreVoteGranted, granted);
         Rules.Reached(Rule.PreVoteRefusedSticky, IsSticky(from.Id));
@@ -215,11 +250,15 @@ internal sealed partial class RaftCore
 
     private void OnPreVoteReply(Sender from, PreVoteReply m)
     {
-        if (!m.Granted && AdoptIfHigher(m.Term)) return;
-        if (S.Role != Role.PreCandidate || (m.Granted && m.Term != S.Term + 1)) return;
+        if (!m.Granted && AdoptIfHigher(m.Term))
+            return;
+        if (S.Role != Role.PreCandidate || (m.Granted && m.Term != S.Term + 1))
+            return;
         Count(new Ballot(from.Id, from.Directory, m.Granted));
-        if (m.Granted) BecomeCandidateIfPreElected();
-        else BecomeFollowerIfDefeated();
+        if (m.Granted)
+            BecomeCandidateIfPreElected();
+        else
+            BecomeFollowerIfDefeated();
     }
 
     private void OnRequestVote(Sender from, RequestVote m)
@@ -239,8 +278,10 @@ internal sealed partial class RaftCore
         bool free = S.VotedFor.IsNone || (S.VotedFor == from.Id && S.VotedForDirectory == from.Directory);
         bool granted = m.Term == S.Term && free && S.Role != Role.Leader && IsUpToDate(m.LastTerm, m.LastIndex);
 #if MUTANTS
-        if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes) granted = false;
-        if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted) ArmElection();
+        if (Mutants.On(Mutant.LearnerRefusesVotes) && !S.SelfVotes)
+            granted = false;
+        if (Mutants.On(Mutant.TimerResetByRefusedVote) && !granted)
+            ArmElection();
 #endif
         if (!granted)
         {
@@ -260,8 +301,10 @@ internal sealed partial class RaftCore
         }
 #endif
         Rules.Reached(S.VotedFor.IsNone ? Rule.VoteGranted : Rule.VoteGrantedAgain);
-        if (S.VotedFor.IsNone) PersistPromise(from.Id, from.Directory);
-        if (!from.Old) ArmElection();
+        if (S.VotedFor.IsNone)
+            PersistPromise(from.Id, from.Directory);
+        if (!from.Old)
+            ArmElection();
 
         // Wait for the latest write, because an earlier grant to the same candidate may not be durable yet (raft.md §4.7).
         var after = _out.LastTicket;
@@ -270,17 +313,20 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.LearnerVoted, !S.SelfVotes);
         _out.Log("vote granted", (long)S.Term, from.Id.Value);
 #if MUTANTS
-        if (Mutants.On(Mutant.VoteInHigherTermForgotten)) (S.Term, S.VotedFor) = (before, before < S.Term ? ReplicaId.None : S.VotedFor);
+        if (Mutants.On(Mutant.VoteInHigherTermForgotten))
+            (S.Term, S.VotedFor) = (before, before < S.Term ? ReplicaId.None : S.VotedFor);
 #endif
     }
 
     private void OnVoteReply(Sender from, VoteReply m)
     {
-        if (AdoptIfHigher(m.Term)) return;
+        if (AdoptIfHigher(m.Term))
+            return;
         bool current = m.Term == S.Term;
         Mutants.Swap(Mutant.StaleVoteCounted, ref current, true);
         Rules.Reached(Rule.StaleVoteDropped, m.Granted && !current);
-        if (S.Role != Role.Candidate || !current) return;
+        if (S.Role != Role.Candidate || !current)
+            return;
         Count(new Ballot(from.Id, from.Directory, m.Granted));
         if (m.Granted)
         {
@@ -312,7 +358,8 @@ internal sealed partial class RaftCore
         SyncPeers();
 #if MUTANTS
         RememberFormerPeers();
-        if (Mutants.On(Mutant.LeaderBeginsAtCommit) && S.Log.Last > S.Commit) TruncateFrom(S.Commit + 1);
+        if (Mutants.On(Mutant.LeaderBeginsAtCommit) && S.Log.Last > S.Commit)
+            TruncateFrom(S.Commit + 1);
 #endif
         _out.Log("leader in term", (long)S.Term);
         OpenTerm();
@@ -346,13 +393,16 @@ internal sealed partial class RaftCore
     private void OnLinkDown(ReplicaId peer)
     {
         StopReplicating(peer);
-        if (S.Role != Role.Follower || peer != S.Leader) return;
+        if (S.Role != Role.Follower || peer != S.Leader)
+            return;
 
         // A link reset does not prove that the leader failed. It only schedules a pre-vote, staggered by rank, and raises no term.
         int rank = Succession.RankOf(S.Self, S.Configuration, peer, _options.Rotation);
-        if (!S.LeaderSuspected) S.HintedTries = 0;
+        if (!S.LeaderSuspected)
+            S.HintedTries = 0;
         S.LeaderSuspected = true;
-        if (S.Electable) S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
+        if (S.Electable)
+            S.ElectionDeadline = Math.Min(S.ElectionDeadline, S.CountedNow + (1 + rank) * _options.HintStaggerMicros);
         Rules.Reached(Rule.LinkResetHinted);
         _out.Log("the link to the leader was reset", peer.Value, rank);
     }
@@ -361,9 +411,12 @@ internal sealed partial class RaftCore
 
     private void ProposeTransfer(in Proposal p)
     {
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "a transfer is under way");
-        else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (S.Transferring)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "a transfer is under way");
+        else if (p.Target == S.Self)
+            _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseTarget(p.Target) is not { } target)
             _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
@@ -377,7 +430,8 @@ internal sealed partial class RaftCore
     {
         Rules.Reached(Rule.Retired);
         S.Retiring = true;
-        if (S.Role == Role.Leader && !S.Transferring && ChooseTarget(ReplicaId.None) is { } target) BeginTransfer(target);
+        if (S.Role == Role.Leader && !S.Transferring && ChooseTarget(ReplicaId.None) is { } target)
+            BeginTransfer(target);
     }
 
     /// <summary>Returns the named voter or, if none is named, the most up-to-date voter, preferring those that replied recently.</summary>
@@ -387,9 +441,12 @@ internal sealed partial class RaftCore
         for (int i = 0; i < S.Peers.Length; i++)
         {
             var p = S.Peers[(i + _options.Rotation) % S.Peers.Length];
-            if (!S.Configuration.IsVoter(p.Id, p.Directory)) continue;
-            if (p.Id == named) return p;
-            if (named.IsNone && (best is null || Better(p, best))) best = p;
+            if (!S.Configuration.IsVoter(p.Id, p.Directory))
+                continue;
+            if (p.Id == named)
+                return p;
+            if (named.IsNone && (best is null || Better(p, best)))
+                best = p;
         }
         return best;
 
@@ -408,7 +465,8 @@ internal sealed partial class RaftCore
 
     private void TransferIfCaughtUp(PeerProgress p)
     {
-        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.Log.Last) return;
+        if (S.TransferTarget != p.Id || S.TransferSent || p.Match != S.Log.Last)
+            return;
         S.TransferSent = true;
         Rules.Reached(Rule.TransferSent);
         _out.Send(p.Id, new TimeoutNow(S.Term));
@@ -417,19 +475,23 @@ internal sealed partial class RaftCore
     private void AbortTransfer()
     {
         Rules.Reached(Rule.TransferGivenUp);
-        if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not take over in time");
+        if (S.TransferProposal != 0)
+            _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not take over in time");
         S.TransferProposal = 0;
         S.TransferTarget = ReplicaId.None;
         S.TransferSent = false;
         S.TransferDeadline = Instant.Never;
-        if (S.Retiring) OnRetire();
+        if (S.Retiring)
+            OnRetire();
     }
 
     private void OnTimeoutNow(Sender from, TimeoutNow m)
     {
-        if (AdoptIfHigher(m.Term)) return;
+        if (AdoptIfHigher(m.Term))
+            return;
         // A removed replica must not campaign (raft.md §9.4).
-        if (m.Term != S.Term || from.Old || S.Role == Role.Leader || !MayCampaign) return;
+        if (m.Term != S.Term || from.Old || S.Role == Role.Leader || !MayCampaign)
+            return;
         BecomeCandidate(true);
     }
 }

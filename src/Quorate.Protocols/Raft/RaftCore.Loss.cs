@@ -18,7 +18,8 @@ internal sealed partial class RaftCore
     {
         BecomeFollower(ReplicaId.None, "it asks about its mark");
         var entries = S.EntriesToQuery();
-        if (entries.Length == 0) return;
+        if (entries.Length == 0)
+            return;
         var query = new LossQuestion(S.LossTerm, S.Run, entries);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in ConfigurationsFrom(entries[0].Index))
@@ -33,7 +34,8 @@ internal sealed partial class RaftCore
         {
             foreach (var m in members)
             {
-                if (!m.Voter || asked.Contains(m.Id)) continue;
+                if (!m.Voter || asked.Contains(m.Id))
+                    continue;
                 asked.Add(m.Id);
                 _out.Send(m.Id, query);
             }
@@ -48,7 +50,8 @@ internal sealed partial class RaftCore
     {
         long from = S.ConfigurationAsOf(index).Index;
         foreach (var at in S.Configurations)
-            if (at.Index >= from) yield return at;
+            if (at.Index >= from)
+                yield return at;
     }
 
     // ---- Answering loss queries
@@ -64,7 +67,8 @@ internal sealed partial class RaftCore
         AdoptIfHigher(m.Term);
         Rules.Reached(Rule.LossQuestionAnswered);
         var words = new LossEvidence[m.Entries.Length];
-        for (int i = 0; i < words.Length; i++) words[i] = EvidenceFor(m.Entries[i]);
+        for (int i = 0; i < words.Length; i++)
+            words[i] = EvidenceFor(m.Entries[i]);
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.LossAnsweredUngated, ref after, Ticket.None);
         // Wait until the term is durable. Otherwise a crash could restore a term in which this voter can still acknowledge a denied entry.
@@ -77,15 +81,20 @@ internal sealed partial class RaftCore
     /// </summary>
     private LossEvidence EvidenceFor(in DamagedEntry entry)
     {
-        if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) return LossEvidence.Had;
+        if (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex)
+            return LossEvidence.Had;
         bool had = S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
 #if MUTANTS
-        if (Mutants.On(Mutant.LossAnswerForgetsPending)) had &= entry.Index <= S.DurableIndex;
+        if (Mutants.On(Mutant.LossAnswerForgetsPending))
+            had &= entry.Index <= S.DurableIndex;
 #endif
-        if (had) return LossEvidence.Had;
+        if (had)
+            return LossEvidence.Had;
         bool ofItsTerm = S.Log.BeginIndex > 0 && S.Log.BeginTerm >= entry.Term; // compacted entries may have had this term
-        foreach (var run in S.Log.Runs) ofItsTerm |= run.Term == entry.Term;
-        foreach (var d in S.Damaged) ofItsTerm |= d.Term == entry.Term;
+        foreach (var run in S.Log.Runs)
+            ofItsTerm |= run.Term == entry.Term;
+        foreach (var d in S.Damaged)
+            ofItsTerm |= d.Term == entry.Term;
         return ofItsTerm ? LossEvidence.NotThisEntry : LossEvidence.NothingOfItsTerm;
     }
 
@@ -94,10 +103,12 @@ internal sealed partial class RaftCore
     private void OnLossAnswer(Sender from, LossAnswer m)
     {
         AdoptIfHigher(m.Term);
-        if (m.Run != S.Run || m.Asked != S.LossTerm || S.Damaged.Count == 0) return;
+        if (m.Run != S.Run || m.Asked != S.LossTerm || S.Damaged.Count == 0)
+            return;
         S.LossAnswers.RemoveAll(a => a.Id == from.Id && a.Directory == from.Directory);
         S.LossAnswers.Add(new LossAnswerOf(from.Id, from.Directory, m));
-        if (!S.Leader.IsNone) return; // the leader will repair the damage
+        if (!S.Leader.IsNone)
+            return; // the leader will repair the damage
 
         long lowest = 0;
         for (int i = S.Damaged.Count - 1; i >= 0 && !S.IsLostBase(S.Damaged[i]) && NeverAcknowledged(S.Damaged[i]); i--)
@@ -106,7 +117,8 @@ internal sealed partial class RaftCore
             lowest = S.Damaged[i].Index;
             _out.Log("damaged entry leaves the mark, the voters never had it: index, term", lowest, (long)S.Damaged[i].Term, level: 2);
         }
-        if (lowest > 0) DiscardFrom(lowest);
+        if (lowest > 0)
+            DiscardFrom(lowest);
     }
 
     /// <summary>
@@ -120,9 +132,11 @@ internal sealed partial class RaftCore
         var nothing = new NeverHadValues(S, entry, LossEvidence.NothingOfItsTerm);
         foreach (var at in ConfigurationsFrom(entry.Index))
         {
-            if (Majorities.Reached(at.Configuration, never) >= 1 || Majorities.IntersectsEveryMajority(at.Configuration, nothing)) continue;
+            if (Majorities.Reached(at.Configuration, never) >= 1 || Majorities.IntersectsEveryMajority(at.Configuration, nothing))
+                continue;
 #if MUTANTS
-            if (Mutants.On(Mutant.LossByBareQuorum) && Majorities.IntersectsEveryMajority(at.Configuration, never)) continue;
+            if (Mutants.On(Mutant.LossByBareQuorum) && Majorities.IntersectsEveryMajority(at.Configuration, never))
+                continue;
 #endif
             return false;
         }
@@ -144,7 +158,8 @@ internal sealed partial class RaftCore
             Rules.Reached(Rule.MarkEndedWithoutALeader);
             _out.Log("nothing is damaged any more: the log ends at, term", S.Log.Last, (long)S.Log.LastTerm, level: 1);
         }
-        else SendLossQueries();
+        else
+            SendLossQueries();
     }
 
     // ---- Loss accepted by an operator
@@ -160,7 +175,8 @@ internal sealed partial class RaftCore
         }
         long lowest = m.Indexes.Min();
         foreach (var d in S.Damaged)
-            if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, term", d.Index, (long)d.Term, level: 2);
+            if (d.Index >= lowest)
+                _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, term", d.Index, (long)d.Term, level: 2);
         if (S.Log.Last > S.HighestDamagedIndex)
             _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
         Rules.Reached(Rule.LossAcceptedByOperator);

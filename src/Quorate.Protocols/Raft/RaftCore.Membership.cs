@@ -21,12 +21,18 @@ internal sealed partial class RaftCore
         // current term first prevents this (Ongaro 2015, raft.md §10.3).
         Rules.Reached(Rule.ChangeWaitsForOpenTerm, !ownTerm);
         Rules.Reached(Rule.ChangeWaitsForTheOther, ownTerm && S.Latest.Index > S.Commit);
-        if (!ownTerm) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's term is not open yet");
-        else if (S.Latest.Index > S.Commit) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
-        else if (S.Transferring) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
-        else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
-        else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
-        else if (NotCaughtUp(next) is { } lagging) _out.Answer(p.Id, AnswerKind.Busy, reason: $"{lagging} is not caught up yet");
+        if (!ownTerm)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's term is not open yet");
+        else if (S.Latest.Index > S.Commit)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
+        else if (S.Transferring)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
+        else if (p.Configuration is not { } next)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
+        else if (ValidateConfiguration(next) is { } reason)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
+        else if (NotCaughtUp(next) is { } lagging)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: $"{lagging} is not caught up yet");
         else
         {
             Rules.Reached(Rule.ChangeAppended);
@@ -40,7 +46,8 @@ internal sealed partial class RaftCore
 
     private string? ValidateConfiguration(ClusterConfiguration next)
     {
-        if (ConfigurationChange.Validate(next) is { } refusal) return refusal;
+        if (ConfigurationChange.Validate(next) is { } refusal)
+            return refusal;
         int changed = ConfigurationChange.CountVoters(S.Configuration, next);
         Rules.Reached(Rule.TwoVotersRefused, changed > 1);
         return changed > 1 ? "more than one voter would change" : null;
@@ -51,11 +58,17 @@ internal sealed partial class RaftCore
     {
         foreach (var m in next.Members)
         {
-            if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory)) continue;
-            bool caughtUp = S.Peer(m.Id) is { State: ProgressState.Replicate } p && p.Directory == m.Directory && HasRecentContact(p)
-                && p.Match >= S.Log.BeginIndex && S.Log.BytesOf(p.Match + 1, S.Log.Last) <= _options.CaughtUpBytes;
+            if (!m.Voter || m.Id == S.Self || S.Configuration.IsVoter(m.Id, m.Directory))
+                continue;
+            bool caughtUp =
+                S.Peer(m.Id) is { State: ProgressState.Replicate } p
+                && p.Directory == m.Directory
+                && HasRecentContact(p)
+                && p.Match >= S.Log.BeginIndex
+                && S.Log.BytesOf(p.Match + 1, S.Log.Last) <= _options.CaughtUpBytes;
             Rules.Reached(Rule.LearnerNotCaughtUp, !caughtUp);
-            if (!caughtUp) return m.Id;
+            if (!caughtUp)
+                return m.Id;
         }
         return null;
     }
@@ -73,9 +86,11 @@ internal sealed partial class RaftCore
     private void RollBackConfigurations(long first)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ConfigurationNotRolledBack)) return;
+        if (Mutants.On(Mutant.ConfigurationNotRolledBack))
+            return;
 #endif
-        if (!S.RollBackConfigurations(first)) return;
+        if (!S.RollBackConfigurations(first))
+            return;
         Rules.Reached(Rule.ConfigurationRolledBack);
         _out.Log("configuration rolled back to the one at", S.Latest.Index);
         OnConfigurationChanged();
@@ -84,19 +99,24 @@ internal sealed partial class RaftCore
     private void OnConfigurationChanged()
     {
         _out.Log("configuration at", S.Configurations.Count == 0 ? 0 : S.Latest.Index);
-        if (S.Role == Role.Leader) SyncPeers();
-        else if (!S.Electable || S.ElectionDeadline == Instant.Never) ArmElection();
+        if (S.Role == Role.Leader)
+            SyncPeers();
+        else if (!S.Electable || S.ElectionDeadline == Instant.Never)
+            ArmElection();
     }
 
     /// <summary>Rebuilds the peer list. A removed peer stays until its removal is committed (raft.md §10.1.8).</summary>
     private void SyncPeers()
     {
         var peers = new List<PeerProgress>();
-        foreach (var m in S.Configuration.Members) Keep(m);
-        foreach (var m in S.Configuration.Outgoing) Keep(m);
+        foreach (var m in S.Configuration.Members)
+            Keep(m);
+        foreach (var m in S.Configuration.Outgoing)
+            Keep(m);
         foreach (var p in S.Peers)
         {
-            if (S.Latest.Index <= S.Commit || peers.Exists(q => q.Id == p.Id)) continue;
+            if (S.Latest.Index <= S.Commit || peers.Exists(q => q.Id == p.Id))
+                continue;
             p.Leaving = true;
             peers.Add(p);
         }
@@ -107,11 +127,17 @@ internal sealed partial class RaftCore
 
         void Keep(ConfiguredMember m)
         {
-            if (m.Id == S.Self || peers.Exists(q => q.Id == m.Id)) return;
+            if (m.Id == S.Self || peers.Exists(q => q.Id == m.Id))
+                return;
             var p = S.Peer(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // Treat a new peer as recently active, or adding it could make the leader fail check-quorum (raft.md §13.2).
-            p ??= new PeerProgress(m.Id, m.Directory) { Next = S.Log.Last + 1, Contact = S.CountedNow, AckedRound = S.Reads.Confirmed };
+            p ??= new PeerProgress(m.Id, m.Directory)
+            {
+                Next = S.Log.Last + 1,
+                Contact = S.CountedNow,
+                AckedRound = S.Reads.Confirmed,
+            };
             p.Leaving = false;
             peers.Add(p);
         }
@@ -123,7 +149,8 @@ internal sealed partial class RaftCore
     /// </summary>
     private void CompleteChange()
     {
-        if (S.Latest.Index > S.Commit) return;
+        if (S.Latest.Index > S.Commit)
+            return;
         if (S.ChangeIndex > 0)
         {
             _out.Answer(S.ChangeProposal, AnswerKind.Done);
@@ -132,18 +159,24 @@ internal sealed partial class RaftCore
         bool leaving = false;
         foreach (var p in S.Peers)
         {
-            if (!p.Leaving) continue;
+            if (!p.Leaving)
+                continue;
             leaving = true;
             Rules.Reached(Rule.LeavingPeerTold);
             SendHeartbeat(p); // the final message tells the peer that its removal is committed
         }
-        if (leaving) SyncPeers();
-        if (S.SelfVotes) return;
+        if (leaving)
+            SyncPeers();
+        if (S.SelfVotes)
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.RemovedLeaderStays)) return;
+        if (Mutants.On(Mutant.RemovedLeaderStays))
+            return;
 #endif
-        foreach (var p in S.Peers) SendHeartbeat(p);
-        if (ChooseTarget(ReplicaId.None) is { } heir) _out.Send(heir.Id, new TimeoutNow(S.Term));
+        foreach (var p in S.Peers)
+            SendHeartbeat(p);
+        if (ChooseTarget(ReplicaId.None) is { } heir)
+            _out.Send(heir.Id, new TimeoutNow(S.Term));
         Rules.Reached(Rule.RemovedLeaderLeft);
         BecomeFollower(ReplicaId.None, "no voter any more");
     }

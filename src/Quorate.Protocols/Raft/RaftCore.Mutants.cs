@@ -15,9 +15,11 @@ internal sealed partial class RaftCore
     /// </summary>
     private void KeepGhosts(long first)
     {
-        if (!Mutants.On(Mutant.DurableByIndexNotTicket)) return;
+        if (!Mutants.On(Mutant.DurableByIndexNotTicket))
+            return;
         foreach (var w in S.Spans)
-            if (w.Last >= first && S.Log.TryTermOf(w.Last, out ulong term)) _ghosts.Add((w, term));
+            if (w.Last >= first && S.Log.TryTermOf(w.Last, out ulong term))
+                _ghosts.Add((w, term));
     }
 
     private void CompleteGhosts(Ticket upTo)
@@ -25,17 +27,21 @@ internal sealed partial class RaftCore
         for (int i = _ghosts.Count - 1; i >= 0; i--)
         {
             var (span, term) = _ghosts[i];
-            if (span.Ticket > upTo) continue;
+            if (span.Ticket > upTo)
+                continue;
             _ghosts.RemoveAt(i);
-            if (!S.Log.Matches(span.Last, term)) continue;
-            while (S.Spans.Count > 0 && S.Spans[0].Last <= span.Last) S.Spans.RemoveAt(0);
+            if (!S.Log.Matches(span.Last, term))
+                continue;
+            while (S.Spans.Count > 0 && S.Spans[0].Last <= span.Last)
+                S.Spans.RemoveAt(0);
         }
     }
 
     /// <summary>Restores the match indexes of an earlier term for MatchKeptAcrossTerms (raft.md, bug 34).</summary>
     private void RememberFormerPeers()
     {
-        if (!Mutants.On(Mutant.MatchKeptAcrossTerms)) return;
+        if (!Mutants.On(Mutant.MatchKeptAcrossTerms))
+            return;
         foreach (var former in _formerPeers)
             if (S.Peer(former.Id) is { } p && p.Directory == former.Directory)
             {

@@ -20,17 +20,21 @@ internal sealed partial class RaftCore
     /// <summary>Confirms the latest round that a majority acknowledged: no higher term had a leader when it started.</summary>
     private void ConfirmRounds()
     {
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         long round = Majorities.Reached(S.Configuration, new PeerValues(S, VoterValue.Round, S.Round));
-        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
+        if (!S.Reads.Confirm(round, S.Peers, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil))
+            return;
         Rules.Reached(Rule.RoundConfirmed);
-        if (S.Reads.AnswerConfirmed(_out)) StartReadRound();
+        if (S.Reads.AnswerConfirmed(_out))
+            StartReadRound();
     }
 
     /// <summary>Queues or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out)) return false;
+        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out))
+            return false;
         bool open = S.TermIsOpen;
         Mutants.Swap(Mutant.ReadIndexBeforeOwnTerm, ref open, true);
         Rules.Reached(Rule.ReadWaitsForOpenTerm, !open);
@@ -40,7 +44,8 @@ internal sealed partial class RaftCore
     /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
     private void StartReadRound()
     {
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         if (S.SoleVoter)
         {
             StartRound();
@@ -48,7 +53,8 @@ internal sealed partial class RaftCore
             return;
         }
         Rules.Reached(Rule.ReadsJoinTheNextRound, S.Reads.IsSaturated);
-        if (S.Reads.IsSaturated) return;
+        if (S.Reads.IsSaturated)
+            return;
         StartRound();
         Broadcast();
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros; // the round reached every peer, so it counts as a heartbeat
@@ -58,8 +64,10 @@ internal sealed partial class RaftCore
     {
         var read = PendingRead.Remote(from.Id, m.Run, m.Token);
         Rules.Reached(Rule.ForwardedReadRefused, S.Role != Role.Leader);
-        if (S.Role != Role.Leader) S.Reads.Refuse(read, _out);
-        else if (QueueRead(read)) StartReadRound();
+        if (S.Role != Role.Leader)
+            S.Reads.Refuse(read, _out);
+        else if (QueueRead(read))
+            StartReadRound();
     }
 
     private void ForwardRead(long proposal)
@@ -71,7 +79,8 @@ internal sealed partial class RaftCore
 
     private void OnReadIndexReply(ReadIndexReply m)
     {
-        if (m.Run != S.Run) return;
+        if (m.Run != S.Run)
+            return;
         Rules.Reached(Rule.ForwardedReadAnswered, m.Granted);
         S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }

@@ -10,10 +10,14 @@ internal sealed partial class RaftCore
 
     private void ProposeCommand(in Proposal p)
     {
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (MayPropose() < p.Payload.Length || S.Transferring) _out.Answer(p.Id, AnswerKind.Busy);
-        else AppendEntry(new Entry(EntryKind.Command, p.Payload));
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (p.Payload.Length > _options.MaxEntryBytes)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
+        else if (MayPropose() < p.Payload.Length || S.Transferring)
+            _out.Answer(p.Id, AnswerKind.Busy);
+        else
+            AppendEntry(new Entry(EntryKind.Command, p.Payload));
     }
 
     /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
@@ -31,7 +35,8 @@ internal sealed partial class RaftCore
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
         StartRound();
-        foreach (var p in S.Peers) SendHeartbeat(p);
+        foreach (var p in S.Peers)
+            SendHeartbeat(p);
     }
 
     /// <summary>Sends pending entries to every peer, and a heartbeat to each peer that has not been sent the latest round.</summary>
@@ -40,7 +45,8 @@ internal sealed partial class RaftCore
         foreach (var p in S.Peers)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendHeartbeat(p);
+            if (p.RoundSent < S.Round)
+                SendHeartbeat(p);
         }
     }
 
@@ -49,10 +55,12 @@ internal sealed partial class RaftCore
     /// <summary>Sends the entries or the snapshot that the peer's state allows (raft.md §6).</summary>
     private void SendEntries(PeerProgress p)
     {
-        if (p.IsBlocked) return;
+        if (p.IsBlocked)
+            return;
         if (RequiresSnapshot(p))
         {
-            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot) SendSnapshot(p); // a silent peer gets only heartbeats
+            if (HasRecentContact(p) && S.Snapshot.Index > p.RefusedSnapshot)
+                SendSnapshot(p); // a silent peer gets only heartbeats
             return;
         }
         if (p.State == ProgressState.Probe)
@@ -82,38 +90,46 @@ internal sealed partial class RaftCore
         S.Log.TryTermOf(first - 1, out ulong prevTerm);
         p.RoundSent = S.Round;
         p.CommitSent = S.Commit;
-        _out.Send(p.Id, new Append
-        {
-            Term = S.Term,
-            PrevIndex = first - 1,
-            PrevTerm = prevTerm,
-            Last = last,
-            Commit = S.Commit,
-            Round = S.Round,
-            ProvenMicros = p.Proven,
-            ProvenRun = p.Run,
-        });
+        _out.Send(
+            p.Id,
+            new Append
+            {
+                Term = S.Term,
+                PrevIndex = first - 1,
+                PrevTerm = prevTerm,
+                Last = last,
+                Commit = S.Commit,
+                Round = S.Round,
+                ProvenMicros = p.Proven,
+                ProvenRun = p.Run,
+            }
+        );
     }
 
     /// <summary>Handles an undelivered message or a link reset. The next heartbeat probes the peer.</summary>
     private void StopReplicating(ReplicaId peer)
     {
-        if (S.Role == Role.Leader && S.Peer(peer) is { } p) p.ProbeAfterLoss(S.Log);
+        if (S.Role == Role.Leader && S.Peer(peer) is { } p)
+            p.ProbeAfterLoss(S.Log);
     }
 
     /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
     private void OnDelayed(Delayed m)
     {
-        if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits) return;
+        if (S.Role != Role.Leader || S.Peer(m.To) is not { } p || p.Delayed == m.Waits)
+            return;
         Rules.Reached(Rule.EntriesReadFromDisk, m.Waits);
         p.Delayed = m.Waits;
-        if (p.Delayed) SendHeartbeat(p);
-        else SendEntries(p);
+        if (p.Delayed)
+            SendHeartbeat(p);
+        else
+            SendEntries(p);
     }
 
     private void OnLinkUp(LinkUp m)
     {
-        if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p) return;
+        if (S.Role != Role.Leader || S.Peer(m.Peer) is not { } p)
+            return;
         if (p.Directory != m.Directory)
         {
             p.ForgetProof(); // the replacement also counts runs from 1, and its clock may differ by days
@@ -130,8 +146,10 @@ internal sealed partial class RaftCore
     /// </summary>
     private bool TrackRun(PeerProgress p, ulong run)
     {
-        if (run < p.Run) return false;
-        if (run == p.Run) return true;
+        if (run < p.Run)
+            return false;
+        if (run == p.Run)
+            return true;
         if (p.Run != 0)
         {
             Rules.Reached(Rule.NewRunForgotten);
@@ -157,16 +175,26 @@ internal sealed partial class RaftCore
             // Report the term to the stale leader. With check-quorum, this also frees a node whose term ran ahead (raft.md §13.3). Do not
             // echo the round: the sender may have restarted and now lead this term, and the old number would confirm a round that it has
             // not started.
-            _out.Send(from.Id, new AppendReply
-            {
-                Term = S.Term, Ok = false, RejectedPrev = AppendReply.OnlyTheTerm, Round = 0, Run = S.Run, SentMicros = S.ClaimedMicros,
-            });
+            _out.Send(
+                from.Id,
+                new AppendReply
+                {
+                    Term = S.Term,
+                    Ok = false,
+                    RejectedPrev = AppendReply.OnlyTheTerm,
+                    Round = 0,
+                    Run = S.Run,
+                    SentMicros = S.ClaimedMicros,
+                }
+            );
             return;
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.RemovedAtAppend) && S.Configuration.Members.Length > 0 && S.Configuration.Find(S.Self) is null) return;
+        if (Mutants.On(Mutant.RemovedAtAppend) && S.Configuration.Members.Length > 0 && S.Configuration.Find(S.Self) is null)
+            return;
 #endif
-        if (!FollowLeader(from, m.Term)) return;
+        if (!FollowLeader(from, m.Term))
+            return;
         if (!from.Old && m.ProvenRun == S.Run && m.ProvenMicros > 0 && m.ProvenMicros <= S.LastNow) // a proof echoes a past local timestamp
         {
             S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
@@ -202,12 +230,14 @@ internal sealed partial class RaftCore
 #if MUTANTS
             if (!Mutants.On(Mutant.ClaimKeptAcrossLeaders))
 #endif
-            // Session activity was reported to the previous leader, not to this one (sessions.md §6.1).
-            S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
+                // Session activity was reported to the previous leader, not to this one (sessions.md §6.1).
+                S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
         }
-        if (S.Role != Role.Follower || S.Leader != from.Id) BecomeFollower(from.Id, "a leader speaks"); // keeps this term's vote (bug 3)
+        if (S.Role != Role.Follower || S.Leader != from.Id)
+            BecomeFollower(from.Id, "a leader speaks"); // keeps this term's vote (bug 3)
         Rules.Reached(Rule.OldWordOfALeader, from.Old);
-        if (from.Old) return true;
+        if (from.Old)
+            return true;
         Rules.Reached(Rule.HeardLeader);
         S.LeaderContactAt = S.CountedNow;
         S.LeaderSuspected = false;
@@ -233,7 +263,8 @@ internal sealed partial class RaftCore
         }
         Mutants.Swap(Mutant.TruncateUnconditionally, ref at, entries.Length > 0 && m.PrevIndex >= S.Commit ? 0 : at);
         Rules.Reached(Rule.SkippedWhatItHas, at > 0);
-        if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
+        if (at < entries.Length)
+            AppendFrom(m.First + at, entries[at..]);
         return verified;
     }
 
@@ -247,7 +278,8 @@ internal sealed partial class RaftCore
     {
         Rules.Reached(Rule.CutAtConflict, first <= S.Log.Last);
         Rules.Reached(Rule.AppendedSeveralTerms, entries[0].Term != entries[^1].Term);
-        if (first <= S.Log.Last) TruncateFrom(first);
+        if (first <= S.Log.Last)
+            TruncateFrom(first);
         int at = 0;
         while (at < entries.Length)
         {
@@ -258,7 +290,8 @@ internal sealed partial class RaftCore
                 var entry = entries[at++].Entry;
                 _batch.Add(entry);
                 S.Log.Append(term, entry.Payload.Length);
-                if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
+                if (entry.Kind == EntryKind.Configuration)
+                    AdoptConfiguration(S.Log.Last, entry.Payload);
             }
             PersistBatch(runFirst, term); // a record holds one term and replaces everything from its first index on
         }
@@ -280,11 +313,13 @@ internal sealed partial class RaftCore
     /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
     private void ClearRepaired(long verified)
     {
-        if (S.Damaged.Count == 0 || !S.Log.TryTermOf(verified, out ulong term)) return;
+        if (S.Damaged.Count == 0 || !S.Log.TryTermOf(verified, out ulong term))
+            return;
         for (int i = S.Damaged.Count - 1; i >= 0; i--)
         {
             var d = S.Damaged[i];
-            if (d.Index > verified && IsBehind(term, verified, d.Term, d.Index)) continue;
+            if (d.Index > verified && IsBehind(term, verified, d.Term, d.Index))
+                continue;
             Rules.Reached(Rule.BroughtPastItsMark);
             _out.Log("damaged entry brought back: index, term", d.Index, (long)d.Term, level: 1);
             S.Damaged.RemoveAt(i);
@@ -299,11 +334,21 @@ internal sealed partial class RaftCore
         S.Log.TryTermOf(hint, out ulong hintTerm);
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         long match = S.PromisePending || S.BaseLost ? 0 : Math.Min(S.Commit, Math.Min(S.DurableIndex, S.IntactUpTo));
-        _out.Send(leader, new AppendReply
-        {
-            Term = S.Term, Ok = false, Match = match, RejectedPrev = m.PrevIndex, HintIndex = hint, HintTerm = hintTerm, Round = m.Round,
-            Run = S.Run, SentMicros = S.ClaimedMicros,
-        });
+        _out.Send(
+            leader,
+            new AppendReply
+            {
+                Term = S.Term,
+                Ok = false,
+                Match = match,
+                RejectedPrev = m.PrevIndex,
+                HintIndex = hint,
+                HintTerm = hintTerm,
+                Round = m.Round,
+                Run = S.Run,
+                SentMicros = S.ClaimedMicros,
+            }
+        );
     }
 
     /// <summary>
@@ -321,42 +366,61 @@ internal sealed partial class RaftCore
         S.EchoedRound = Math.Max(S.EchoedRound, m.Round);
         if (gate.IsNone)
         {
-            if (!newRound && m.Count == 0 && match == S.AckedMatch) return; // a commit notification needs no reply
+            if (!newRound && m.Count == 0 && match == S.AckedMatch)
+                return; // a commit notification needs no reply
             S.AckedMatch = match;
             _out.Send(from.Id, OkReply(match, m.Round));
             return;
         }
         Rules.Reached(Rule.RoundEchoedBeforeTheDisk, newRound);
-        if (newRound) _out.Send(from.Id, OkReply(S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), m.Round));
-        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
+        if (newRound)
+            _out.Send(from.Id, OkReply(S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), m.Round));
+        if (m.Count == 0 && match <= S.AckedMatch && gate <= S.AckedGate)
+            return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         _out.Send(from.Id, OkReply(match, m.Round), gate);
     }
 
-    private AppendReply OkReply(long match, long round) => new() { Term = S.Term, Ok = true, Match = match, Round = round, Run = S.Run, SentMicros = S.ClaimedMicros };
+    private AppendReply OkReply(long match, long round) =>
+        new()
+        {
+            Term = S.Term,
+            Ok = true,
+            Match = match,
+            Round = round,
+            Run = S.Run,
+            SentMicros = S.ClaimedMicros,
+        };
 
     // ---- Leader: replies
 
     private void OnAppendReply(Sender from, AppendReply m)
     {
-        if (AdoptIfHigher(m.Term)) return;
+        if (AdoptIfHigher(m.Term))
+            return;
         bool current = m.Term == S.Term;
         Mutants.Swap(Mutant.StaleAckTaken, ref current, true);
-        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
-        if (!from.Old) p.AckedRound = Math.Max(p.AckedRound, m.Round);
-        if (m.Ok) TakeMatch(p, m.Match);
-        else if (m.RejectedPrev != AppendReply.OnlyTheTerm) TakeRejection(p, m);
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p)
+            return;
+        if (!from.Old)
+            p.AckedRound = Math.Max(p.AckedRound, m.Round);
+        if (m.Ok)
+            TakeMatch(p, m.Match);
+        else if (m.RejectedPrev != AppendReply.OnlyTheTerm)
+            TakeRejection(p, m);
         ConfirmRounds();
         AdvanceCommitIndex();
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         SendEntries(p);
     }
 
     /// <summary>Records contact with the sender. Returns null unless it is the latest run of a configured member and directory.</summary>
     private PeerProgress? AcceptSender(Sender from, ulong run, long sentMicros)
     {
-        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
+        if (S.Peer(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run))
+            return null;
         p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
@@ -366,16 +430,19 @@ internal sealed partial class RaftCore
         Invariant.That(match <= S.Log.Last, "MatchTruth", $"{p.Id} claims {match}, the leader's log ends at {S.Log.Last}");
         Rules.Reached(Rule.AcknowledgedOutOfOrder, match < p.Match && match > 0);
         p.Advance(match, S.Log);
-        if (match > 0) p.NeedsSnapshot = false;
+        if (match > 0)
+            p.NeedsSnapshot = false;
         TransferIfCaughtUp(p);
     }
 
     private void TakeRejection(PeerProgress p, AppendReply m)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.MatchFromRejection)) TakeMatch(p, Math.Min(m.HintIndex, S.Log.Last));
+        if (Mutants.On(Mutant.MatchFromRejection))
+            TakeMatch(p, Math.Min(m.HintIndex, S.Log.Last));
 #endif
-        if (m.Match > p.Match) TakeMatch(p, m.Match); // this is committed at the peer; it also ends a transfer whose reply was lost
+        if (m.Match > p.Match)
+            TakeMatch(p, m.Match); // this is committed at the peer; it also ends a transfer whose reply was lost
         bool stale = p.IsStaleRejection(m.RejectedPrev, S.Log);
 #if MUTANTS
         if (Mutants.On(Mutant.StaleRejectionUsed))
@@ -386,9 +453,11 @@ internal sealed partial class RaftCore
         }
 #endif
         Rules.Reached(Rule.StaleRejectionDropped, stale);
-        if (stale) return;
+        if (stale)
+            return;
         Rules.Reached(Rule.LostBaseHeardOf, m.RejectedPrev == 0);
-        if (m.RejectedPrev == 0) p.NeedsSnapshot = true; // every log matches at 0, so the peer lost its base
+        if (m.RejectedPrev == 0)
+            p.NeedsSnapshot = true; // every log matches at 0, so the peer lost its base
         bool byTerms = p.BackUp(m.RejectedPrev, m.HintIndex, m.HintTerm, S.Log);
         Rules.Reached(Rule.BackedUpByTerms, byTerms);
     }
@@ -404,26 +473,32 @@ internal sealed partial class RaftCore
         long own = S.DurableIndex;
         Mutants.Swap(Mutant.CountSelfAtAppend, ref own, S.Log.Last);
         long index = Majorities.Reached(S.Configuration, new PeerValues(S, VoterValue.Match, own));
-        if (index <= S.Commit || !S.Log.TryTermOf(index, out ulong term)) return;
+        if (index <= S.Commit || !S.Log.TryTermOf(index, out ulong term))
+            return;
         bool ownTerm = term == S.Term;
         Mutants.Swap(Mutant.CommitOlderTermByCounting, ref ownTerm, true);
         Rules.Reached(Rule.OlderTermNotCounted, !ownTerm);
-        if (!ownTerm) return;
+        if (!ownTerm)
+            return;
         Rules.Reached(Rule.CommittedByCounting);
         bool opens = S.Commit < S.TermStart && index >= S.TermStart;
         DeliverTo(index);
         CompleteChange();
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         Rules.Reached(Rule.TermOpened, opens);
-        if (opens && S.Reads.Open(S.Commit)) StartReadRound();
+        if (opens && S.Reads.Open(S.Commit))
+            StartReadRound();
         foreach (var p in S.Peers)
             // Notify idle peers at once, because follower reads wait for the commit index.
-            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit) SendHeartbeat(p);
+            if (p.State == ProgressState.Replicate && p.Next > S.Log.Last && p.CommitSent < S.Commit)
+                SendHeartbeat(p);
     }
 
     private void DeliverTo(long index)
     {
-        if (index <= S.Commit) return;
+        if (index <= S.Commit)
+            return;
         _out.Deliver(S.Commit + 1, index);
         S.Commit = index;
     }

@@ -12,8 +12,13 @@ internal sealed partial class RaftCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        if (S.IsSuperseded(snapshot) || S.BaseLost) return;
-        Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
+        if (S.IsSuperseded(snapshot) || S.BaseLost)
+            return;
+        Invariant.That(
+            snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term),
+            "SnapshotSound",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
+        );
         Rules.Reached(Rule.LogCompacted);
         Rules.Reached(Rule.LogHeldForAStream, Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
         S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
@@ -35,15 +40,19 @@ internal sealed partial class RaftCore
 
     private void OnInstallReply(Sender from, InstallReply m)
     {
-        if (AdoptIfHigher(m.Term)) return;
+        if (AdoptIfHigher(m.Term))
+            return;
         bool current = m.Term == S.Term;
         Mutants.Swap(Mutant.StaleAckTaken, ref current, true);
-        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p)
+            return;
         Rules.Reached(Rule.SnapshotRefusedAsTooOld, m.TooOld);
-        if (m.TooOld && p.State == ProgressState.Snapshot) p.RefusedSnapshot = p.SnapshotIndex;
+        if (m.TooOld && p.State == ProgressState.Snapshot)
+            p.RefusedSnapshot = p.SnapshotIndex;
         TakeMatch(p, m.Match);
         AdvanceCommitIndex();
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         if (p.State == ProgressState.Snapshot && m.Match < p.SnapshotIndex)
         {
             Rules.Reached(Rule.SnapshotCameToNothing);
@@ -63,10 +72,12 @@ internal sealed partial class RaftCore
     private bool WantsSnapshot()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.LostBaseUnfed)) return false;
+        if (Mutants.On(Mutant.LostBaseUnfed))
+            return false;
 #endif
         foreach (var p in S.Peers)
-            if (RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p)) return true;
+            if (RequiresSnapshot(p) && p.RefusedSnapshot >= S.Snapshot.Index && HasRecentContact(p))
+                return true;
         return false;
     }
 
@@ -79,10 +90,12 @@ internal sealed partial class RaftCore
             _out.Send(from.Id, new InstallReply(S.Term, 0, S.Run, S.ClaimedMicros));
             return;
         }
-        if (!FollowLeader(from, m.Term)) return;
+        if (!FollowLeader(from, m.Term))
+            return;
         Rules.Reached(Rule.SnapshotNotNeeded, !S.BaseLost && m.Body.Snapshot.Index <= S.Commit);
         var snapshot = m.Body.Snapshot;
-        if (S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Commit) Install(m);
+        if (S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Commit)
+            Install(m);
         AnswerInstall(from.Id, Math.Max(snapshot.Index, S.Commit), tooOld: S.BaseLost);
     }
 
@@ -92,7 +105,8 @@ internal sealed partial class RaftCore
         Rules.Reached(Rule.SnapshotNotStored);
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
         // Every leader has the committed entries.
-        if (S.Role == Role.Follower && S.Leader == m.From) AnswerInstall(m.From, S.Commit, tooOld: false);
+        if (S.Role == Role.Follower && S.Leader == m.From)
+            AnswerInstall(m.From, S.Commit, tooOld: false);
     }
 
     /// <summary>
@@ -101,7 +115,8 @@ internal sealed partial class RaftCore
     /// </summary>
     private void AnswerInstall(ReplicaId leader, long match, bool tooOld)
     {
-        if (S.BaseLost) match = 0;
+        if (S.BaseLost)
+            match = 0;
         var gate = S.GateFor(match);
         Mutants.Swap(Mutant.InstallAckUngated, ref gate, Ticket.None);
         _out.Send(leader, new InstallReply(S.Term, match, S.Run, S.ClaimedMicros, tooOld), gate);

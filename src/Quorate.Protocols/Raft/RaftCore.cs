@@ -41,8 +41,10 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
 
         // The replica may have heard from a leader just before the restart, so it waits a full timeout (raft.md §2.5).
         S.LeaderContactAt = S.CountedNow;
-        if (S.SoleVoter) S.ElectionDeadline = S.CountedNow;
-        else ArmElection();
+        if (S.SoleVoter)
+            S.ElectionDeadline = S.CountedNow;
+        else
+            ArmElection();
         _out.Log("recovered: term, last, commit", (long)S.Term, S.Log.Last, S.Commit);
     }
 
@@ -51,21 +53,51 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         Enter(now, outbox);
         switch (message)
         {
-            case Append m: OnAppend(from, m); break;
-            case AppendReply m: OnAppendReply(from, m); break;
-            case HostMessage host: OnHost(host); break;
-            case PreVote m: OnPreVote(from, m); break;
-            case PreVoteReply m: OnPreVoteReply(from, m); break;
-            case RequestVote m: OnRequestVote(from, m); break;
-            case VoteReply m: OnVoteReply(from, m); break;
-            case InstallSnapshot m: OnInstallSnapshot(from, m); break;
-            case InstallReply m: OnInstallReply(from, m); break;
-            case TimeoutNow m: OnTimeoutNow(from, m); break;
-            case ReadIndex m: OnReadIndex(from, m); break;
-            case ReadIndexReply m: OnReadIndexReply(m); break;
-            case LossQuestion m: OnLossQuestion(from, m); break;
-            case LossAnswer m: OnLossAnswer(from, m); break;
-            default: _out.Log("message dropped: not one of Raft's"); break;
+            case Append m:
+                OnAppend(from, m);
+                break;
+            case AppendReply m:
+                OnAppendReply(from, m);
+                break;
+            case HostMessage host:
+                OnHost(host);
+                break;
+            case PreVote m:
+                OnPreVote(from, m);
+                break;
+            case PreVoteReply m:
+                OnPreVoteReply(from, m);
+                break;
+            case RequestVote m:
+                OnRequestVote(from, m);
+                break;
+            case VoteReply m:
+                OnVoteReply(from, m);
+                break;
+            case InstallSnapshot m:
+                OnInstallSnapshot(from, m);
+                break;
+            case InstallReply m:
+                OnInstallReply(from, m);
+                break;
+            case TimeoutNow m:
+                OnTimeoutNow(from, m);
+                break;
+            case ReadIndex m:
+                OnReadIndex(from, m);
+                break;
+            case ReadIndexReply m:
+                OnReadIndexReply(m);
+                break;
+            case LossQuestion m:
+                OnLossQuestion(from, m);
+                break;
+            case LossAnswer m:
+                OnLossAnswer(from, m);
+                break;
+            default:
+                _out.Log("message dropped: not one of Raft's");
+                break;
         }
     }
 
@@ -78,32 +110,50 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         {
             switch (p.Kind)
             {
-                case ProposalKind.Command: ProposeCommand(p); break;
-                case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read when S.Role == Role.Leader: reads |= QueueRead(PendingRead.Local(p.Id)); break;
-                case ProposalKind.Read: ForwardRead(p.Id); break;
-                case ProposalKind.Transfer: ProposeTransfer(p); break;
-                default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
+                case ProposalKind.Command:
+                    ProposeCommand(p);
+                    break;
+                case ProposalKind.Configuration:
+                    ProposeConfiguration(p);
+                    break;
+                case ProposalKind.Read when S.Role == Role.Leader:
+                    reads |= QueueRead(PendingRead.Local(p.Id));
+                    break;
+                case ProposalKind.Read:
+                    ForwardRead(p.Id);
+                    break;
+                case ProposalKind.Transfer:
+                    ProposeTransfer(p);
+                    break;
+                default:
+                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
+                    break;
             }
         }
         bool appended = S.Log.Last >= first;
-        if (appended) PersistBatch(first, S.Term);
-        if (reads) StartReadRound();
-        if (appended) Broadcast();
+        if (appended)
+            PersistBatch(first, S.Term);
+        if (reads)
+            StartReadRound();
+        if (appended)
+            Broadcast();
     }
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
         Enter(now, outbox);
-        if (upTo <= S.Durable) return;
+        if (upTo <= S.Durable)
+            return;
         S.Durable = upTo;
 #if MUTANTS
         CompleteGhosts(upTo);
 #endif
         S.Spans.RemoveDurable(upTo);
         S.AnswerAcceptedLoss(_out);
-        if (S.Role == Role.Candidate) BecomeLeaderIfElected();
-        if (S.Role == Role.Leader) AdvanceCommitIndex();
+        if (S.Role == Role.Candidate)
+            BecomeLeaderIfElected();
+        if (S.Role == Role.Leader)
+            AdvanceCommitIndex();
     }
 
     public void Wake(Instant now, Outbox outbox)
@@ -111,11 +161,15 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         Enter(now, outbox);
         if (S.Role == Role.Leader)
         {
-            if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
-            if (S.CountedNow >= S.TransferDeadline) AbortTransfer();
-            if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
+            if (S.CountedNow >= S.QuorumDeadline)
+                CheckQuorum();
+            if (S.CountedNow >= S.TransferDeadline)
+                AbortTransfer();
+            if (S.CountedNow >= S.HeartbeatDeadline)
+                Heartbeat();
         }
-        if (S.CountedNow >= S.ElectionDeadline) OnElectionTimeout();
+        if (S.CountedNow >= S.ElectionDeadline)
+            OnElectionTimeout();
     }
 
     // ---- Properties
@@ -134,9 +188,19 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         bool leads = S.Role == Role.Leader;
         var role = S.Role == Role.Follower && !S.SelfVotes ? Role.Learner : S.Role;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(role, S.Term, S.Leader, MayPropose(), serve, S.Commit,
-            Math.Max(S.ProvenCommit, leads ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index,
-            S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
+        return new ReplicaStatus(
+            role,
+            S.Term,
+            S.Leader,
+            MayPropose(),
+            serve,
+            S.Commit,
+            Math.Max(S.ProvenCommit, leads ? S.Commit : 0),
+            S.Configurations.Count == 0 ? 0 : S.Latest.Index,
+            S.Damaged.Count,
+            S.HighestDamagedIndex,
+            leads && WantsSnapshot()
+        );
     }
 
     private int MayPropose() =>
@@ -154,31 +218,58 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
     {
         switch (message)
         {
-            case LinkUp m: OnLinkUp(m); break;
-            case LinkDown m: OnLinkDown(m.Peer); break;
-            case Undelivered m: StopReplicating(m.To); break;
-            case Delayed m: OnDelayed(m); break;
-            case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
-            case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
-            case ReceiveFailed m: OnReceiveFailed(m); break;
-            case LogSpace m: S.LogSpaceLow = m.Low; break;
-            case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
-            case AcceptLoss m: OnAcceptLoss(m); break;
-            case Retire: OnRetire(); break;
-            default: _out.Log("host message dropped"); break;
+            case LinkUp m:
+                OnLinkUp(m);
+                break;
+            case LinkDown m:
+                OnLinkDown(m.Peer);
+                break;
+            case Undelivered m:
+                StopReplicating(m.To);
+                break;
+            case Delayed m:
+                OnDelayed(m);
+                break;
+            case Applied m:
+                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
+                break;
+            case SnapshotStored m:
+                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                break;
+            case SnapshotFailed:
+                _out.Log("snapshot failed: the log stays");
+                break;
+            case ReceiveFailed m:
+                OnReceiveFailed(m);
+                break;
+            case LogSpace m:
+                S.LogSpaceLow = m.Low;
+                break;
+            case Answered m:
+                S.AnsweredUpTo = m.UpToMicros;
+                break;
+            case AcceptLoss m:
+                OnAcceptLoss(m);
+                break;
+            case Retire:
+                OnRetire();
+                break;
+            default:
+                _out.Log("host message dropped");
+                break;
         }
     }
 
     /// <summary>Becomes a follower without a leader if the term is higher than the current one (P §5.1).</summary>
     private bool AdoptIfHigher(ulong term)
     {
-        if (term <= S.Term) return false;
+        if (term <= S.Term)
+            return false;
         Rules.Reached(Rule.LeaderDeposed, S.Role == Role.Leader);
 #if MUTANTS
         if (!(Mutants.On(Mutant.DeposedLeaderAppends) && S.Role == Role.Leader))
 #endif
-        BecomeFollower(ReplicaId.None, "a higher term");
+            BecomeFollower(ReplicaId.None, "a higher term");
         S.Term = term;
         PersistPromise(ReplicaId.None, 0);
         return true;
@@ -220,8 +311,10 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         S.VotedFor = new ReplicaId((byte)recovered.Promise.Vote);
         S.VotedForDirectory = recovered.Promise.VoteDirectory;
 #if MUTANTS
-        if (Mutants.On(Mutant.VoteForgottenAtRestart)) S.VotedFor = ReplicaId.None;
-        if (Mutants.On(Mutant.TermForgottenAtRestart)) (S.Term, S.VotedFor) = (0, ReplicaId.None);
+        if (Mutants.On(Mutant.VoteForgottenAtRestart))
+            S.VotedFor = ReplicaId.None;
+        if (Mutants.On(Mutant.TermForgottenAtRestart))
+            (S.Term, S.VotedFor) = (0, ReplicaId.None);
 #endif
         ulong min = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
         if (min > S.Term)
@@ -249,12 +342,14 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         print.Add(S.Commit);
         print.Add(S.PromisePending ? S.PromiseTicket.Value - durable.Value : 0);
         S.Spans.AddTo(ref print, durable);
-        foreach (var d in S.Damaged) print.Add(d.Index);
+        foreach (var d in S.Damaged)
+            print.Add(d.Index);
         print.Add(S.BaseLost);
         foreach (var a in S.LossAnswers)
         {
             print.Add((ulong)a.Id.Value);
-            foreach (var word in a.Answer.Words) print.Add((ulong)word);
+            foreach (var word in a.Answer.Words)
+                print.Add((ulong)word);
         }
         foreach (var b in S.Ballots)
         {
@@ -265,7 +360,8 @@ internal sealed partial class RaftCore(RaftOptions options) : IProtocolCore
         print.Add(S.Reads.Forwarded.Count);
         ReplicaState.AddDeadlineOrder(ref print, [S.ElectionDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
         print.Add(S.CountedNow - S.LeaderContactAt < _options.ElectionTimeoutMicros);
-        if (S.Role == Role.Leader) AddLeader(ref print);
+        if (S.Role == Role.Leader)
+            AddLeader(ref print);
     }
 
     private void AddLeader(ref Fingerprint print)

@@ -26,15 +26,19 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
 
     private Dictionary<ulong, ReplicaId> _leaders = [];
     private AppendedEntries _appended = new();
-    private long[] _delivered = new long[8];                             // by replica
+    private long[] _delivered = new long[8]; // by replica
     private List<Decided> _decided = [];
 
     /// <summary>Copies the history, so that the explorer can continue each branch independently.</summary>
-    public RaftGlobalInvariants Copy() => new(witness)
-    {
-        _leaders = new(_leaders), _appended = _appended.Copy(), _delivered = [.. _delivered], _decided = [.. _decided],
-        HighestTermLed = HighestTermLed,
-    };
+    public RaftGlobalInvariants Copy() =>
+        new(witness)
+        {
+            _leaders = new(_leaders),
+            _appended = _appended.Copy(),
+            _delivered = [.. _delivered],
+            _decided = [.. _decided],
+            HighestTermLed = HighestTermLed,
+        };
 
     /// <summary>
     /// Adds the history that can still affect an invariant: each term's leader and the committed entries. Member ids are mapped through
@@ -73,7 +77,12 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         for (long i = log.First; i <= _decided.Count; i++)
         {
             var d = _decided[(int)i - 1];
-            if (d.CommitTerm < term) Invariant.That(log.Matches(i, d.Term), "LeaderCompleteness", $"{id} leads term {term} without entry ({i}, {d.Term}), committed in term {d.CommitTerm}"); // P §5.4.3
+            if (d.CommitTerm < term)
+                Invariant.That(
+                    log.Matches(i, d.Term),
+                    "LeaderCompleteness",
+                    $"{id} leads term {term} without entry ({i}, {d.Term}), committed in term {d.CommitTerm}"
+                ); // P §5.4.3
         }
         return true;
     }
@@ -81,7 +90,8 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// <summary>Records a leader, and also checks that it was elected by durable votes.</summary>
     public bool Led(RaftState leader)
     {
-        if (!Led(leader.Self, leader.Term, leader.Log)) return false;
+        if (!Led(leader.Self, leader.Term, leader.Log))
+            return false;
         Elected(leader);
         return true;
     }
@@ -89,16 +99,23 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// <summary>Checks that a quorum of the leader's configuration durably voted for it or is now in a higher term (P §5.2).</summary>
     private void Elected(RaftState leader)
     {
-        int voters = 0, votes = 0;
+        int voters = 0,
+            votes = 0;
         foreach (var m in leader.Configuration.Members)
         {
-            if (!m.Voter) continue;
+            if (!m.Voter)
+                continue;
             voters++;
             var promise = witness.DurablePromise(m.Id);
             bool lost = witness.DurableLog(m.Id, m.Directory) is null;
-            if (lost || promise.Term > leader.Term || (promise.Term == leader.Term && promise.Vote == leader.Self.Value)) votes++;
+            if (lost || promise.Term > leader.Term || (promise.Term == leader.Term && promise.Vote == leader.Self.Value))
+                votes++;
         }
-        Invariant.That(votes >= Quorums.Majorities.Of(voters), "ElectionSafety", $"{leader.Self} leads term {leader.Term} by {votes} votes of {voters}");
+        Invariant.That(
+            votes >= Quorums.Majorities.Of(voters),
+            "ElectionSafety",
+            $"{leader.Self} leads term {leader.Term} by {votes} votes of {voters}"
+        );
     }
 
     /// <summary>Records an entry written to a replica's journal after an entry of term <paramref name="prevTerm"/>.</summary>
@@ -113,22 +130,34 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     {
         for (long i = Math.Max(s.Latest.Index, s.Log.BeginIndex) + 1; i <= s.Log.Last; i++)
             if (s.Log.TryTermOf(i, out ulong term))
-                Invariant.That(_appended.At(i, term).Kind != EntryKind.Configuration, "ConfigIsLog",
-                    $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}");
+                Invariant.That(
+                    _appended.At(i, term).Kind != EntryKind.Configuration,
+                    "ConfigIsLog",
+                    $"{s.Self} is ruled by the configuration at {s.Latest.Index}, its log holds one at {i}"
+                );
     }
 
     /// <summary>Records that a replica started from a snapshot at this index.</summary>
     public void Started(ReplicaId id, long index)
     {
-        if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
+        if (id.Value >= _delivered.Length)
+            Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = index;
     }
 
     /// <summary>Records that a replica installed a snapshot, and checks that the snapshot is committed.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
-        Invariant.That(snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry");
-        Invariant.That(snapshot.Index > _delivered[id.Value], "StateMachineSafety", $"{id} goes back from {_delivered[id.Value]} to {snapshot.Index}");
+        Invariant.That(
+            snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term,
+            "SnapshotSound",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry"
+        );
+        Invariant.That(
+            snapshot.Index > _delivered[id.Value],
+            "StateMachineSafety",
+            $"{id} goes back from {_delivered[id.Value]} to {snapshot.Index}"
+        );
         _delivered[id.Value] = snapshot.Index;
     }
 
@@ -137,9 +166,14 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     {
         Invariant.That(index == _delivered[id.Value] + 1, "StateMachineSafety", $"{id} delivers {index} behind {_delivered[id.Value]}");
         _delivered[id.Value] = index;
-        if (index == _decided.Count + 1) _decided.Add(new Decided(term, currentTerm, kind, checksum));
+        if (index == _decided.Count + 1)
+            _decided.Add(new Decided(term, currentTerm, kind, checksum));
         var d = _decided[(int)index - 1];
-        Invariant.That(d.Term == term && d.Kind == kind && d.Checksum == checksum, "StateMachineSafety", $"{id} delivers ({index}, {term}), decided was term {d.Term}"); // P Figure 3
+        Invariant.That(
+            d.Term == term && d.Kind == kind && d.Checksum == checksum,
+            "StateMachineSafety",
+            $"{id} delivers ({index}, {term}), decided was term {d.Term}"
+        ); // P Figure 3
     }
 
     /// <summary>Checks that a majority durably holds the entry at the leader's commit index.</summary>
@@ -148,20 +182,28 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         long index = leader.Commit;
         leader.Log.TryTermOf(index, out ulong term);
         Check(leader.Configuration.Members);
-        if (leader.Configuration.Outgoing.Length > 0) Check(leader.Configuration.Outgoing);
+        if (leader.Configuration.Outgoing.Length > 0)
+            Check(leader.Configuration.Outgoing);
 
         void Check(ConfiguredMember[] members)
         {
-            int voters = 0, holders = 0;
+            int voters = 0,
+                holders = 0;
             foreach (var m in members)
             {
-                if (!m.Voter) continue;
+                if (!m.Voter)
+                    continue;
                 voters++;
                 var log = witness.DurableLog(m.Id, m.Directory);
                 // A lost directory held what it acknowledged, and never votes again.
-                if (log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(m.Id, index)) holders++;
+                if (log is null || log.BeginIndex >= index || log.Matches(index, term) || witness.IsDamaged(m.Id, index))
+                    holders++;
             }
-            Invariant.That(holders >= Quorums.Majorities.Of(voters), "QuorumDurable", $"{leader.Self} commits ({index}, {term}) held by {holders} of {voters}");
+            Invariant.That(
+                holders >= Quorums.Majorities.Of(voters),
+                "QuorumDurable",
+                $"{leader.Self} commits ({index}, {term}) held by {holders} of {voters}"
+            );
         }
     }
 
@@ -171,19 +213,38 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// </summary>
     public void Holds(RaftState s, long configurationIndex)
     {
-        if (s.Role == Role.Leader) Invariant.That(HasLed(s.Term, s.Self), "ElectionSafety", $"{s.Self} leads term {s.Term} unseen");
-        Invariant.That(configurationIndex <= s.Commit, "ConfigIsLog", $"{s.Self} applied a configuration at {configurationIndex}, commit {s.Commit}");
+        if (s.Role == Role.Leader)
+            Invariant.That(HasLed(s.Term, s.Self), "ElectionSafety", $"{s.Self} leads term {s.Term} unseen");
+        Invariant.That(
+            configurationIndex <= s.Commit,
+            "ConfigIsLog",
+            $"{s.Self} applied a configuration at {configurationIndex}, commit {s.Commit}"
+        );
         ulong before = s.Log.BeginTerm;
         foreach (var run in s.Log.Runs)
         {
             long last = Math.Min(s.Commit, _decided.Count);
-            if (run.First <= last) Invariant.That(_decided[(int)run.First - 1].Term == run.Term, "StateMachineSafety", $"{s.Self} holds ({run.First}, {run.Term}) as committed, decided was term {_decided[(int)run.First - 1].Term}");
+            if (run.First <= last)
+                Invariant.That(
+                    _decided[(int)run.First - 1].Term == run.Term,
+                    "StateMachineSafety",
+                    $"{s.Self} holds ({run.First}, {run.Term}) as committed, decided was term {_decided[(int)run.First - 1].Term}"
+                );
             var entry = _appended.At(run.First, run.Term);
-            Invariant.That(entry.Term == run.Term && entry.PrevTerm == before, "LogMatching", $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}");
+            Invariant.That(
+                entry.Term == run.Term && entry.PrevTerm == before,
+                "LogMatching",
+                $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}"
+            );
             before = run.Term;
         }
         long end = Math.Min(Math.Min(s.Commit, s.Log.Last), _decided.Count);
-        if (end > s.Log.BeginIndex) Invariant.That(s.Log.Matches(end, _decided[(int)end - 1].Term), "StateMachineSafety", $"{s.Self} holds another entry than the decided one at {end}");
+        if (end > s.Log.BeginIndex)
+            Invariant.That(
+                s.Log.Matches(end, _decided[(int)end - 1].Term),
+                "StateMachineSafety",
+                $"{s.Self} holds another entry than the decided one at {end}"
+            );
     }
 
     /// <summary>Checks Log Matching: if two logs share an index and term, they are identical up to that index (P §5.3).</summary>
@@ -192,11 +253,15 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         long from = Math.Max(a.Log.BeginIndex, b.Log.BeginIndex);
         bool same = false;
         // Terms change rarely, so walk backward and compare only where a term ends in either log.
-        for (long at = Math.Min(a.Log.Last, b.Log.Last); at > from;)
+        for (long at = Math.Min(a.Log.Last, b.Log.Last); at > from; )
         {
             a.Log.TryTermOf(at, out ulong mine);
             b.Log.TryTermOf(at, out ulong others);
-            Invariant.That(!same || mine == others, "LogMatching", $"{a.Self} and {b.Self} agree above {at} and differ there: {mine} and {others}");
+            Invariant.That(
+                !same || mine == others,
+                "LogMatching",
+                $"{a.Self} and {b.Self} agree above {at} and differ there: {mine} and {others}"
+            );
             same |= mine == others;
             at = Math.Max(Math.Max(a.Log.FirstOfTermAt(at), b.Log.FirstOfTermAt(at)), from + 1) - 1;
         }
@@ -209,16 +274,32 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
         {
             case VoteReply { Granted: true } m:
                 var promise = witness.DurablePromise(from);
-                Invariant.That(promise.Term > m.Term || (promise.Term == m.Term && promise.Vote == to.Value), "VoteBeforeMessage", $"{from} grants {to} term {m.Term}; durable is {promise}"); // P Figure 2
+                Invariant.That(
+                    promise.Term > m.Term || (promise.Term == m.Term && promise.Vote == to.Value),
+                    "VoteBeforeMessage",
+                    $"{from} grants {to} term {m.Term}; durable is {promise}"
+                ); // P Figure 2
                 break;
             case RequestVote m:
-                Invariant.That(witness.DurableLog(from, directory) is { } claimed && claimed.Matches(m.LastIndex, m.LastTerm), "ClaimedLogDurable", $"{from} claims ({m.LastIndex}, {m.LastTerm})"); // raft.md §4.5
+                Invariant.That(
+                    witness.DurableLog(from, directory) is { } claimed && claimed.Matches(m.LastIndex, m.LastTerm),
+                    "ClaimedLogDurable",
+                    $"{from} claims ({m.LastIndex}, {m.LastTerm})"
+                ); // raft.md §4.5
                 break;
             case LossAnswer m:
-                Invariant.That(witness.DurablePromise(from).Term >= m.Asked, "LossAnswerDurable", $"{from} answers {to} of term {m.Asked}; durable is {witness.DurablePromise(from)}"); // storage.md §2.4
+                Invariant.That(
+                    witness.DurablePromise(from).Term >= m.Asked,
+                    "LossAnswerDurable",
+                    $"{from} answers {to} of term {m.Asked}; durable is {witness.DurablePromise(from)}"
+                ); // storage.md §2.4
                 break;
-            case AppendReply { Match: > 0 } m: Acknowledged(from, directory, m.Term, m.Match); break;
-            case InstallReply { Match: > 0 } m: Acknowledged(from, directory, m.Term, m.Match); break;
+            case AppendReply { Match: > 0 } m:
+                Acknowledged(from, directory, m.Term, m.Match);
+                break;
+            case InstallReply { Match: > 0 } m:
+                Acknowledged(from, directory, m.Term, m.Match);
+                break;
         }
     }
 
@@ -226,7 +307,8 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     {
         var log = witness.DurableLog(from, directory);
         Invariant.That(log is not null && log.Last >= match, "AckDurable", $"{from} acknowledges {match}, durable is {log?.Last}"); // bug 2
-        if (witness.LogOfLeader(term) is not { } leaders || match < log!.BeginIndex || match < leaders.BeginIndex) return;
+        if (witness.LogOfLeader(term) is not { } leaders || match < log!.BeginIndex || match < leaders.BeginIndex)
+            return;
         log.TryTermOf(match, out ulong own);
         Invariant.That(leaders.Matches(match, own), "AckDurable", $"{from} acknowledges ({match}, {own}), which is not its leader's"); // bug 6
     }
@@ -234,8 +316,13 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// <summary>Checks that a damaged entry cleared without an operator was either restored or never committed (storage.md §2.4).</summary>
     public void OnDamageCleared(ReplicaId id, LogMap log, DamagedEntry entry)
     {
-        if (entry.Index > _decided.Count || _decided[(int)entry.Index - 1].Term != entry.Term) return;
-        Invariant.That(log.BeginIndex >= entry.Index || log.Matches(entry.Index, entry.Term), "MarkTruth", $"{id} forgot that it lost {entry}, which is decided");
+        if (entry.Index > _decided.Count || _decided[(int)entry.Index - 1].Term != entry.Term)
+            return;
+        Invariant.That(
+            log.BeginIndex >= entry.Index || log.Matches(entry.Index, entry.Term),
+            "MarkTruth",
+            $"{id} forgot that it lost {entry}, which is decided"
+        );
     }
 
     /// <summary>
@@ -243,5 +330,9 @@ internal sealed class RaftGlobalInvariants(IRaftWitness witness)
     /// (sessions.md §6.2). Both times are simulation times.
     /// </summary>
     public static void OnServePermitted(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherLedAt) =>
-        Invariant.That(higherTerm <= term || higherLedAt >= sentAt, "ServeProven", $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} was led from {higherLedAt}");
+        Invariant.That(
+            higherTerm <= term || higherLedAt >= sentAt,
+            "ServeProven",
+            $"{id} serves by a proof of term {term} for {sentAt}, while term {higherTerm} was led from {higherLedAt}"
+        );
 }

@@ -86,7 +86,8 @@ internal sealed class RaftState() : ConsensusState(new RaftReads())
     /// Gets whether the replica may be elected: it is a voter, or the entry that removes it is not committed yet. In that case its log may
     /// be the only one that can win (T §4.2.2), but it does not count its own vote.
     /// </summary>
-    public bool Electable => SelfVotes || (Configurations.Count > 1 && Latest.Index > Commit && Configurations[^2].Configuration.IsVoter(Self, Directory));
+    public bool Electable =>
+        SelfVotes || (Configurations.Count > 1 && Latest.Index > Commit && Configurations[^2].Configuration.IsVoter(Self, Directory));
 
     public bool TermIsOpen => Role == Role.Leader && Commit >= TermStart;
     public bool Transferring => !TransferTarget.IsNone;
@@ -113,16 +114,28 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : ProbingWindo
 }
 
 /// <summary>Selects the value that the leader counts for each voter.</summary>
-internal enum VoterValue : byte { Match, Round, Contact }
+internal enum VoterValue : byte
+{
+    Match,
+    Round,
+    Contact,
+}
 
 /// <summary>Supplies the selected value for each voter. The leader's own value is passed in.</summary>
 internal readonly struct PeerValues(RaftState state, VoterValue what, long own) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? own : -1;
-        if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
-        return what switch { VoterValue.Match => p.Match, VoterValue.Round => p.AckedRound, _ => p.Contact };
+        if (voter.Id == state.Self)
+            return voter.Directory == state.Directory ? own : -1;
+        if (state.Peer(voter.Id) is not { } p || p.Directory != voter.Directory)
+            return -1;
+        return what switch
+        {
+            VoterValue.Match => p.Match,
+            VoterValue.Round => p.AckedRound,
+            _ => p.Contact,
+        };
     }
 }
 
@@ -136,10 +149,12 @@ internal readonly struct BallotValues(RaftState state, bool granted) : IVoterVal
 #if MUTANTS
         if (Mutants.On(Mutant.WipedMemberVotes))
             foreach (var b in state.Ballots)
-                if (b.Id == voter.Id) return b.Granted ? 1 : 0;
+                if (b.Id == voter.Id)
+                    return b.Granted ? 1 : 0;
 #endif
         foreach (var b in state.Ballots)
-            if (b.Id == voter.Id && b.Directory == voter.Directory) return b.Granted ? 1 : 0;
+            if (b.Id == voter.Id && b.Directory == voter.Directory)
+                return b.Granted ? 1 : 0;
         return granted ? 0 : 1;
     }
 }
@@ -150,12 +165,15 @@ internal readonly struct NeverHadValues(RaftState state, DamagedEntry entry, Los
     public long ValueOf(ConfiguredMember voter)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.LossCountsItself) && voter.Id == state.Self) return 1;
+        if (Mutants.On(Mutant.LossCountsItself) && voter.Id == state.Self)
+            return 1;
 #endif
-        if (voter.Id == state.Self) return 0;
+        if (voter.Id == state.Self)
+            return 0;
         foreach (var a in state.LossAnswers)
         {
-            if (a.Id != voter.Id || a.Directory != voter.Directory) continue;
+            if (a.Id != voter.Id || a.Directory != voter.Directory)
+                continue;
             int at = Array.IndexOf(a.Answer.Entries, entry);
             return at >= 0 && a.Answer.Words[at] >= min ? 1 : 0;
         }

@@ -8,7 +8,8 @@ namespace Quorate.Protocols.Totem;
 internal sealed class AgreedCore : IProtocolCore
 {
     /// <summary>Applied deliveries are discarded once this many bytes or entries have accumulated.</summary>
-    private const int ForgetBytes = 1024 * 1024, ForgetEntries = 16_384;
+    private const int ForgetBytes = 1024 * 1024,
+        ForgetEntries = 16_384;
 
     private readonly TotemOptions _options;
     private readonly RingShadow _shadow = new();
@@ -63,13 +64,27 @@ internal sealed class AgreedCore : IProtocolCore
         Ring.Enter(now, outbox);
         switch (message)
         {
-            case LinkUp m: Ring.OnLinkUp(m); break;
-            case LinkDown m: Ring.OnLinkDown(m.Peer); break;
-            case Undelivered m: Ring.OnUndelivered(m.To); break;
-            case Applied m: Forget(m.Index, outbox); break;
-            case Retire: Ring.Withdraw("shutdown"); break;
-            case TotemMessage m: Ring.Receive(from, m); break;
-            default: outbox.Log("message dropped: not supported by a ring without a log"); break;
+            case LinkUp m:
+                Ring.OnLinkUp(m);
+                break;
+            case LinkDown m:
+                Ring.OnLinkDown(m.Peer);
+                break;
+            case Undelivered m:
+                Ring.OnUndelivered(m.To);
+                break;
+            case Applied m:
+                Forget(m.Index, outbox);
+                break;
+            case Retire:
+                Ring.Withdraw("shutdown");
+                break;
+            case TotemMessage m:
+                Ring.Receive(from, m);
+                break;
+            default:
+                outbox.Log("message dropped: not supported by a ring without a log");
+                break;
         }
         DrainEvents(outbox);
     }
@@ -81,9 +96,12 @@ internal sealed class AgreedCore : IProtocolCore
         {
             if (p.Kind != ProposalKind.Command)
                 outbox.Answer(p.Id, AnswerKind.Refused, reason: "a ring without a log accepts only messages");
-            else if (p.Payload.Length > _options.MaxEntryBytes) outbox.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-            else if (p.Payload.Length > MayPropose()) outbox.Answer(p.Id, AnswerKind.Busy);
-            else Ring.Submit(RingContent.Entries, _options.Safe, new Entry(EntryKind.Command, p.Payload));
+            else if (p.Payload.Length > _options.MaxEntryBytes)
+                outbox.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
+            else if (p.Payload.Length > MayPropose())
+                outbox.Answer(p.Id, AnswerKind.Busy);
+            else
+                Ring.Submit(RingContent.Entries, _options.Safe, new Entry(EntryKind.Command, p.Payload));
         }
         DrainEvents(outbox);
     }
@@ -101,7 +119,18 @@ internal sealed class AgreedCore : IProtocolCore
         DrainEvents(outbox);
     }
 
-    public ReplicaStatus StatusAt(Instant now) => new(Role.Peer, Ring.State.Settled.Id.Number, ReplicaId.None, MayPropose(), Instant.Never, _log.Last, _log.Last, 0, OrdersRequests: true);
+    public ReplicaStatus StatusAt(Instant now) =>
+        new(
+            Role.Peer,
+            Ring.State.Settled.Id.Number,
+            ReplicaId.None,
+            MayPropose(),
+            Instant.Never,
+            _log.Last,
+            _log.Last,
+            0,
+            OrdersRequests: true
+        );
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
@@ -109,7 +138,13 @@ internal sealed class AgreedCore : IProtocolCore
         _log.AddTo(ref print);
     }
 
-    private int MayPropose() => (int)Math.Clamp(Math.Max(_options.MaxUncommittedBytes - Ring.State.QueueBytes, Ring.State.Waiting == 0 ? _options.MaxEntryBytes : 0), 0, int.MaxValue);
+    private int MayPropose() =>
+        (int)
+            Math.Clamp(
+                Math.Max(_options.MaxUncommittedBytes - Ring.State.QueueBytes, Ring.State.Waiting == 0 ? _options.MaxEntryBytes : 0),
+                0,
+                int.MaxValue
+            );
 
     /// <summary>Handles the ring's events until it produces no more.</summary>
     private void DrainEvents(Outbox outbox)
@@ -118,12 +153,13 @@ internal sealed class AgreedCore : IProtocolCore
         int next = 0;
         do
         {
-            while (Ring.TryTakeEvent(ref next, out var e)) OnEvent(e, outbox);
+            while (Ring.TryTakeEvent(ref next, out var e))
+                OnEvent(e, outbox);
             Ring.Flush();
-        }
-        while (Ring.HasEvents);
+        } while (Ring.HasEvents);
         PersistBatch(outbox);
-        if (_log.Last >= first) outbox.Deliver(first, _log.Last);
+        if (_log.Last >= first)
+            outbox.Deliver(first, _log.Last);
     }
 
     private void OnEvent(in RingEvent e, Outbox outbox)
@@ -131,25 +167,38 @@ internal sealed class AgreedCore : IProtocolCore
         switch (e.Kind)
         {
             case RingEventKind.Message:
-                foreach (var entry in e.Message!.Entries) Append(e.Ring.Number, entry, outbox);
+                foreach (var entry in e.Message!.Entries)
+                    Append(e.Ring.Number, entry, outbox);
                 break;
-            case RingEventKind.Transitional: Append(e.Ring.Number, Change(e.Members!, _present.Members), outbox); break;
-            case RingEventKind.Installed: Append(e.Ring.Number, Change(e.Members!, []), outbox); break;
-            case RingEventKind.Knock when e.Better: Ring.Admit(e.Peer); break;
-            case RingEventKind.Knock when e.Asks: Ring.Answer(e.Peer, feeds: false); break;
+            case RingEventKind.Transitional:
+                Append(e.Ring.Number, Change(e.Members!, _present.Members), outbox);
+                break;
+            case RingEventKind.Installed:
+                Append(e.Ring.Number, Change(e.Members!, []), outbox);
+                break;
+            case RingEventKind.Knock when e.Better:
+                Ring.Admit(e.Peer);
+                break;
+            case RingEventKind.Knock when e.Asks:
+                Ring.Answer(e.Peer, feeds: false);
+                break;
         }
     }
 
     /// <summary>Creates a configuration entry. A restarted member has a new directory, so it counts as a new member.</summary>
     private Entry Change(RingMemberInfo[] members, ConfiguredMember[] before)
     {
-        _present = new ClusterConfiguration(members.Select(s => new ConfiguredMember(s.Id, s.Directory, true, _members.Find(s.Id)?.Address ?? "")), before);
+        _present = new ClusterConfiguration(
+            members.Select(s => new ConfiguredMember(s.Id, s.Directory, true, _members.Find(s.Id)?.Address ?? "")),
+            before
+        );
         return new Entry(EntryKind.Configuration, Payload.Of(_present.Encode()));
     }
 
     private void Append(ulong term, in Entry entry, Outbox outbox)
     {
-        if (term != _batchTerm) PersistBatch(outbox);
+        if (term != _batchTerm)
+            PersistBatch(outbox);
         _batchTerm = term;
         _batch.Add(entry);
         _log.Append(term, entry.Payload.Length);
@@ -157,7 +206,8 @@ internal sealed class AgreedCore : IProtocolCore
 
     private void PersistBatch(Outbox outbox)
     {
-        if (_batch.Count == 0) return;
+        if (_batch.Count == 0)
+            return;
         outbox.PersistAppend(_log.Last - _batch.Count + 1, _batchTerm, System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_batch));
         _batch.Clear();
     }
@@ -165,7 +215,8 @@ internal sealed class AgreedCore : IProtocolCore
     private void Forget(long applied, Outbox outbox)
     {
         applied = Math.Min(applied, _log.Last);
-        if (applied - _forgotten < ForgetEntries && _log.BytesOf(_log.First, applied) < ForgetBytes) return;
+        if (applied - _forgotten < ForgetEntries && _log.BytesOf(_log.First, applied) < ForgetBytes)
+            return;
         _log.BeginAt(applied);
         _forgotten = applied;
         outbox.PersistLogBegin(_log.BeginIndex, _log.BeginTerm, default);

@@ -14,7 +14,15 @@ namespace Quorate.Protocols.Totem;
 /// <param name="Base">The position after which the log starts. It is known to be decided.</param>
 /// <param name="Configurations">For a damaged log, every configuration that may have decided one of its entries. Empty if they are
 /// unknown.</param>
-internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, bool IsIntact, ConfigurationAt Newest, LogClaim Base, ClusterConfiguration[] Configurations)
+internal sealed record LogReport(
+    ReplicaId Id,
+    ulong Directory,
+    LogClaim Claim,
+    bool IsIntact,
+    ConfigurationAt Newest,
+    LogClaim Base,
+    ClusterConfiguration[] Configurations
+)
 {
     public byte[] Encode()
     {
@@ -29,7 +37,8 @@ internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, 
         w.UInt64(Base.Term);
         w.Int64(Base.Last);
         w.Int32(Configurations.Length);
-        foreach (var c in Configurations) w.Sized(c.Encode());
+        foreach (var c in Configurations)
+            w.Sized(c.Encode());
         return w.Written.ToArray();
     }
 
@@ -47,10 +56,13 @@ internal sealed record LogReport(ReplicaId Id, ulong Directory, LogClaim Claim, 
         var ruled = new ClusterConfiguration[r.Count(sizeof(int))];
         for (int i = 0; i < ruled.Length; i++)
         {
-            if (ClusterConfiguration.Decode(r.Sized()) is not { } c) return null;
+            if (ClusterConfiguration.Decode(r.Sized()) is not { } c)
+                return null;
             ruled[i] = c;
         }
-        return r.Failed || !r.AtEnd || newest is null || claim.Last < 0 || index < 0 ? null : new LogReport(id, directory, claim, whole, new ConfigurationAt(index, newest), begin, ruled);
+        return r.Failed || !r.AtEnd || newest is null || claim.Last < 0 || index < 0
+            ? null
+            : new LogReport(id, directory, claim, whole, new ConfigurationAt(index, newest), begin, ruled);
     }
 }
 
@@ -72,18 +84,25 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         {
             bool better = best is null || w.Claim > best.Claim || (w.Claim == best.Claim && w.Id < best.Id);
 #if MUTANTS
-            if (Mutants.On(Mutant.LongestLogIsBest)) better = best is null || w.Claim.Last > best.Claim.Last;
-            if (Mutants.On(Mutant.MarkedLogIsBest) && better) best = w;
+            if (Mutants.On(Mutant.LongestLogIsBest))
+                better = best is null || w.Claim.Last > best.Claim.Last;
+            if (Mutants.On(Mutant.MarkedLogIsBest) && better)
+                best = w;
 #endif
-            if (w.IsIntact && better) best = w;
+            if (w.IsIntact && better)
+                best = w;
         }
-        if (best is null) return null;
+        if (best is null)
+            return null;
         var configuration = best.Newest.Configuration;
         var counted = new CountedReports(reports, best);
 #if MUTANTS
-        if (Mutants.On(Mutant.MinorityPlans) && reports.Count > 0) return new EpochPlan(best.Id, best.Claim, configuration);
+        if (Mutants.On(Mutant.MinorityPlans) && reports.Count > 0)
+            return new EpochPlan(best.Id, best.Claim, configuration);
 #endif
-        bool enough = QuorumSystem.Reached(configuration, QuorumPhase.Election, counted) >= 1 && QuorumSystem.Reached(configuration, QuorumPhase.Write, counted) >= 1;
+        bool enough =
+            QuorumSystem.Reached(configuration, QuorumPhase.Election, counted) >= 1
+            && QuorumSystem.Reached(configuration, QuorumPhase.Write, counted) >= 1;
         return enough ? new EpochPlan(best.Id, best.Claim, configuration) : null;
     }
 
@@ -95,15 +114,18 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
     private static bool Counts(LogReport report, IReadOnlyList<LogReport> reports, LogReport best)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.MarkedMemberCounts)) return true;
+        if (Mutants.On(Mutant.MarkedMemberCounts))
+            return true;
 #endif
-        if (report.Claim <= best.Claim) return true;
+        if (report.Claim <= best.Claim)
+            return true;
         bool denied = report.Configurations.Length > 0 && report.Base <= best.Claim;
         var whole = new IntactReports(reports);
         foreach (var c in report.Configurations)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != report.Configurations[^1]) continue;
+            if (Mutants.On(Mutant.DeniedByTheNewestVoters) && c != report.Configurations[^1])
+                continue;
 #endif
             denied &= c.Rule.Kind == QuorumKind.Majority && Majorities.IntersectsEveryMajority(c, whole);
         }
@@ -118,7 +140,8 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         public long ValueOf(ConfiguredMember voter)
         {
             foreach (var w in reports)
-                if (w.Id == voter.Id && w.Directory == voter.Directory) return Counts(w, reports, best) ? 1 : 0;
+                if (w.Id == voter.Id && w.Directory == voter.Directory)
+                    return Counts(w, reports, best) ? 1 : 0;
             return 0;
         }
     }
@@ -129,7 +152,8 @@ internal sealed record EpochPlan(ReplicaId Best, LogClaim Claim, ClusterConfigur
         public long ValueOf(ConfiguredMember voter)
         {
             foreach (var w in reports)
-                if (w.Id == voter.Id && w.Directory == voter.Directory) return w.IsIntact ? 1 : 0;
+                if (w.Id == voter.Id && w.Directory == voter.Directory)
+                    return w.IsIntact ? 1 : 0;
             return 0;
         }
     }

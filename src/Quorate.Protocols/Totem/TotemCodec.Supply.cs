@@ -19,7 +19,15 @@ internal sealed partial class TotemCodec
 
     private static Fetch? ReadFetch(ref ByteReader r)
     {
-        var m = new Fetch { Run = r.UInt64(), Number = r.Int64(), Ring = ReadRing(ref r), Prev = r.Int64(), PrevTerm = r.UInt64(), SnapshotFrom = r.Int64() };
+        var m = new Fetch
+        {
+            Run = r.UInt64(),
+            Number = r.Int64(),
+            Ring = ReadRing(ref r),
+            Prev = r.Int64(),
+            PrevTerm = r.UInt64(),
+            SnapshotFrom = r.Int64(),
+        };
         return m.Prev < 0 || m.SnapshotFrom < 0 ? null : m;
     }
 
@@ -36,10 +44,13 @@ internal sealed partial class TotemCodec
         ulong term = m.PrevTerm;
         for (long i = m.Prev + 1; i <= m.Last; i++)
         {
-            if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term < term) return EntryRead.Gone; // a later epoch truncated the range
+            if (entries.Read(i, out var e) is var read and not EntryRead.Here)
+                return read;
+            if (e.Term < term)
+                return EntryRead.Gone; // a later epoch truncated the range
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
-            if (e.Term != term) w.UInt64(term = e.Term);
+            if (e.Term != term)
+                w.UInt64(term = e.Term);
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }
@@ -56,7 +67,8 @@ internal sealed partial class TotemCodec
         ulong prevTerm = r.UInt64();
         long decided = r.Int64();
         int count = r.Count(MinEntryBytes);
-        if (r.Failed || prev < 0 || decided < 0 || (!matches && count > 0)) return null;
+        if (r.Failed || prev < 0 || decided < 0 || (!matches && count > 0))
+            return null;
         var entries = EntryBuffer(count);
         ulong term = prevTerm;
         for (int i = 0; i < count; i++)
@@ -65,23 +77,38 @@ internal sealed partial class TotemCodec
             if ((kind & NewTerm) != 0)
             {
                 ulong next = r.UInt64();
-                if (next <= term) return null;
+                if (next <= term)
+                    return null;
                 term = next;
             }
             uint checksum = r.UInt32();
             var payload = r.Sized();
             var what = (EntryKind)(kind & ~NewTerm);
-            if (r.Failed || term == 0 || !IsSound(what, payload, checksum)) return null;
+            if (r.Failed || term == 0 || !IsSound(what, payload, checksum))
+                return null;
             entries[i] = new TermedEntry(term, new Entry(what, chunks.Copy(payload, checksum)));
         }
-        return new Supply { Run = run, Number = number, Matches = matches, Prev = prev, PrevTerm = prevTerm, Last = prev + count, Decided = decided, SnapshotComes = (flags & 2) != 0, Entries = entries.AsMemory(0, count) };
+        return new Supply
+        {
+            Run = run,
+            Number = number,
+            Matches = matches,
+            Prev = prev,
+            PrevTerm = prevTerm,
+            Last = prev + count,
+            Decided = decided,
+            SnapshotComes = (flags & 2) != 0,
+            Entries = entries.AsMemory(0, count),
+        };
     }
 
     /// <summary>Returns the entry buffer, with leftovers of the previous message cleared so that their chunks can be freed.</summary>
     private TermedEntry[] EntryBuffer(int count)
     {
-        if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count) Array.Clear(_entries, count, _used - count);
+        if (_entries.Length < count)
+            _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
+        else if (_used > count)
+            Array.Clear(_entries, count, _used - count);
         _used = count;
         return _entries;
     }
@@ -95,7 +122,8 @@ internal sealed partial class TotemCodec
     /// <summary>Combines the snapshot identity from the sender with the token and length from the receiving host.</summary>
     private static SupplySnapshot? ReadSnapshot(ref ByteReader r, BodyHandle body)
     {
-        if (MessageFields.ReadSnapshot(ref r) is not { } offered) return null;
+        if (MessageFields.ReadSnapshot(ref r) is not { } offered)
+            return null;
         return new SupplySnapshot(offered.Configuration, body with { Snapshot = offered.Snapshot });
     }
 }

@@ -11,13 +11,26 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     /// <summary>The maximum number of members on a ring.</summary>
     public const int MaxMembers = 128;
 
-    private const int MinEntryBytes = 9, MinMemberInfoBytes = 2;
+    private const int MinEntryBytes = 9,
+        MinMemberInfoBytes = 2;
     private const byte NewTerm = 0x80;
     private TermedEntry[] _entries = [];
     private int _used;
 
     /// <summary>The message kinds of the wire format.</summary>
-    private enum Kind : byte { Regular = 1, Token, Join, Probe, CommitToken, Wanted, Held, Fetch, Supply, SupplySnapshot }
+    private enum Kind : byte
+    {
+        Regular = 1,
+        Token,
+        Join,
+        Probe,
+        CommitToken,
+        Wanted,
+        Held,
+        Fetch,
+        Supply,
+        SupplySnapshot,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
@@ -28,10 +41,18 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
                 into.Byte((byte)Kind.Regular);
                 Write(into, m);
                 return EntryRead.Here;
-            case Token m: WriteToken(into, m); return EntryRead.Here;
-            case Join m: WriteJoin(into, m); return EntryRead.Here;
-            case Probe m: WriteProbe(into, m); return EntryRead.Here;
-            case CommitToken m: WriteCommitToken(into, m); return EntryRead.Here;
+            case Token m:
+                WriteToken(into, m);
+                return EntryRead.Here;
+            case Join m:
+                WriteJoin(into, m);
+                return EntryRead.Here;
+            case Probe m:
+                WriteProbe(into, m);
+                return EntryRead.Here;
+            case CommitToken m:
+                WriteCommitToken(into, m);
+                return EntryRead.Here;
             case Wanted m:
                 into.Byte((byte)Kind.Wanted);
                 Write(into, m.Ring);
@@ -42,17 +63,24 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
                 into.Int64(m.Mark);
                 into.Int64(m.Decided);
                 return EntryRead.Here;
-            case Fetch m: WriteFetch(into, m); return EntryRead.Here;
-            case Supply m: return WriteSupply(into, m, entries);
-            case SupplySnapshot m: WriteSnapshot(into, m); return EntryRead.Here;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a Totem message", nameof(message));
+            case Fetch m:
+                WriteFetch(into, m);
+                return EntryRead.Here;
+            case Supply m:
+                return WriteSupply(into, m, entries);
+            case SupplySnapshot m:
+                WriteSnapshot(into, m);
+                return EntryRead.Here;
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a Totem message", nameof(message));
         }
     }
 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.Regular => ReadRegular(ref r, chunks, inner: false),
@@ -85,18 +113,29 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     private static void Write(ByteWriter w, in MemberSet set)
     {
         w.Byte((byte)((set.A != 0 ? 1 : 0) | (set.B != 0 ? 2 : 0) | (set.C != 0 ? 4 : 0) | (set.D != 0 ? 8 : 0)));
-        if (set.A != 0) w.UInt64(set.A);
-        if (set.B != 0) w.UInt64(set.B);
-        if (set.C != 0) w.UInt64(set.C);
-        if (set.D != 0) w.UInt64(set.D);
+        if (set.A != 0)
+            w.UInt64(set.A);
+        if (set.B != 0)
+            w.UInt64(set.B);
+        if (set.C != 0)
+            w.UInt64(set.C);
+        if (set.D != 0)
+            w.UInt64(set.D);
     }
 
     private static MemberSet ReadSet(ref ByteReader r)
     {
         int words = r.Byte();
-        if (words > 15) r.Fail();
-        var set = new MemberSet((words & 1) != 0 ? r.UInt64() : 0, (words & 2) != 0 ? r.UInt64() : 0, (words & 4) != 0 ? r.UInt64() : 0, (words & 8) != 0 ? r.UInt64() : 0);
-        if ((set.A & 1) != 0 || (set.D & 1UL << 63) != 0) r.Fail(); // 0 and 255 are not valid member IDs
+        if (words > 15)
+            r.Fail();
+        var set = new MemberSet(
+            (words & 1) != 0 ? r.UInt64() : 0,
+            (words & 2) != 0 ? r.UInt64() : 0,
+            (words & 4) != 0 ? r.UInt64() : 0,
+            (words & 8) != 0 ? r.UInt64() : 0
+        );
+        if ((set.A & 1) != 0 || (set.D & 1UL << 63) != 0)
+            r.Fail(); // 0 and 255 are not valid member IDs
         return set;
     }
 
@@ -137,11 +176,20 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         var origin = new ReplicaId(r.Byte());
         int what = r.Byte();
         var content = (RingContent)(what & 0x7f);
-        if (r.Failed || ring.IsNone || seq < 1 || origin.IsNone || content is < RingContent.Entries or > RingContent.Old) return null;
+        if (r.Failed || ring.IsNone || seq < 1 || origin.IsNone || content is < RingContent.Entries or > RingContent.Old)
+            return null;
         if (content == RingContent.Old)
         {
-            if (inner || ReadRegular(ref r, chunks, inner: true) is not { } old) return null; // messages nest only one level deep
-            return new Regular { Ring = ring, Seq = seq, Origin = origin, Content = content, Old = old };
+            if (inner || ReadRegular(ref r, chunks, inner: true) is not { } old)
+                return null; // messages nest only one level deep
+            return new Regular
+            {
+                Ring = ring,
+                Seq = seq,
+                Origin = origin,
+                Content = content,
+                Old = old,
+            };
         }
         var entries = new Entry[r.Count(MinEntryBytes)];
         for (int i = 0; i < entries.Length; i++)
@@ -149,15 +197,28 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
             var kind = (EntryKind)r.Byte();
             uint checksum = r.UInt32();
             var payload = r.Sized();
-            if (r.Failed || !IsSound(kind, payload, checksum)) return null;
+            if (r.Failed || !IsSound(kind, payload, checksum))
+                return null;
             entries[i] = new Entry(kind, chunks.Copy(payload, checksum));
         }
-        return r.Failed || entries.Length == 0 ? null : new Regular { Ring = ring, Seq = seq, Origin = origin, Content = content, Safe = (what & 0x80) != 0, Entries = entries };
+        return r.Failed || entries.Length == 0
+            ? null
+            : new Regular
+            {
+                Ring = ring,
+                Seq = seq,
+                Origin = origin,
+                Content = content,
+                Safe = (what & 0x80) != 0,
+                Entries = entries,
+            };
     }
 
     /// <summary>Validates an entry against its original checksum, so that corruption does not spread.</summary>
     private bool IsSound(EntryKind kind, ReadOnlySpan<byte> payload, uint checksum) =>
-        kind is EntryKind.Command or EntryKind.TermOpened or EntryKind.Configuration && payload.Length <= maxEntryBytes && Crc32C.Of(payload) == checksum;
+        kind is EntryKind.Command or EntryKind.TermOpened or EntryKind.Configuration
+        && payload.Length <= maxEntryBytes
+        && Crc32C.Of(payload) == checksum;
 
     // ---- The token
 
@@ -183,9 +244,11 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
             Write(w, t.Complete);
         }
         w.Byte((byte)m.Requests.Length);
-        foreach (long seq in m.Requests) w.Int64(seq);
+        foreach (long seq in m.Requests)
+            w.Int64(seq);
         w.Byte((byte)m.Marks.Length);
-        foreach (long mark in m.Marks) w.Int64(mark);
+        foreach (long mark in m.Marks)
+            w.Int64(mark);
     }
 
     private static Token? ReadToken(ref ByteReader r)
@@ -211,11 +274,21 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
             t.Complete = ReadSet(ref r);
         }
         var requests = new long[r.Byte()];
-        if (requests.Length > TotemRing.MaxRequests) return null;
-        for (int i = 0; i < requests.Length; i++) requests[i] = r.Int64();
+        if (requests.Length > TotemRing.MaxRequests)
+            return null;
+        for (int i = 0; i < requests.Length; i++)
+            requests[i] = r.Int64();
         var marks = new long[r.Byte()];
-        for (int i = 0; i < marks.Length; i++) marks[i] = r.Int64();
-        bool sound = t.Seq >= 0 && t.Aru >= 0 && t.Aru <= t.Seq && t.RestMicros >= 0 && t.InstallSeq >= -1 && t.InstallSeq <= t.Seq && marks.Length is > 0 and <= MaxMembers;
+        for (int i = 0; i < marks.Length; i++)
+            marks[i] = r.Int64();
+        bool sound =
+            t.Seq >= 0
+            && t.Aru >= 0
+            && t.Aru <= t.Seq
+            && t.RestMicros >= 0
+            && t.InstallSeq >= -1
+            && t.InstallSeq <= t.Seq
+            && marks.Length is > 0 and <= MaxMembers;
         return r.Failed || ring.IsNone || !sound ? null : new Token(ring, number, t, requests, marks);
     }
 
@@ -245,8 +318,29 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     private static Join ReadJoin(ref ByteReader r)
     {
         var (run, number, heard, mutual, claim) = (r.UInt64(), r.Int64(), ReadSet(ref r), ReadSet(ref r), ReadClaim(ref r));
-        var (ringNumber, proposed, failed, down, voters, flags) = (r.UInt64(), ReadSet(ref r), ReadSet(ref r), ReadSet(ref r), ReadSet(ref r), r.Byte());
-        return new Join { Run = run, Number = number, Heard = heard, Mutual = mutual, Claim = claim, RingNumber = ringNumber, Proposed = proposed, Failed = failed, Down = down, Voters = voters, Quorate = (flags & 1) != 0, Aside = (flags & 2) != 0 };
+        var (ringNumber, proposed, failed, down, voters, flags) = (
+            r.UInt64(),
+            ReadSet(ref r),
+            ReadSet(ref r),
+            ReadSet(ref r),
+            ReadSet(ref r),
+            r.Byte()
+        );
+        return new Join
+        {
+            Run = run,
+            Number = number,
+            Heard = heard,
+            Mutual = mutual,
+            Claim = claim,
+            RingNumber = ringNumber,
+            Proposed = proposed,
+            Failed = failed,
+            Down = down,
+            Voters = voters,
+            Quorate = (flags & 1) != 0,
+            Aside = (flags & 2) != 0,
+        };
     }
 
     private static void WriteProbe(ByteWriter w, Probe m)
@@ -263,7 +357,20 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
     {
         var (run, number, heard, mutual, claim) = (r.UInt64(), r.Int64(), ReadSet(ref r), ReadSet(ref r), ReadClaim(ref r));
         var (ring, on, decided, feeds) = (ReadRing(ref r), ReadSet(ref r), r.Int64(), r.Bool());
-        return ring.IsNone || decided < 0 ? null : new Probe { Run = run, Number = number, Heard = heard, Mutual = mutual, Claim = claim, Ring = ring, On = on, Decided = decided, Feeds = feeds };
+        return ring.IsNone || decided < 0
+            ? null
+            : new Probe
+            {
+                Run = run,
+                Number = number,
+                Heard = heard,
+                Mutual = mutual,
+                Claim = claim,
+                Ring = ring,
+                On = on,
+                Decided = decided,
+                Feeds = feeds,
+            };
     }
 
     // ---- The commit token
@@ -278,7 +385,8 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         {
             w.Byte(s.Id.Value);
             w.Bool(s.Filled);
-            if (!s.Filled) continue;
+            if (!s.Filled)
+                continue;
             w.UInt64(s.Directory);
             w.UInt64(s.Run);
             Write(w, s.Old);
@@ -294,18 +402,30 @@ internal sealed partial class TotemCodec(int maxEntryBytes = Limits.MaxEntryByte
         var ring = ReadRing(ref r);
         int hop = r.Int32();
         int count = r.Count(MinMemberInfoBytes);
-        if (r.Failed || ring.IsNone || count is < 2 or > MaxMembers || hop < 1 || hop > 2 * count) return null;
+        if (r.Failed || ring.IsNone || count is < 2 or > MaxMembers || hop < 1 || hop > 2 * count)
+            return null;
         var ringMembers = new RingMemberInfo[count];
         for (int i = 0; i < count; i++)
         {
             var id = new ReplicaId(r.Byte());
             ringMembers[i] = r.Bool()
-                ? new RingMemberInfo(id) { Filled = true, Directory = r.UInt64(), Run = r.UInt64(), Old = ReadRing(ref r), Aru = r.Int64(), High = r.Int64(), Stable = r.Int64(), Obliged = ReadSet(ref r) }
+                ? new RingMemberInfo(id)
+                {
+                    Filled = true,
+                    Directory = r.UInt64(),
+                    Run = r.UInt64(),
+                    Old = ReadRing(ref r),
+                    Aru = r.Int64(),
+                    High = r.Int64(),
+                    Stable = r.Int64(),
+                    Obliged = ReadSet(ref r),
+                }
                 : new RingMemberInfo(id);
             bool ascends = !id.IsNone && id.Value < 255 && (i == 0 || id > ringMembers[i - 1].Id);
             // Members fill in their entries in ring order as the token passes.
             bool sound = ringMembers[i].Aru >= 0 && ringMembers[i].Aru <= ringMembers[i].High && ringMembers[i].Filled == i < hop;
-            if (r.Failed || !ascends || !sound) return null;
+            if (r.Failed || !ascends || !sound)
+                return null;
         }
         return new CommitToken(ring, hop, ringMembers);
     }

@@ -28,29 +28,44 @@ internal sealed partial class TotemCore
     /// </summary>
     private void SendLogReport()
     {
-        if (S.LogReportSent || S.Epoch != 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.IsNone) return;
+        if (S.LogReportSent || S.Epoch != 0 || Ring.State.Phase != RingPhase.Operational || Ring.State.Settled.Id.IsNone)
+            return;
         bool durable = S.Durable >= S.LogReportTicket;
         Mutants.Swap(Mutant.WordUngated, ref durable, true);
         Rules.Reached(Rule.WordWaitedForTheDisk, !durable);
-        if (!durable) return;
+        if (!durable)
+            return;
         S.LogReportSent = true;
         Ring.Submit(RingContent.LogWord, safe: false, new Entry(EntryKind.Command, Payload.Of(LogReport.Encode())));
     }
 
     /// <summary>The report that describes the current local log.</summary>
-    public LogReport LogReport => new(S.Self, S.Directory, S.Claim, S.IsIntact, S.Latest, new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex), S.IsIntact || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]);
+    public LogReport LogReport =>
+        new(
+            S.Self,
+            S.Directory,
+            S.Claim,
+            S.IsIntact,
+            S.Latest,
+            new LogClaim(S.Log.BeginTerm, S.Log.BeginIndex),
+            S.IsIntact || S.Claim.Last > S.Log.Last ? [] : [.. S.Configurations.Select(c => c.Configuration)]
+        );
 
     private void OnLogReport(Regular message)
     {
-        if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id) return;
-        if (LogReport.Decode(message.Entries[0].Payload.Span) is not { } report || report.Id != message.Origin) return;
+        if (S.Epoch != 0 || message.Ring != Ring.State.Settled.Id)
+            return;
+        if (LogReport.Decode(message.Entries[0].Payload.Span) is not { } report || report.Id != message.Origin)
+            return;
         S.LogReports.RemoveAll(w => w.Id == report.Id);
         S.LogReports.Add(report);
         Ring.AddPeers(report.Newest.Configuration); // so that absent members are contacted
 #if MUTANTS
-        if (Mutants.On(Mutant.VotersOfAWordKept) && report.Claim > S.Claim) S.HeardVoters = report.Newest.Configuration;
+        if (Mutants.On(Mutant.VotersOfAWordKept) && report.Claim > S.Claim)
+            S.HeardVoters = report.Newest.Configuration;
 #endif
-        if (EpochPlan.Of(S.LogReports) is { } plan) OpenEpoch(plan);
+        if (EpochPlan.Of(S.LogReports) is { } plan)
+            OpenEpoch(plan);
     }
 
     private void OpenEpoch(EpochPlan plan)
@@ -61,13 +76,16 @@ internal sealed partial class TotemCore
         S.TermStart = plan.Claim.Last + 1;
         S.NextIndex = S.TermStart + 1;
         // Otherwise a member that lost its base would wait for a snapshot that no member can create.
-        foreach (var report in S.LogReports) S.Decided = Math.Max(S.Decided, report.Base.Last);
+        foreach (var report in S.LogReports)
+            S.Decided = Math.Max(S.Decided, report.Base.Last);
         S.LogReports.Clear();
         _out.Log("epoch planned: term, begins at, best member", (long)S.Epoch, S.TermStart, plan.Best.Value);
         bool has = S.IsIntact && S.Claim == plan.Claim;
         Mutants.Swap(Mutant.EpochBeforeItsLog, ref has, true);
-        if (has) OpenTerm();
-        else Rules.Reached(Rule.LogTakenFromTheBest);
+        if (has)
+            OpenTerm();
+        else
+            Rules.Reached(Rule.LogTakenFromTheBest);
     }
 
     /// <summary>P5: appends the entry that opens the term. With it, the log joins the epoch and its durable part counts.</summary>
@@ -81,9 +99,11 @@ internal sealed partial class TotemCore
     /// </summary>
     private void Prove()
     {
-        if (!IsOpen || Ring.State.ProvenMicros == long.MinValue) return;
+        if (!IsOpen || Ring.State.ProvenMicros == long.MinValue)
+            return;
         long until = Ring.State.ProvenMicros + _options.ServeWithoutLeaderMicros;
-        if (until <= S.MayServeUntil) return;
+        if (until <= S.MayServeUntil)
+            return;
         S.MayServeUntil = until;
         S.ProvenCommit = Math.Max(S.ProvenCommit, S.Decided);
     }

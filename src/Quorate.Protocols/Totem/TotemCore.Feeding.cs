@@ -8,31 +8,38 @@ internal sealed partial class TotemCore
 {
     private void OnKnock(in RingEvent e)
     {
-        if (Ring.State.Peer(e.Peer) is not { } peer) return;
+        if (Ring.State.Peer(e.Peer) is not { } peer)
+            return;
         bool votes = Ring.MayVote(peer);
         bool far = IsOpen && peer.Greeting is { } greeting && MissingBytes(greeting.Claim) > _options.FarBehindBytes;
         // Until then, this member may not know the voters.
         bool settled = S.Epoch != 0 || Ring.State.CountedNow - Ring.State.InstalledAt > _options.ConsensusMicros;
-        if (e.Better && votes && !far && settled) Ring.Admit(e.Peer);
-        else if (e.Asks) Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));
+        if (e.Better && votes && !far && settled)
+            Ring.Admit(e.Peer);
+        else if (e.Asks)
+            Ring.Answer(e.Peer, feeds: IsOpen && (far || !votes) && IsNamed(peer.Id, peer.Directory));
     }
 
     /// <summary>Returns the payload bytes missing from a log that ends at the given claim.</summary>
-    private long MissingBytes(LogClaim claim) => claim.Last < S.Log.BeginIndex ? long.MaxValue : S.Log.BytesOf(Math.Min(claim.Last, S.Log.Last) + 1, S.Log.Last);
+    private long MissingBytes(LogClaim claim) =>
+        claim.Last < S.Log.BeginIndex ? long.MaxValue : S.Log.BytesOf(Math.Min(claim.Last, S.Log.Last) + 1, S.Log.Last);
 
     /// <summary>Returns whether any configuration in the log names a member, so that a removed member can learn of its removal.</summary>
     private bool IsNamed(ReplicaId id, ulong directory)
     {
         foreach (var c in S.Configurations)
-            if (c.Configuration.Names(id, directory)) return true;
+            if (c.Configuration.Names(id, directory))
+                return true;
         return false;
     }
 
     private void OnFetch(Sender from, Fetch m)
     {
-        if (!IsNamed(from.Id, from.Directory)) return;
+        if (!IsNamed(from.Id, from.Directory))
+            return;
         int at = S.Fetchers.FindIndex(f => f.Id == from.Id);
-        if (at >= 0 && S.Fetchers[at].Request is var last && last.Run == m.Run && last.Number >= m.Number) return;
+        if (at >= 0 && S.Fetchers[at].Request is var last && last.Run == m.Run && last.Number >= m.Number)
+            return;
         ForgetFetcher(from.Id);
         S.Fetchers.Add(new Fetcher(from.Id, m));
     }
@@ -43,7 +50,8 @@ internal sealed partial class TotemCore
     private void FeedLater(ReplicaId to)
     {
         int at = S.Fetchers.FindIndex(f => f.Id == to);
-        if (at < 0) return;
+        if (at < 0)
+            return;
         S.Fetchers[at] = S.Fetchers[at] with { Undelivered = true };
         S.FeedDeadline = Math.Min(S.FeedDeadline, Ring.State.CountedNow + _options.ProbeMicros);
     }
@@ -52,13 +60,15 @@ internal sealed partial class TotemCore
     {
         S.FeedDeadline = Instant.Never;
         for (int i = 0; i < S.Fetchers.Count; i++)
-            if (S.Fetchers[i].Undelivered) S.Fetchers[i] = new Fetcher(S.Fetchers[i].Id, S.Fetchers[i].Request);
+            if (S.Fetchers[i].Undelivered)
+                S.Fetchers[i] = new Fetcher(S.Fetchers[i].Id, S.Fetchers[i].Request);
     }
 
     private void Feed()
     {
         for (int i = 0; i < S.Fetchers.Count; i++)
-            if (!S.Fetchers[i].Answered) S.Fetchers[i] = Answer(S.Fetchers[i]);
+            if (!S.Fetchers[i].Answered)
+                S.Fetchers[i] = Answer(S.Fetchers[i]);
     }
 
     private bool NeedsSnapshot(Fetch m) => m.SnapshotFrom > 0 || m.Prev < S.Log.BeginIndex;
@@ -68,29 +78,71 @@ internal sealed partial class TotemCore
         var m = fetcher.Request;
         bool onRing = m.Ring == Ring.State.Settled.Id && IsOnEpoch && S.Installed;
         long to = Math.Min(S.IntactTo, onRing ? S.Log.Last : S.Commit);
-        if (to == 0) return fetcher;
-        if (NeedsSnapshot(m)) return AnswerWithSnapshot(fetcher);
+        if (to == 0)
+            return fetcher;
+        if (NeedsSnapshot(m))
+            return AnswerWithSnapshot(fetcher);
         if (!S.Log.Matches(m.Prev, m.PrevTerm))
         {
             // The hint is always below the requested index. If it falls before the start of this log, the next request gets a snapshot.
             long hint = Math.Min(S.Log.LastAtMost(Math.Min(m.Prev, S.Log.Last), m.PrevTerm), m.Prev - 1);
-            if (!S.Log.TryTermOf(hint, out ulong hintTerm)) hintTerm = m.PrevTerm;
-            _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = false, Prev = hint, PrevTerm = hintTerm, Last = hint, Decided = 0 });
+            if (!S.Log.TryTermOf(hint, out ulong hintTerm))
+                hintTerm = m.PrevTerm;
+            _out.Send(
+                fetcher.Id,
+                new Supply
+                {
+                    Run = m.Run,
+                    Number = m.Number,
+                    Matches = false,
+                    Prev = hint,
+                    PrevTerm = hintTerm,
+                    Last = hint,
+                    Decided = 0,
+                }
+            );
             return fetcher with { Answered = true };
         }
-        if (to <= m.Prev) return fetcher; // reply later, when there are new entries
+        if (to <= m.Prev)
+            return fetcher; // reply later, when there are new entries
         long last = Math.Min(to, Math.Min(S.Log.LastWithin(m.Prev + 1, _options.SupplyBytes), m.Prev + _options.SupplyEntries));
         Rules.Reached(Rule.FedBesideTheRing, !onRing);
-        _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = true, Prev = m.Prev, PrevTerm = m.PrevTerm, Last = last, Decided = S.Commit });
+        _out.Send(
+            fetcher.Id,
+            new Supply
+            {
+                Run = m.Run,
+                Number = m.Number,
+                Matches = true,
+                Prev = m.Prev,
+                PrevTerm = m.PrevTerm,
+                Last = last,
+                Decided = S.Commit,
+            }
+        );
         return fetcher with { Answered = true };
     }
 
     private Fetcher AnswerWithSnapshot(Fetcher fetcher)
     {
         var m = fetcher.Request;
-        if (S.Snapshot.Index <= m.Prev || S.Snapshot.Index < m.SnapshotFrom) return fetcher; // WantsSnapshot asks the host for a newer one
+        if (S.Snapshot.Index <= m.Prev || S.Snapshot.Index < m.SnapshotFrom)
+            return fetcher; // WantsSnapshot asks the host for a newer one
         Rules.Reached(Rule.SnapshotSupplied);
-        _out.Send(fetcher.Id, new Supply { Run = m.Run, Number = m.Number, Matches = false, Prev = 0, PrevTerm = 0, Last = 0, Decided = 0, SnapshotComes = true });
+        _out.Send(
+            fetcher.Id,
+            new Supply
+            {
+                Run = m.Run,
+                Number = m.Number,
+                Matches = false,
+                Prev = 0,
+                PrevTerm = 0,
+                Last = 0,
+                Decided = 0,
+                SnapshotComes = true,
+            }
+        );
         _out.Send(fetcher.Id, new SupplySnapshot(S.ConfigurationAsOf(S.Snapshot.Index), new BodyHandle(S.Snapshot, 0, 0)));
         _out.Log("snapshot to, at", fetcher.Id.Value, S.Snapshot.Index);
         return fetcher with { Answered = true, Snapshot = S.Snapshot.Index };
@@ -100,7 +152,12 @@ internal sealed partial class TotemCore
     private bool WantsSnapshot()
     {
         foreach (var f in S.Fetchers)
-            if (!f.Answered && NeedsSnapshot(f.Request) && (S.Snapshot.Index <= f.Request.Prev || S.Snapshot.Index < f.Request.SnapshotFrom)) return S.Commit > S.Snapshot.Index;
+            if (
+                !f.Answered
+                && NeedsSnapshot(f.Request)
+                && (S.Snapshot.Index <= f.Request.Prev || S.Snapshot.Index < f.Request.SnapshotFrom)
+            )
+                return S.Commit > S.Snapshot.Index;
         return false;
     }
 }

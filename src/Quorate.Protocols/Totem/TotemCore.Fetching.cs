@@ -13,19 +13,22 @@ internal sealed partial class TotemCore
 
     private void FetchWhatIsMissing()
     {
-        if (S.Source.IsNone && IsOnEpoch && IsMissingEntries && !DiskLags) FetchFrom(S.Plan!.Best != S.Self ? S.Plan.Best : Ring.State.Settled.Successor(S.Self));
+        if (S.Source.IsNone && IsOnEpoch && IsMissingEntries && !DiskLags)
+            FetchFrom(S.Plan!.Best != S.Self ? S.Plan.Best : Ring.State.Settled.Successor(S.Self));
     }
 
     /// <summary>Starts fetching from a ring member that offered entries, while this member is outside the ring.</summary>
     private void OnOffer(ReplicaId from)
     {
-        if (S.Source.IsNone && Ring.State.Phase == RingPhase.Gather) FetchFrom(from);
+        if (S.Source.IsNone && Ring.State.Phase == RingPhase.Gather)
+            FetchFrom(from);
     }
 
     private void FetchFrom(ReplicaId source)
     {
         S.Source = source;
-        if (S.Staged is null) S.FetchPrev = Math.Max(S.IntactTo, S.BaseLost ? 0 : S.Log.BeginIndex);
+        if (S.Staged is null)
+            S.FetchPrev = Math.Max(S.IntactTo, S.BaseLost ? 0 : S.Log.BeginIndex);
         SendFetch();
     }
 
@@ -34,15 +37,18 @@ internal sealed partial class TotemCore
         long prev = S.Staged?.Last ?? S.FetchPrev;
         (S.Staged ?? S.Log).TryTermOf(prev, out ulong prevTerm);
         S.FetchDeadline = Ring.State.CountedNow + _options.FetchMicros;
-        _out.Send(S.Source, new Fetch
-        {
-            Run = S.Run,
-            Number = ++S.FetchNumber,
-            Ring = IsOnEpoch ? Ring.State.Settled.Id : default,
-            Prev = prev,
-            PrevTerm = prevTerm,
-            SnapshotFrom = S.BaseLost ? S.Log.BeginIndex : 0,
-        });
+        _out.Send(
+            S.Source,
+            new Fetch
+            {
+                Run = S.Run,
+                Number = ++S.FetchNumber,
+                Ring = IsOnEpoch ? Ring.State.Settled.Id : default,
+                Prev = prev,
+                PrevTerm = prevTerm,
+                SnapshotFrom = S.BaseLost ? S.Log.BeginIndex : 0,
+            }
+        );
     }
 
     /// <summary>Switches source after a timeout or link failure. A ring member tries the next; an outsider waits for an offer.</summary>
@@ -50,7 +56,8 @@ internal sealed partial class TotemCore
     {
         var former = S.Source;
         StopFetching();
-        if (!former.IsNone && IsOnEpoch && IsMissingEntries && Ring.State.Settled.Members.Has(former)) FetchFrom(Ring.State.Settled.Successor(former) is var next && next != S.Self ? next : Ring.State.Settled.Successor(next));
+        if (!former.IsNone && IsOnEpoch && IsMissingEntries && Ring.State.Settled.Members.Has(former))
+            FetchFrom(Ring.State.Settled.Successor(former) is var next && next != S.Self ? next : Ring.State.Settled.Successor(next));
     }
 
     private void StopFetching()
@@ -62,7 +69,8 @@ internal sealed partial class TotemCore
     private void AbandonFetch()
     {
         StopFetching();
-        if (S.Staged is not null) DiscardStaged();
+        if (S.Staged is not null)
+            DiscardStaged();
     }
 
     // ---- Replies
@@ -74,17 +82,22 @@ internal sealed partial class TotemCore
     {
         bool asked = m.Run == S.Run && m.Number == S.FetchNumber;
         Mutants.Swap(Mutant.OldSupplyTaken, ref asked, m.Number == S.FetchNumber);
-        if (from.Id != S.Source || !asked || !MayTake) return;
+        if (from.Id != S.Source || !asked || !MayTake)
+            return;
         if (m.SnapshotComes)
         {
             // A snapshot takes longer; a broken link ends the wait early.
             S.FetchDeadline = Ring.State.CountedNow + 60 * _options.FetchMicros;
             return;
         }
-        if (m.Matches) TakeSupply(m);
-        else StepBack(m);
-        if (IsOnEpoch ? IsMissingEntries && !DiskLags : Ring.State.Phase == RingPhase.Gather) SendFetch();
-        else StopFetching();
+        if (m.Matches)
+            TakeSupply(m);
+        else
+            StepBack(m);
+        if (IsOnEpoch ? IsMissingEntries && !DiskLags : Ring.State.Phase == RingPhase.Gather)
+            SendFetch();
+        else
+            StopFetching();
     }
 
     /// <summary>
@@ -93,7 +106,8 @@ internal sealed partial class TotemCore
     /// </summary>
     private void StepBack(Supply m)
     {
-        if (S.Staged is not null) DiscardStaged();
+        if (S.Staged is not null)
+            DiscardStaged();
         S.FetchPrev = Math.Max(S.Commit, S.Log.LastAtMost(Math.Min(m.Prev, S.FetchPrev), m.PrevTerm));
         Rules.Reached(Rule.FetchedFurtherBack);
     }
@@ -107,18 +121,25 @@ internal sealed partial class TotemCore
     private void TakeSupply(Supply m)
     {
         var entries = m.Entries.Span;
-        Invariant.That(entries.Length == m.Count && m.Prev == (S.Staged?.Last ?? S.FetchPrev), "SupplyFits",
-            $"expected {m.Count} entries after {m.Prev}, but received {entries.Length}");
+        Invariant.That(
+            entries.Length == m.Count && m.Prev == (S.Staged?.Last ?? S.FetchPrev),
+            "SupplyFits",
+            $"expected {m.Count} entries after {m.Prev}, but received {entries.Length}"
+        );
         int same = 0;
-        while (S.Staged is null && same < entries.Length && HoldsAlready(m.Prev + 1 + same, entries[same].Term)) same++;
+        while (S.Staged is null && same < entries.Length && HoldsAlready(m.Prev + 1 + same, entries[same].Term))
+            same++;
         long first = m.Prev + 1 + same;
         if (same < entries.Length && S.Staged is null && first == S.Log.Last + 1 && S.IsIntact)
         {
-            foreach (ref readonly var e in entries[same..]) AppendEntry(e.Term, e.Entry, AllMembers);
+            foreach (ref readonly var e in entries[same..])
+                AppendEntry(e.Term, e.Entry, AllMembers);
         }
-        else if (same < entries.Length) Stage(first, entries[same..]);
+        else if (same < entries.Length)
+            Stage(first, entries[same..]);
         PersistBatch();
-        if (S.Staged is not null) return;
+        if (S.Staged is not null)
+            return;
         S.FetchPrev = Math.Max(Math.Max(m.Last, S.Log.BeginIndex), Math.Min(S.FetchPrev, S.Log.Last));
         OpenTermWhenReached();
         DeliverTo(Math.Min(m.Decided, Math.Min(m.Last, S.Log.Last)));
@@ -129,7 +150,8 @@ internal sealed partial class TotemCore
 
     private void OpenTermWhenReached()
     {
-        if (IsOnEpoch && !S.Installed && S.IsIntact && S.Claim == S.Plan!.Claim) OpenTerm();
+        if (IsOnEpoch && !S.Installed && S.IsIntact && S.Claim == S.Plan!.Claim)
+            OpenTerm();
     }
 
     // ---- Replacing a suffix of the local log
@@ -149,15 +171,18 @@ internal sealed partial class TotemCore
             S.Staged.Reset(first - 1, before);
             S.StagedConfigurations.Clear();
         }
-        for (int at = 0; at < entries.Length;)
+        for (int at = 0; at < entries.Length; )
         {
             int end = at;
-            while (end < entries.Length && entries[end].Term == entries[at].Term) end++;
+            while (end < entries.Length && entries[end].Term == entries[at].Term)
+                end++;
             StageRun(entries[at].Term, entries[at..end]);
             at = end;
         }
-        if (IsOnEpoch && S.Staged.Last == S.TermStart - 1) StageRun(S.Epoch, [new TermedEntry(S.Epoch, TermOpened())]);
-        if (MayAdopt()) Adopt();
+        if (IsOnEpoch && S.Staged.Last == S.TermStart - 1)
+            StageRun(S.Epoch, [new TermedEntry(S.Epoch, TermOpened())]);
+        if (MayAdopt())
+            Adopt();
     }
 
     private void StageRun(ulong term, ReadOnlySpan<TermedEntry> entries)
@@ -167,7 +192,8 @@ internal sealed partial class TotemCore
         {
             run[i] = entries[i].Entry;
             S.Staged!.Append(term, run[i].Payload.Length);
-            if (run[i].Kind == EntryKind.Configuration && ClusterConfiguration.Decode(run[i].Payload.Span) is { } c) S.StagedConfigurations.Add(new ConfigurationAt(S.Staged.Last, c));
+            if (run[i].Kind == EntryKind.Configuration && ClusterConfiguration.Decode(run[i].Payload.Span) is { } c)
+                S.StagedConfigurations.Add(new ConfigurationAt(S.Staged.Last, c));
         }
         _out.PersistStage(S.Staged!.Last - run.Length + 1, term, run);
     }
@@ -179,10 +205,13 @@ internal sealed partial class TotemCore
     /// </summary>
     private bool MayAdopt()
     {
-        if (IsOnEpoch) return S.Staged!.LastTerm == S.Epoch;
-        if (S.Staged!.Last >= Math.Max(S.Log.Last, S.Claim.Last)) return true;
+        if (IsOnEpoch)
+            return S.Staged!.LastTerm == S.Epoch;
+        if (S.Staged!.Last >= Math.Max(S.Log.Last, S.Claim.Last))
+            return true;
         for (long i = S.Staged.First; i <= S.Staged.Last; i++)
-            if (S.Staged.TryTermOf(i, out ulong theirs) && !S.Log.Matches(i, theirs)) return true;
+            if (S.Staged.TryTermOf(i, out ulong theirs) && !S.Log.Matches(i, theirs))
+                return true;
         return false;
     }
 
@@ -212,9 +241,12 @@ internal sealed partial class TotemCore
         S.Log.TruncateAfter(first - 1);
         for (int i = S.Spans.Count - 1; i >= 0 && S.Spans[i].Last >= first; i--)
         {
-            if (S.Spans[i].First >= first) S.Spans.RemoveAt(i);
-            else S.Spans[i] = S.Spans[i] with { Last = first - 1 };
+            if (S.Spans[i].First >= first)
+                S.Spans.RemoveAt(i);
+            else
+                S.Spans[i] = S.Spans[i] with { Last = first - 1 };
         }
-        while (S.Configurations.Count > 1 && S.Configurations[^1].Index >= first) S.Configurations.RemoveAt(S.Configurations.Count - 1);
+        while (S.Configurations.Count > 1 && S.Configurations[^1].Index >= first)
+            S.Configurations.RemoveAt(S.Configurations.Count - 1);
     }
 }

@@ -14,9 +14,12 @@ internal sealed partial class TotemCore
 
     private void ProposeCommand(in Proposal p)
     {
-        if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (MayPropose() < p.Payload.Length || !IsOpen) _out.Answer(p.Id, AnswerKind.Busy);
-        else Ring.Submit(RingContent.Entries, safe: false, new Entry(EntryKind.Command, p.Payload));
+        if (p.Payload.Length > _options.MaxEntryBytes)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
+        else if (MayPropose() < p.Payload.Length || !IsOpen)
+            _out.Answer(p.Id, AnswerKind.Busy);
+        else
+            Ring.Submit(RingContent.Entries, safe: false, new Entry(EntryKind.Command, p.Payload));
     }
 
     // ---- Ordered messages
@@ -27,21 +30,27 @@ internal sealed partial class TotemCore
     /// </summary>
     private void TakeEntries(Regular message, bool behindHole)
     {
-        if (S.Epoch == 0 || message.Ring.Number != S.Epoch || S.Closed) return;
+        if (S.Epoch == 0 || message.Ring.Number != S.Epoch || S.Closed)
+            return;
         Rules.Reached(Rule.EpochEndedAtAHole, behindHole);
         S.Closed |= behindHole;
-        if (S.Closed) return;
+        if (S.Closed)
+            return;
         var entries = message.Entries.AsMemory();
         int closes = Array.FindIndex(message.Entries, e => e.Kind == EntryKind.Configuration);
         Mutants.Swap(Mutant.OrderedBehindConfiguration, ref closes, closes >= 0 ? message.Entries.Length - 1 : closes);
-        if (closes >= 0) entries = entries[..(closes + 1)];
+        if (closes >= 0)
+            entries = entries[..(closes + 1)];
         long first = S.NextIndex;
         S.NextIndex += entries.Length;
-        if (message.Origin == S.Self && closes >= 0) RecordChange(first + closes);
+        if (message.Origin == S.Self && closes >= 0)
+            RecordChange(first + closes);
         Place(first, entries, message.Origin);
-        if (closes < 0) return;
+        if (closes < 0)
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.OrderedBehindConfiguration)) return;
+        if (Mutants.On(Mutant.OrderedBehindConfiguration))
+            return;
 #endif
         Rules.Reached(Rule.EpochClosedByChange);
         S.Closed = true;
@@ -56,19 +65,23 @@ internal sealed partial class TotemCore
     {
         if (S.Installed && S.Log.Last >= first - 1 && !DiskLags)
         {
-            foreach (ref readonly var e in entries.Span[(int)Math.Min(S.Log.Last + 1 - first, entries.Length)..]) AppendEntry(S.Epoch, e, MemberSet.Of(origin));
+            foreach (ref readonly var e in entries.Span[(int)Math.Min(S.Log.Last + 1 - first, entries.Length)..])
+                AppendEntry(S.Epoch, e, MemberSet.Of(origin));
             return;
         }
         Rules.Reached(Rule.OrderedAheadOfTheLog);
         S.Ahead.Add(new AheadOfLog(first, entries, origin));
-        foreach (ref readonly var e in entries.Span) S.AheadBytes += e.Payload.Length;
+        foreach (ref readonly var e in entries.Span)
+            S.AheadBytes += e.Payload.Length;
         // A quorum has these entries, whereas undecided ones may exist only here.
-        while (S.AheadBytes > _options.AheadBytes && S.Ahead[0] is var oldest && oldest.First + oldest.Entries.Length - 1 <= S.Decided) DropAhead();
+        while (S.AheadBytes > _options.AheadBytes && S.Ahead[0] is var oldest && oldest.First + oldest.Entries.Length - 1 <= S.Decided)
+            DropAhead();
     }
 
     private void DropAhead()
     {
-        foreach (ref readonly var e in S.Ahead[0].Entries.Span) S.AheadBytes -= e.Payload.Length;
+        foreach (ref readonly var e in S.Ahead[0].Entries.Span)
+            S.AheadBytes -= e.Payload.Length;
         S.Ahead.RemoveAt(0);
     }
 
@@ -91,18 +104,22 @@ internal sealed partial class TotemCore
     /// <summary>Adds an entry to the log map and the batch. <see cref="PersistBatch"/> must follow in the same step.</summary>
     private void AppendEntry(ulong term, in Entry entry, in MemberSet owed)
     {
-        if (term != _batchTerm) PersistBatch();
+        if (term != _batchTerm)
+            PersistBatch();
         _batchTerm = term;
         _batchOwed |= owed;
-        if (_batchCount == _batch.Length) Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
+        if (_batchCount == _batch.Length)
+            Array.Resize(ref _batch, Math.Max(64, _batchCount * 2));
         _batch[_batchCount++] = entry;
         S.Log.Append(term, entry.Payload.Length);
-        if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
+        if (entry.Kind == EntryKind.Configuration)
+            AdoptConfiguration(S.Log.Last, entry.Payload);
     }
 
     private void PersistBatch()
     {
-        if (_batchCount == 0) return;
+        if (_batchCount == 0)
+            return;
         long first = S.Log.Last - _batchCount + 1;
         var ticket = _out.PersistAppend(first, _batchTerm, _batch.AsSpan(0, _batchCount));
         S.Spans.Add(new LogSpan(first, S.Log.Last, ticket, _batchOwed));
@@ -128,10 +145,12 @@ internal sealed partial class TotemCore
     /// <summary>P2, P11: publishes the durable position in this epoch on the token and directly to the entries' origins.</summary>
     private void PublishHeld()
     {
-        if (S.Epoch == 0 || Ring.State.Settled.Id.Number != S.Epoch || !S.Installed) return;
+        if (S.Epoch == 0 || Ring.State.Settled.Id.Number != S.Epoch || !S.Installed)
+            return;
         long held = S.DurableIndex;
         Mutants.Swap(Mutant.ReceivedCountsAsHeld, ref held, S.Log.Last);
-        if (held < S.TermStart) return;
+        if (held < S.TermStart)
+            return;
         Ring.PublishMark(held, S.Owed, S.Decided);
         S.Owed = default;
     }
@@ -139,7 +158,8 @@ internal sealed partial class TotemCore
     /// <summary>Announces the decided position while the token rests here. A moving token lets members decide on their own.</summary>
     private void PublishDecided()
     {
-        if (!IsOpen || Ring.State.Settled is { Holding: false } or { Alone: true } || S.Decided <= S.DecidedPublished) return;
+        if (!IsOpen || Ring.State.Settled is { Holding: false } or { Alone: true } || S.Decided <= S.DecidedPublished)
+            return;
         S.DecidedPublished = S.Decided;
         Ring.PublishMark(Ring.State.Mark, Ring.State.Settled.Members, S.Decided);
     }
@@ -150,24 +170,29 @@ internal sealed partial class TotemCore
     /// </summary>
     private void Decide()
     {
-        if (!IsOnEpoch) return;
+        if (!IsOnEpoch)
+            return;
         long reached = QuorumSystem.Reached(S.Plan!.Configuration, QuorumPhase.Write, new HeldValues(Ring.State.Settled));
         Mutants.Swap(Mutant.OneHolderDecides, ref reached, Math.Max(reached, Ring.State.Settled.Marks.Max()));
         reached = Math.Max(reached, Ring.State.Settled.Decided);
-        if (reached >= S.TermStart) S.Decided = Math.Max(S.Decided, reached);
-        if (S.Installed) DeliverTo(Math.Min(S.Decided, S.Log.Last));
+        if (reached >= S.TermStart)
+            S.Decided = Math.Max(S.Decided, reached);
+        if (S.Installed)
+            DeliverTo(Math.Min(S.Decided, S.Log.Last));
     }
 
     private void DeliverTo(long index)
     {
-        if (index <= S.Commit) return;
+        if (index <= S.Commit)
+            return;
         bool opens = S.Epoch != 0 && S.Commit < S.TermStart && index >= S.TermStart;
         _out.Deliver(S.Commit + 1, index);
         S.Commit = index;
         S.CommittedIn = S.Epoch;
         S.Decided = Math.Max(S.Decided, index);
         CompleteChange();
-        if (!opens) return;
+        if (!opens)
+            return;
         Rules.Reached(Rule.EpochOpened);
         _out.Log("term open at index", S.TermStart, (long)S.Epoch);
     }

@@ -26,7 +26,8 @@ internal sealed partial class TotemCore
         }
         S.LogReportSent = false; // send a new log report
         S.LogReportTicket = S.AcceptedTicket;
-        if (S.AcceptedTicket <= S.Durable) AnswerAcceptedLoss();
+        if (S.AcceptedTicket <= S.Durable)
+            AnswerAcceptedLoss();
     }
 
     private void AnswerAcceptedLoss()
@@ -37,15 +38,20 @@ internal sealed partial class TotemCore
 
     private string? ValidateLoss(IReadOnlyList<long> indexes)
     {
-        if (S.Mark.Count == 0) return "nothing is damaged at this member";
-        string damaged = "the damaged indexes are " + string.Join(", ", S.Mark.Take(8).Select(d => d.Index))
-            + (S.Mark.Count > 8 ? ", ..." : "");
-        if (indexes.Count == 0) return "no index was specified; " + damaged;
-        if (S.AcceptedLoss != 0) return "another loss is being accepted";
-        if (S.Epoch != 0 || !S.Source.IsNone) return "another member is repairing the damage, so there is no loss to accept";
+        if (S.Mark.Count == 0)
+            return "nothing is damaged at this member";
+        string damaged =
+            "the damaged indexes are " + string.Join(", ", S.Mark.Take(8).Select(d => d.Index)) + (S.Mark.Count > 8 ? ", ..." : "");
+        if (indexes.Count == 0)
+            return "no index was specified; " + damaged;
+        if (S.AcceptedLoss != 0)
+            return "another loss is being accepted";
+        if (S.Epoch != 0 || !S.Source.IsNone)
+            return "another member is repairing the damage, so there is no loss to accept";
         foreach (long index in indexes)
         {
-            if (!S.Mark.Exists(d => d.Index == index)) return $"index {index} is not damaged; {damaged}";
+            if (!S.Mark.Exists(d => d.Index == index))
+                return $"index {index} is not damaged; {damaged}";
             if (S.BaseLost && index == S.Log.BeginIndex)
                 return $"index {index} is the snapshot that the log begins on: only another member's snapshot can restore it";
         }

@@ -30,7 +30,8 @@ internal sealed partial class TotemCore
         Mutants.Swap(Mutant.ReadAfterHalfARotation, ref due, ring.Visits + 1);
         bool joins = S.Reads.Count > 0 && S.Reads[^1].Visit == due;
         S.Reads.Add(new WaitingRead(proposal, due));
-        if (!joins) Ring.HurryToken();
+        if (!joins)
+            Ring.HurryToken();
     }
 
     /// <summary>
@@ -40,7 +41,9 @@ internal sealed partial class TotemCore
     private void AnswerReads()
     {
         int answered = 0;
-        while (answered < S.Reads.Count && S.Reads[answered].Visit <= Ring.State.Settled.Visits) _out.Answer(S.Reads[answered++].Proposal, AnswerKind.ReadAt, S.Decided);
-        if (answered > 0) S.Reads.RemoveRange(0, answered);
+        while (answered < S.Reads.Count && S.Reads[answered].Visit <= Ring.State.Settled.Visits)
+            _out.Answer(S.Reads[answered++].Proposal, AnswerKind.ReadAt, S.Decided);
+        if (answered > 0)
+            S.Reads.RemoveRange(0, answered);
     }
 }

@@ -6,8 +6,13 @@ internal sealed partial class TotemCore
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
         // Superseded by an installed snapshot, or taken from an unusable state.
-        if (snapshot.Index <= S.Snapshot.Index || S.BaseLost) return;
-        Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
+        if (snapshot.Index <= S.Snapshot.Index || S.BaseLost)
+            return;
+        Invariant.That(
+            snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term),
+            "SnapshotSound",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
+        );
         S.Snapshot = snapshot;
         Compact(keepFrom);
     }
@@ -21,9 +26,12 @@ internal sealed partial class TotemCore
         long begin = Math.Max(S.Log.TrailingBegin(S.Snapshot.Index, _options.TrailingBytes), Math.Min(keepFrom - 1, S.Snapshot.Index));
         long bound = S.Log.TrailingBegin(S.Snapshot.Index, 4 * _options.TrailingBytes);
         foreach (var f in S.Fetchers)
-            if (f.Snapshot > 0) begin = Math.Max(bound, Math.Min(begin, f.Snapshot));
-        if (begin > S.Log.BeginIndex) S.Log.BeginAt(begin);
-        while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex) S.Configurations.RemoveAt(0);
+            if (f.Snapshot > 0)
+                begin = Math.Max(bound, Math.Min(begin, f.Snapshot));
+        if (begin > S.Log.BeginIndex)
+            S.Log.BeginAt(begin);
+        while (S.Configurations.Count > 1 && S.Configurations[1].Index <= S.Log.BeginIndex)
+            S.Configurations.RemoveAt(0);
         _out.PersistLogBegin(S.Log.BeginIndex, S.Log.BeginTerm, S.Snapshot);
         _out.Log("log begins behind, snapshot", S.Log.BeginIndex, S.Snapshot.Index);
     }
@@ -31,10 +39,12 @@ internal sealed partial class TotemCore
     private void OnSupplySnapshot(SupplySnapshot m)
     {
         var snapshot = m.Body.Snapshot;
-        if (!MayTake) return;
+        if (!MayTake)
+            return;
         if (S.BaseLost ? snapshot.Index < S.Log.BeginIndex : snapshot.Index <= S.Commit)
         {
-            if (!S.Source.IsNone) FetchFrom(S.Source); // the snapshot is outdated; continue from the current position
+            if (!S.Source.IsNone)
+                FetchFrom(S.Source); // the snapshot is outdated; continue from the current position
             return;
         }
         PersistBatch();
@@ -73,6 +83,7 @@ internal sealed partial class TotemCore
         _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
         S.FetchPrev = snapshot.Index;
         OpenTermWhenReached();
-        if (!S.Source.IsNone) FetchFrom(S.Source);
+        if (!S.Source.IsNone)
+            FetchFrom(S.Source);
     }
 }

@@ -50,7 +50,8 @@ internal sealed partial class TotemCore : IProtocolCore
         RecoverLog();
 
         // A joining member's first configuration entry may still be truncated, which leaves it with an empty configuration.
-        if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index) S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
+        if (S.Configurations.Count == 0 || S.Configurations[0].Index > S.Snapshot.Index)
+            S.Configurations.Insert(0, new ConfigurationAt(0, ClusterConfiguration.None));
         S.Commit = S.Applied = S.Decided = Math.Max(S.Snapshot.Index, S.Log.BeginIndex);
         _out.PersistStage(1, 0, []); // discard entries staged before the restart, which would pin the journal's oldest segment
         Ring.Start(now, recovered, outbox);
@@ -66,12 +67,24 @@ internal sealed partial class TotemCore : IProtocolCore
         Enter(now, outbox);
         switch (message)
         {
-            case HostMessage host: OnHost(host); break;
-            case Fetch m: OnFetch(from, m); break;
-            case Supply m: OnSupply(from, m); break;
-            case SupplySnapshot m: OnSupplySnapshot(m); break;
-            case TotemMessage m: Ring.Receive(from, m); break;
-            default: _out.Log("message dropped: not one of Totem's"); break;
+            case HostMessage host:
+                OnHost(host);
+                break;
+            case Fetch m:
+                OnFetch(from, m);
+                break;
+            case Supply m:
+                OnSupply(from, m);
+                break;
+            case SupplySnapshot m:
+                OnSupplySnapshot(m);
+                break;
+            case TotemMessage m:
+                Ring.Receive(from, m);
+                break;
+            default:
+                _out.Log("message dropped: not one of Totem's");
+                break;
         }
         DrainEvents();
     }
@@ -83,11 +96,21 @@ internal sealed partial class TotemCore : IProtocolCore
         {
             switch (p.Kind)
             {
-                case ProposalKind.Command: ProposeCommand(p); break;
-                case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read: ProposeRead(p.Id); break;
-                case ProposalKind.Transfer: _out.Answer(p.Id, AnswerKind.Refused, reason: "Totem has no leadership to transfer"); break;
-                default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
+                case ProposalKind.Command:
+                    ProposeCommand(p);
+                    break;
+                case ProposalKind.Configuration:
+                    ProposeConfiguration(p);
+                    break;
+                case ProposalKind.Read:
+                    ProposeRead(p.Id);
+                    break;
+                case ProposalKind.Transfer:
+                    _out.Answer(p.Id, AnswerKind.Refused, reason: "Totem has no leadership to transfer");
+                    break;
+                default:
+                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
+                    break;
             }
         }
         DrainEvents();
@@ -96,12 +119,16 @@ internal sealed partial class TotemCore : IProtocolCore
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
         Enter(now, outbox);
-        if (upTo <= S.Durable) return;
+        if (upTo <= S.Durable)
+            return;
         S.Durable = upTo;
         int done = 0;
-        for (; done < S.Spans.Count && S.Spans[done].Ticket <= upTo; done++) S.Owed |= S.Spans[done].Owed;
-        if (done > 0) S.Spans.RemoveRange(0, done);
-        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo) AnswerAcceptedLoss();
+        for (; done < S.Spans.Count && S.Spans[done].Ticket <= upTo; done++)
+            S.Owed |= S.Spans[done].Owed;
+        if (done > 0)
+            S.Spans.RemoveRange(0, done);
+        if (S.AcceptedLoss != 0 && S.AcceptedTicket <= upTo)
+            AnswerAcceptedLoss();
         DrainEvents();
     }
 
@@ -109,8 +136,10 @@ internal sealed partial class TotemCore : IProtocolCore
     {
         Enter(now, outbox);
         Ring.Wake();
-        if (Ring.State.CountedNow >= S.FetchDeadline) FetchElsewhere();
-        if (Ring.State.CountedNow >= S.FeedDeadline) FeedAgain();
+        if (Ring.State.CountedNow >= S.FetchDeadline)
+            FetchElsewhere();
+        if (Ring.State.CountedNow >= S.FeedDeadline)
+            FeedAgain();
         DrainEvents();
     }
 
@@ -121,8 +150,12 @@ internal sealed partial class TotemCore : IProtocolCore
         get
         {
             long earliest = Math.Min(S.FetchDeadline, S.FeedDeadline);
-            if (earliest == Instant.Never) return Ring.NextWake;
-            return Math.Min(Ring.NextWake, Ring.State.LastNow + Math.Clamp(earliest - Ring.State.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4));
+            if (earliest == Instant.Never)
+                return Ring.NextWake;
+            return Math.Min(
+                Ring.NextWake,
+                Ring.State.LastNow + Math.Clamp(earliest - Ring.State.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4)
+            );
         }
     }
 
@@ -130,8 +163,20 @@ internal sealed partial class TotemCore : IProtocolCore
     {
         bool votes = S.Configuration.IsVoter(S.Self, S.Directory);
         bool alone = IsOpen && S.Plan!.Configuration.VoterCount == 1;
-        return new ReplicaStatus(votes ? Role.Peer : Role.Learner, IsOpen ? S.Epoch : S.Log.LastTerm, IsOpen ? Ring.State.Settled.Members.Lowest : ReplicaId.None, MayPropose(), alone ? Instant.Never : S.MayServeUntil, S.Commit,
-            Math.Max(S.ProvenCommit, alone ? S.Commit : 0), S.Configurations.Count == 0 ? 0 : S.Latest.Index, S.Mark.Count, S.Mark.Count == 0 ? 0 : S.Mark[^1].Index, WantsSnapshot(), OrdersRequests: true);
+        return new ReplicaStatus(
+            votes ? Role.Peer : Role.Learner,
+            IsOpen ? S.Epoch : S.Log.LastTerm,
+            IsOpen ? Ring.State.Settled.Members.Lowest : ReplicaId.None,
+            MayPropose(),
+            alone ? Instant.Never : S.MayServeUntil,
+            S.Commit,
+            Math.Max(S.ProvenCommit, alone ? S.Commit : 0),
+            S.Configurations.Count == 0 ? 0 : S.Latest.Index,
+            S.Mark.Count,
+            S.Mark.Count == 0 ? 0 : S.Mark[^1].Index,
+            WantsSnapshot(),
+            OrdersRequests: true
+        );
     }
 
     /// <summary>Whether the ring can decide: the epoch's opening entry is committed here, and the epoch is not closed.</summary>
@@ -143,10 +188,12 @@ internal sealed partial class TotemCore : IProtocolCore
     /// </summary>
     private int MayPropose()
     {
-        if (!IsOpen || S.Retiring || !S.Plan!.Configuration.IsVoter(S.Self, S.Directory)) return 0;
+        if (!IsOpen || S.Retiring || !S.Plan!.Configuration.IsVoter(S.Self, S.Directory))
+            return 0;
         long undecided = Ring.State.QueueBytes + S.AheadBytes + S.Log.BytesOf(S.Commit + 1, S.Log.Last);
         long room = _options.MaxUncommittedBytes - undecided;
-        if (undecided == 0) room = Math.Max(room, _options.MaxEntryBytes);
+        if (undecided == 0)
+            room = Math.Max(room, _options.MaxEntryBytes);
         return (int)Math.Clamp(room, 0, int.MaxValue);
     }
 
@@ -165,33 +212,49 @@ internal sealed partial class TotemCore : IProtocolCore
             case LinkUp m:
                 Ring.OnLinkUp(m);
                 ForgetFetcher(m.Peer);
-                if (S.Source == m.Peer) FetchFrom(m.Peer); // the request or reply may have been lost with the old link
+                if (S.Source == m.Peer)
+                    FetchFrom(m.Peer); // the request or reply may have been lost with the old link
                 break;
             case LinkDown m:
                 Ring.OnLinkDown(m.Peer);
                 ForgetFetcher(m.Peer);
-                if (S.Source == m.Peer) FetchElsewhere();
+                if (S.Source == m.Peer)
+                    FetchElsewhere();
                 break;
             case Undelivered m:
                 Ring.OnUndelivered(m.To);
                 FeedLater(m.To);
                 break;
-            case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
-            case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
+            case Applied m:
+                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
+                break;
+            case SnapshotStored m:
+                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                break;
+            case SnapshotFailed:
+                _out.Log("snapshot failed: the log stays");
+                break;
             case ReceiveFailed m:
                 _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-                if (S.Source == m.From) FetchFrom(m.From);
+                if (S.Source == m.From)
+                    FetchFrom(m.From);
                 break;
-            case LogSpace: break; // the host refuses new writes
-            case Answered: break; // applies only to leaders; session heartbeats replace it here (sessions.md §8)
-            case AcceptLoss m: OnAcceptLoss(m); break;
+            case LogSpace:
+                break; // the host refuses new writes
+            case Answered:
+                break; // applies only to leaders; session heartbeats replace it here (sessions.md §8)
+            case AcceptLoss m:
+                OnAcceptLoss(m);
+                break;
             case Retire:
                 S.Retiring = true;
                 Ring.Withdraw("shutdown");
                 break;
-            case Delayed: break; // reading entries from disk delays only the member that fetches them
-            default: _out.Log("host message dropped"); break;
+            case Delayed:
+                break; // reading entries from disk delays only the member that fetches them
+            default:
+                _out.Log("host message dropped");
+                break;
         }
     }
 
@@ -201,8 +264,10 @@ internal sealed partial class TotemCore : IProtocolCore
         int next = 0;
         do
         {
-            while (Ring.TryTakeEvent(ref next, out var e)) OnEvent(e);
-            if (Ring.State.Phase != RingPhase.Operational) LoseRing();
+            while (Ring.TryTakeEvent(ref next, out var e))
+                OnEvent(e);
+            if (Ring.State.Phase != RingPhase.Operational)
+                LoseRing();
             PlaceAhead();
             PersistBatch();
             SendLogReport();
@@ -213,8 +278,7 @@ internal sealed partial class TotemCore : IProtocolCore
             PublishDecided();
             ReformIfDue();
             Ring.Flush();
-        }
-        while (Ring.HasEvents);
+        } while (Ring.HasEvents);
         Prove();
         AnswerReads();
         FetchWhatIsMissing();
@@ -227,7 +291,8 @@ internal sealed partial class TotemCore : IProtocolCore
         Ring.State.Claim = S.Claim;
         Ring.State.Voters = S.Configuration;
 #if MUTANTS
-        if (Mutants.On(Mutant.VotersOfAWordKept)) Ring.State.Voters = S.HeardVoters ?? S.Configuration;
+        if (Mutants.On(Mutant.VotersOfAWordKept))
+            Ring.State.Voters = S.HeardVoters ?? S.Configuration;
 #endif
     }
 
@@ -237,8 +302,10 @@ internal sealed partial class TotemCore : IProtocolCore
     /// </summary>
     private void ReformIfDue()
     {
-        if (S.ReformDue) Ring.Reform("the configuration changes");
-        else if (IsOpen && !S.Plan!.Configuration.IsVoter(S.Self, S.Directory)) Ring.Reform("this member is not a voter");
+        if (S.ReformDue)
+            Ring.Reform("the configuration changes");
+        else if (IsOpen && !S.Plan!.Configuration.IsVoter(S.Self, S.Directory))
+            Ring.Reform("this member is not a voter");
         S.ReformDue = false;
     }
 
@@ -246,12 +313,23 @@ internal sealed partial class TotemCore : IProtocolCore
     {
         switch (e.Kind)
         {
-            case RingEventKind.Message when e.Message!.Content == RingContent.LogWord: OnLogReport(e.Message); break;
-            case RingEventKind.Message: TakeEntries(e.Message!, e.BehindHole); break;
-            case RingEventKind.Installed: BeginEpoch(); break;
-            case RingEventKind.Knock: OnKnock(e); break;
-            case RingEventKind.Offer: OnOffer(e.Peer); break;
-            case RingEventKind.Transitional: break; // later entries of the old ring stay in the log as undecided (totem.md §10 P7)
+            case RingEventKind.Message when e.Message!.Content == RingContent.LogWord:
+                OnLogReport(e.Message);
+                break;
+            case RingEventKind.Message:
+                TakeEntries(e.Message!, e.BehindHole);
+                break;
+            case RingEventKind.Installed:
+                BeginEpoch();
+                break;
+            case RingEventKind.Knock:
+                OnKnock(e);
+                break;
+            case RingEventKind.Offer:
+                OnOffer(e.Peer);
+                break;
+            case RingEventKind.Transitional:
+                break; // later entries of the old ring stay in the log as undecided (totem.md §10 P7)
         }
     }
 
@@ -259,7 +337,8 @@ internal sealed partial class TotemCore : IProtocolCore
     private void LoseRing()
     {
         Ring.DropQueue();
-        foreach (var read in S.Reads) _out.Answer(read.Proposal, AnswerKind.Busy);
+        foreach (var read in S.Reads)
+            _out.Answer(read.Proposal, AnswerKind.Busy);
         S.Reads.Clear();
     }
 
@@ -316,13 +395,16 @@ internal sealed partial class TotemCore : IProtocolCore
             print.Add(w.Claim.Term);
             print.Add(w.Claim.Last);
         }
-        foreach (var a in S.Ahead) print.Add(a.First);
-        foreach (var d in S.Mark) print.Add(d.Index);
+        foreach (var a in S.Ahead)
+            print.Add(a.First);
+        foreach (var d in S.Mark)
+            print.Add(d.Index);
         print.Add(S.BaseLost);
         print.Add(S.Reads.Count);
         print.Add((ulong)S.Source.Value);
         print.Add(S.FetchPrev);
         print.Add(S.Staged?.Last ?? -1);
-        foreach (var f in S.Fetchers) print.Add((ulong)f.Id.Value);
+        foreach (var f in S.Fetchers)
+            print.Add((ulong)f.Id.Value);
     }
 }

@@ -26,14 +26,18 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     private SortedDictionary<ulong, (RingId Ring, EpochPlan Plan, ReplicaId First)> _epochs = [];
     private AppendedEntries _appended = new();
     private List<Decided> _decided = [];
-    private long[] _delivered = new long[8];                                        // the last delivered index of each replica
+    private long[] _delivered = new long[8]; // the last delivered index of each replica
 
     /// <summary>Copies the history, for simulations that branch.</summary>
-    public TotemGlobalInvariants Copy() => new(witness)
-    {
-        _epochs = new(_epochs), _appended = _appended.Copy(), _decided = [.. _decided], _delivered = [.. _delivered],
-        DecidedEpoch = DecidedEpoch,
-    };
+    public TotemGlobalInvariants Copy() =>
+        new(witness)
+        {
+            _epochs = new(_epochs),
+            _appended = _appended.Copy(),
+            _decided = [.. _decided],
+            _delivered = [.. _delivered],
+            DecidedEpoch = DecidedEpoch,
+        };
 
     /// <summary>Adds the history that affects later checks: the initial log of each epoch and the decided entries.</summary>
     public void AddTo(ref Fingerprint print)
@@ -67,13 +71,23 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         if (!_epochs.TryAdd(ring.Number, (ring, plan, id)))
         {
             var (other, same, first) = _epochs[ring.Number];
-            Invariant.That(other == ring && same.Claim == plan.Claim && same.Best == plan.Best, "OneLogPerEpoch", $"epoch {ring.Number}: {id} begins with {plan.Claim} of {plan.Best} on {ring}, {first} with {same.Claim} of {same.Best} on {other}");
+            Invariant.That(
+                other == ring && same.Claim == plan.Claim && same.Best == plan.Best,
+                "OneLogPerEpoch",
+                $"epoch {ring.Number}: {id} begins with {plan.Claim} of {plan.Best} on {ring}, {first} with {same.Claim} of {same.Best} on {other}"
+            );
         }
-        if (bestLog is null) return;
+        if (bestLog is null)
+            return;
         for (long i = Math.Max(bestLog.First, 1); i <= _decided.Count; i++)
         {
             var d = _decided[(int)i - 1];
-            if (d.Epoch < ring.Number) Invariant.That(bestLog.Matches(i, d.Term), "DecidedLogsArePrefixes", $"epoch {ring.Number} begins without entry ({i}, {d.Term}), decided in {d.Epoch}"); // totem.md §10 P8
+            if (d.Epoch < ring.Number)
+                Invariant.That(
+                    bestLog.Matches(i, d.Term),
+                    "DecidedLogsArePrefixes",
+                    $"epoch {ring.Number} begins without entry ({i}, {d.Term}), decided in {d.Epoch}"
+                ); // totem.md §10 P8
         }
     }
 
@@ -87,15 +101,24 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     /// <summary>Records that a replica started from a snapshot at the given index.</summary>
     public void Started(ReplicaId id, long index)
     {
-        if (id.Value >= _delivered.Length) Array.Resize(ref _delivered, id.Value + 8);
+        if (id.Value >= _delivered.Length)
+            Array.Resize(ref _delivered, id.Value + 8);
         _delivered[id.Value] = index;
     }
 
     /// <summary>Checks a snapshot that replaced a replica's state.</summary>
     public void Installed(ReplicaId id, in SnapshotIdentity snapshot)
     {
-        Invariant.That(snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry");
-        Invariant.That(snapshot.Index > _delivered[id.Value], "StateMachineSafety", $"{id} goes back from {_delivered[id.Value]} to {snapshot.Index}");
+        Invariant.That(
+            snapshot.Index <= _decided.Count && _decided[(int)snapshot.Index - 1].Term == snapshot.Term,
+            "SnapshotSound",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is of no decided entry"
+        );
+        Invariant.That(
+            snapshot.Index > _delivered[id.Value],
+            "StateMachineSafety",
+            $"{id} goes back from {_delivered[id.Value]} to {snapshot.Index}"
+        );
         _delivered[id.Value] = snapshot.Index;
     }
 
@@ -111,7 +134,11 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
                 DecidedEpoch = Math.Max(DecidedEpoch, s.CommittedIn);
                 Held(s.Self, s.CommittedIn, i, term);
             }
-            Invariant.That(_decided[(int)i - 1].Term == term, "StateMachineSafety", $"{s.Self} commits ({i}, {term}), decided was term {_decided[(int)i - 1].Term}");
+            Invariant.That(
+                _decided[(int)i - 1].Term == term,
+                "StateMachineSafety",
+                $"{s.Self} commits ({i}, {term}), decided was term {_decided[(int)i - 1].Term}"
+            );
         }
     }
 
@@ -120,16 +147,32 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     {
         Invariant.That(index == _delivered[id.Value] + 1, "StateMachineSafety", $"{id} delivers {index} behind {_delivered[id.Value]}");
         _delivered[id.Value] = index;
-        Invariant.That(index <= _decided.Count && _decided[(int)index - 1].Term == term, "StateMachineSafety", $"{id} delivers ({index}, {term}), which nobody knew to be decided");
+        Invariant.That(
+            index <= _decided.Count && _decided[(int)index - 1].Term == term,
+            "StateMachineSafety",
+            $"{id} delivers ({index}, {term}), which nobody knew to be decided"
+        );
         var entry = _appended.At(index, term);
-        Invariant.That(entry.Kind == kind && entry.Checksum == checksum, "StateMachineSafety", $"{id} delivers another ({index}, {term}) than was appended");
+        Invariant.That(
+            entry.Kind == kind && entry.Checksum == checksum,
+            "StateMachineSafety",
+            $"{id} delivers another ({index}, {term}) than was appended"
+        );
     }
 
     private void Held(ReplicaId id, ulong epoch, long index, ulong term)
     {
-        Invariant.That(_epochs.TryGetValue(epoch, out var known), "NoDeliverOutsideActiveEpoch", $"{id} delivers {index} in epoch {epoch}, which nobody planned");
+        Invariant.That(
+            _epochs.TryGetValue(epoch, out var known),
+            "NoDeliverOutsideActiveEpoch",
+            $"{id} delivers {index} in epoch {epoch}, which nobody planned"
+        );
         var holds = new DurableHolders(witness, index, term);
-        Invariant.That(QuorumSystem.Reached(known.Plan.Configuration, QuorumPhase.Write, holds) >= 1, "DecidedIsDurableAtMajority", $"{id} delivers ({index}, {term}) in epoch {epoch}, and no quorum holds it");
+        Invariant.That(
+            QuorumSystem.Reached(known.Plan.Configuration, QuorumPhase.Write, holds) >= 1,
+            "DecidedIsDurableAtMajority",
+            $"{id} delivers ({index}, {term}) in epoch {epoch}, and no quorum holds it"
+        );
     }
 
     private readonly struct DurableHolders(ITotemWitness witness, long index, ulong term) : IVoterValues
@@ -147,12 +190,23 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     {
         switch (message)
         {
-            case Held { Mark: > 0 } m: Claims(from, directory, m.Ring.Number, m.Mark); break;
-            case Regular { Content: RingContent.LogWord } m when m.Origin == from
-                && LogReport.Decode(m.Entries[0].Payload.Span) is { } word:
-                Invariant.That(witness.DurablePromise(from).Term >= m.Ring.Number, "RingSeqGrowsAndIsDurable",
-                    $"{from} reports on ring {m.Ring.Number}, durable is {witness.DurablePromise(from).Term}"); // totem.md §9, race 4
-                Invariant.That(!word.IsIntact || witness.DurableLog(from, directory) is { } log && (log.LastTerm > word.Claim.Term || log.Last >= word.Claim.Last), "ClaimedLogDurable", $"{from} claims {word.Claim}");
+            case Held { Mark: > 0 } m:
+                Claims(from, directory, m.Ring.Number, m.Mark);
+                break;
+            case Regular { Content: RingContent.LogWord } m
+                when m.Origin == from && LogReport.Decode(m.Entries[0].Payload.Span) is { } word:
+                Invariant.That(
+                    witness.DurablePromise(from).Term >= m.Ring.Number,
+                    "RingSeqGrowsAndIsDurable",
+                    $"{from} reports on ring {m.Ring.Number}, durable is {witness.DurablePromise(from).Term}"
+                ); // totem.md §9, race 4
+                Invariant.That(
+                    !word.IsIntact
+                        || witness.DurableLog(from, directory) is { } log
+                            && (log.LastTerm > word.Claim.Term || log.Last >= word.Claim.Last),
+                    "ClaimedLogDurable",
+                    $"{from} claims {word.Claim}"
+                );
                 break;
         }
     }
@@ -160,8 +214,11 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     private void Claims(ReplicaId from, ulong directory, ulong epoch, long held)
     {
         var log = witness.DurableLog(from, directory);
-        Invariant.That(log is not null && log.Last >= held && log.LastTerm >= epoch, "DurableAruNotAboveDurable",
-            $"{from} reports {held} in epoch {epoch}, but its durable log ends at ({log?.Last}, {log?.LastTerm})"); // P2, race 22
+        Invariant.That(
+            log is not null && log.Last >= held && log.LastTerm >= epoch,
+            "DurableAruNotAboveDurable",
+            $"{from} reports {held} in epoch {epoch}, but its durable log ends at ({log?.Last}, {log?.LastTerm})"
+        ); // P2, race 22
     }
 
     /// <summary>Checks that a replica's log matches the history and that its committed entries are the decided ones.</summary>
@@ -171,11 +228,20 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
         foreach (var run in s.Log.Runs)
         {
             var entry = _appended.At(run.First, run.Term);
-            Invariant.That(entry.Term == run.Term && entry.PrevTerm == before, "LogMatching", $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}");
+            Invariant.That(
+                entry.Term == run.Term && entry.PrevTerm == before,
+                "LogMatching",
+                $"{s.Self} holds ({run.First}, {run.Term}) behind term {before}, it was appended behind {entry.PrevTerm}"
+            );
             before = run.Term;
         }
         long end = Math.Min(s.Commit, _decided.Count);
-        if (end > s.Log.BeginIndex) Invariant.That(s.Log.Matches(end, _decided[(int)end - 1].Term), "StateMachineSafety", $"{s.Self} holds another entry than the decided one at {end}");
+        if (end > s.Log.BeginIndex)
+            Invariant.That(
+                s.Log.Matches(end, _decided[(int)end - 1].Term),
+                "StateMachineSafety",
+                $"{s.Self} holds another entry than the decided one at {end}"
+            );
     }
 
     /// <summary>
@@ -183,5 +249,9 @@ internal sealed class TotemGlobalInvariants(ITotemWitness witness)
     /// Both times are in simulation time.
     /// </summary>
     public static void Permitted(ReplicaId id, ulong epoch, long sentAt, ulong newerEpoch, long newerAt) =>
-        Invariant.That(newerEpoch <= epoch || newerAt >= sentAt, "ServeProven", $"{id} serves by a proof of epoch {epoch} for {sentAt}, while epoch {newerEpoch} decided from {newerAt}");
+        Invariant.That(
+            newerEpoch <= epoch || newerAt >= sentAt,
+            "ServeProven",
+            $"{id} serves by a proof of epoch {epoch} for {sentAt}, while epoch {newerEpoch} decided from {newerAt}"
+        );
 }

@@ -107,8 +107,11 @@ internal readonly record struct LogClaim(ulong Term, long Last) : IComparable<Lo
     public int CompareTo(LogClaim other) => Term != other.Term ? Term.CompareTo(other.Term) : Last.CompareTo(other.Last);
 
     public static bool operator <(LogClaim a, LogClaim b) => a.CompareTo(b) < 0;
+
     public static bool operator >(LogClaim a, LogClaim b) => a.CompareTo(b) > 0;
+
     public static bool operator <=(LogClaim a, LogClaim b) => a.CompareTo(b) <= 0;
+
     public static bool operator >=(LogClaim a, LogClaim b) => a.CompareTo(b) >= 0;
 }
 

@@ -83,12 +83,18 @@ internal sealed record TotemOptions
     /// <summary>Returns an error if the settings would prevent stable rings, and otherwise null.</summary>
     public string? Validate()
     {
-        if (TokenMicros <= 4 * RetransmitMicros) return "TokenMicros must be more than four times RetransmitMicros";
-        if (RetransmitMicros <= RestMicros) return "RetransmitMicros must be more than RestMicros";
-        if (ConsensusMicros * 5 < TokenMicros * 6) return "ConsensusMicros must be at least 1.2 times TokenMicros";
-        if (JoinMicros * 4 >= ConsensusMicros) return "JoinMicros must be less than a quarter of ConsensusMicros";
-        if (WanderMicros * 2 >= HeardMicros) return "WanderMicros must be less than half of HeardMicros";
+        if (TokenMicros <= 4 * RetransmitMicros)
+            return "TokenMicros must be more than four times RetransmitMicros";
+        if (RetransmitMicros <= RestMicros)
+            return "RetransmitMicros must be more than RestMicros";
+        if (ConsensusMicros * 5 < TokenMicros * 6)
+            return "ConsensusMicros must be at least 1.2 times TokenMicros";
+        if (JoinMicros * 4 >= ConsensusMicros)
+            return "JoinMicros must be less than a quarter of ConsensusMicros";
+        if (WanderMicros * 2 >= HeardMicros)
+            return "WanderMicros must be less than half of HeardMicros";
         return LongestRestMicros + TokenMicros >= ServeWithoutLeaderMicros
-            ? "LongestRestMicros + TokenMicros must be less than ServeWithoutLeaderMicros" : null;
+            ? "LongestRestMicros + TokenMicros must be less than ServeWithoutLeaderMicros"
+            : null;
     }
 }

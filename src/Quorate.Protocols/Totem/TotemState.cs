@@ -138,7 +138,8 @@ internal sealed class TotemState
         {
             long whole = Log.Last;
             foreach (var d in Mark)
-                if (d.Index <= whole) whole = d.Index - 1;
+                if (d.Index <= whole)
+                    whole = d.Index - 1;
             return BaseLost ? 0 : whole;
         }
     }
@@ -150,7 +151,8 @@ internal sealed class TotemState
         {
             var claim = new LogClaim(Log.LastTerm, Log.Last);
             foreach (var d in Mark)
-                if (new LogClaim(d.Term, d.Index) > claim) claim = new LogClaim(d.Term, d.Index);
+                if (new LogClaim(d.Term, d.Index) > claim)
+                    claim = new LogClaim(d.Term, d.Index);
             return claim;
         }
     }
@@ -161,7 +163,8 @@ internal sealed class TotemState
     public ConfigurationAt ConfigurationAsOf(long index)
     {
         for (int i = Configurations.Count - 1; i > 0; i--)
-            if (Configurations[i].Index <= index) return Configurations[i];
+            if (Configurations[i].Index <= index)
+                return Configurations[i];
         return Configurations[0];
     }
 

@@ -87,8 +87,10 @@ internal readonly struct LearnerValues(ZabState state, VoterValue what, long own
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? own : -1;
-        if (state.Learner(voter.Id) is not { } p || p.Directory != voter.Directory) return -1;
+        if (voter.Id == state.Self)
+            return voter.Directory == state.Directory ? own : -1;
+        if (state.Learner(voter.Id) is not { } p || p.Directory != voter.Directory)
+            return -1;
         return what switch
         {
             VoterValue.SentCEpoch => p.SentCEpoch ? 1 : 0,

@@ -12,8 +12,26 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private enum Kind : byte
     {
-        Call = 1, CEpoch, NewEpoch, AckEpoch, Propose, Ping, Ack, Snap, HandOver, SyncRequest, SyncReply, LossQuestion, LossAnswer,
-        Notification, VoteQuery, VoteReply, ChallengeRequest, Challenge, ChallengedVote, VoteAck,
+        Call = 1,
+        CEpoch,
+        NewEpoch,
+        AckEpoch,
+        Propose,
+        Ping,
+        Ack,
+        Snap,
+        HandOver,
+        SyncRequest,
+        SyncReply,
+        LossQuestion,
+        LossAnswer,
+        Notification,
+        VoteQuery,
+        VoteReply,
+        ChallengeRequest,
+        Challenge,
+        ChallengedVote,
+        VoteAck,
     }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
@@ -21,17 +39,22 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
         into.Byte(Format);
         switch (message)
         {
-            case Propose m: return WritePropose(into, m, entries);
+            case Propose m:
+                return WritePropose(into, m, entries);
             case Ping m:
                 WriteStream(into, Kind.Ping, m);
                 into.Int64(m.Sent);
                 break;
-            case Ack m: WriteAck(into, m); break;
+            case Ack m:
+                WriteAck(into, m);
+                break;
             case Snap m:
                 Begin(into, Kind.Snap, m.Epoch);
                 into.WriteSnapshot(m.Body.Snapshot, m.Configuration);
                 break;
-            case ElectionMessage m: WriteElection(into, m); break;
+            case ElectionMessage m:
+                WriteElection(into, m);
+                break;
             case Call m:
                 into.Byte((byte)Kind.Call);
                 Write(into, m.End);
@@ -50,13 +73,19 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
                 Write(into, m.End);
                 into.Bool(m.Elected);
                 break;
-            case AckEpoch m: WriteAckEpoch(into, m); break;
+            case AckEpoch m:
+                WriteAckEpoch(into, m);
+                break;
             case HandOver m:
                 Begin(into, Kind.HandOver, m.Epoch);
                 into.Byte(m.To.Value);
                 break;
-            case SyncRequest m: m.Write(into, (byte)Kind.SyncRequest); break;
-            case SyncReply m: m.Write(into, (byte)Kind.SyncReply); break;
+            case SyncRequest m:
+                m.Write(into, (byte)Kind.SyncRequest);
+                break;
+            case SyncReply m:
+                m.Write(into, (byte)Kind.SyncReply);
+                break;
             case LossQuestion m:
                 Begin(into, Kind.LossQuestion, m.Epoch);
                 into.UInt64(m.Run);
@@ -66,9 +95,11 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
                 Begin(into, Kind.LossAnswer, m.Asked);
                 into.UInt64(m.Run);
                 into.WriteDamaged(m.Entries);
-                foreach (bool had in m.Had) into.Bool(had);
+                foreach (bool had in m.Had)
+                    into.Bool(had);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not a ZAB message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not a ZAB message", nameof(message));
         }
         return EntryRead.Here;
     }
@@ -76,7 +107,8 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         var kind = (Kind)r.Byte();
         ProtocolMessage? message = kind switch
         {
@@ -115,7 +147,8 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
     private static LogEnd ReadEnd(ref ByteReader r)
     {
         var end = new LogEnd(r.UInt64(), r.Int64());
-        if (end.Index < 0) r.Fail();
+        if (end.Index < 0)
+            r.Fail();
         return end;
     }
 
@@ -141,22 +174,44 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private Propose? ReadPropose(ref ByteReader r, PayloadChunks chunks)
     {
-        ulong epoch = r.UInt64(), run = r.UInt64();
-        long attempt = r.Int64(), commit = r.Int64(), round = r.Int64(), proven = r.Int64(), prevIndex = r.Int64();
+        ulong epoch = r.UInt64(),
+            run = r.UInt64();
+        long attempt = r.Int64(),
+            commit = r.Int64(),
+            round = r.Int64(),
+            proven = r.Int64(),
+            prevIndex = r.Int64();
         ulong prevEpoch = r.UInt64();
-        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevEpoch, epoch, chunks, out var entries)) return null;
-        if (prevIndex > long.MaxValue - entries.Length) return null;
+        if (r.Failed || prevIndex < 0 || !_run.TryRead(ref r, prevEpoch, epoch, chunks, out var entries))
+            return null;
+        if (prevIndex > long.MaxValue - entries.Length)
+            return null;
         return new Propose
         {
-            Epoch = epoch, Run = run, Attempt = attempt, Commit = commit, Round = round, ProvenMicros = proven,
-            PrevIndex = prevIndex, PrevEpoch = prevEpoch, Last = prevIndex + entries.Length, Entries = entries,
+            Epoch = epoch,
+            Run = run,
+            Attempt = attempt,
+            Commit = commit,
+            Round = round,
+            ProvenMicros = proven,
+            PrevIndex = prevIndex,
+            PrevEpoch = prevEpoch,
+            Last = prevIndex + entries.Length,
+            Entries = entries,
         };
     }
 
-    private static Ping ReadPing(ref ByteReader r) => new()
-    {
-        Epoch = r.UInt64(), Run = r.UInt64(), Attempt = r.Int64(), Commit = r.Int64(), Round = r.Int64(), ProvenMicros = r.Int64(), Sent = r.Int64(),
-    };
+    private static Ping ReadPing(ref ByteReader r) =>
+        new()
+        {
+            Epoch = r.UInt64(),
+            Run = r.UInt64(),
+            Attempt = r.Int64(),
+            Commit = r.Int64(),
+            Round = r.Int64(),
+            ProvenMicros = r.Int64(),
+            Sent = r.Int64(),
+        };
 
     private static void WriteAck(ByteWriter w, Ack m)
     {
@@ -168,7 +223,16 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
         w.Int64(m.SentMicros);
     }
 
-    private static Ack ReadAck(ref ByteReader r) => new() { Epoch = r.UInt64(), Run = r.UInt64(), Match = r.Int64(), Round = r.Int64(), Activated = r.Int64(), SentMicros = r.Int64() };
+    private static Ack ReadAck(ref ByteReader r) =>
+        new()
+        {
+            Epoch = r.UInt64(),
+            Run = r.UInt64(),
+            Match = r.Int64(),
+            Round = r.Int64(),
+            Activated = r.Int64(),
+            SentMicros = r.Int64(),
+        };
 
     // ---- Synchronization
 
@@ -193,26 +257,53 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static AckEpoch? ReadAckEpoch(ref ByteReader r)
     {
-        ulong epoch = r.UInt64(), run = r.UInt64();
+        ulong epoch = r.UInt64(),
+            run = r.UInt64();
         long attempt = r.Int64();
         var answer = (EpochAnswer)r.Byte();
         var end = ReadEnd(ref r);
-        long committed = r.Int64(), whole = r.Int64(), lostBase = r.Int64(), sent = r.Int64();
+        long committed = r.Int64(),
+            whole = r.Int64(),
+            lostBase = r.Int64(),
+            sent = r.Int64();
         var runs = new EpochRun[Math.Min(r.Count(16), AckEpoch.MaxRuns + 1)];
         for (int i = 0; i < runs.Length; i++)
         {
             runs[i] = new EpochRun(r.Int64(), r.UInt64());
-            if (runs[i].First <= 0 || (i > 0 && runs[i].First <= runs[i - 1].First)) return null;
+            if (runs[i].First <= 0 || (i > 0 && runs[i].First <= runs[i - 1].First))
+                return null;
         }
-        if (r.Failed || runs.Length > AckEpoch.MaxRuns || answer is < EpochAnswer.Promised or > EpochAnswer.Marked || committed < 0 || whole < 0 || whole > end.Index || lostBase < 0) return null;
-        return new AckEpoch { Epoch = epoch, Run = run, Attempt = attempt, Answer = answer, End = end, Committed = committed, Whole = whole, LostBase = lostBase, SentMicros = sent, Runs = runs };
+        if (
+            r.Failed
+            || runs.Length > AckEpoch.MaxRuns
+            || answer is < EpochAnswer.Promised or > EpochAnswer.Marked
+            || committed < 0
+            || whole < 0
+            || whole > end.Index
+            || lostBase < 0
+        )
+            return null;
+        return new AckEpoch
+        {
+            Epoch = epoch,
+            Run = run,
+            Attempt = attempt,
+            Answer = answer,
+            End = end,
+            Committed = committed,
+            Whole = whole,
+            LostBase = lostBase,
+            SentMicros = sent,
+            Runs = runs,
+        };
     }
 
     /// <summary>Takes the snapshot's identity from the message, and the body's token and length from the receiving host.</summary>
     private static Snap? ReadSnap(ref ByteReader r, BodyHandle body)
     {
         ulong epoch = r.UInt64();
-        if (MessageFields.ReadSnapshot(ref r) is not { } offered || offered.Snapshot.Term > epoch) return null;
+        if (MessageFields.ReadSnapshot(ref r) is not { } offered || offered.Snapshot.Term > epoch)
+            return null;
         return new Snap(epoch, offered.Configuration, body with { Snapshot = offered.Snapshot });
     }
 
@@ -220,16 +311,20 @@ internal sealed partial class ZabCodec(int maxEntryBytes = Limits.MaxEntryBytes)
 
     private static LossQuestion? ReadQuery(ref ByteReader r)
     {
-        ulong epoch = r.UInt64(), run = r.UInt64();
+        ulong epoch = r.UInt64(),
+            run = r.UInt64();
         return MessageFields.ReadDamaged(ref r) is { } entries ? new LossQuestion(epoch, run, entries) : null;
     }
 
     private static LossAnswer? ReadLossAnswer(ref ByteReader r)
     {
-        ulong asked = r.UInt64(), run = r.UInt64();
-        if (MessageFields.ReadDamaged(ref r) is not { } entries) return null;
+        ulong asked = r.UInt64(),
+            run = r.UInt64();
+        if (MessageFields.ReadDamaged(ref r) is not { } entries)
+            return null;
         var had = new bool[entries.Length];
-        for (int i = 0; i < had.Length; i++) had[i] = r.Bool();
+        for (int i = 0; i < had.Length; i++)
+            had[i] = r.Bool();
         return new LossAnswer(asked, run, entries, had);
     }
 }

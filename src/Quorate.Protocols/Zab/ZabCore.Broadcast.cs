@@ -16,13 +16,17 @@ internal sealed partial class ZabCore
             return;
         }
 #endif
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (p.Payload.Length > _options.MaxEntryBytes) _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
-        else if (ProposalCapacity() < p.Payload.Length) _out.Answer(p.Id, AnswerKind.Busy);
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (p.Payload.Length > _options.MaxEntryBytes)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "larger than MaxEntryBytes");
+        else if (ProposalCapacity() < p.Payload.Length)
+            _out.Answer(p.Id, AnswerKind.Busy);
         else
         {
             // L6: zxids have no gaps. An entry that takes no zxid keeps the previous one (zab.md §9 H1).
-            if (p.Counts) S.Counter++;
+            if (p.Counts)
+                S.Counter++;
             AppendEntry(new Entry(EntryKind.Command, p.Payload));
         }
     }
@@ -44,16 +48,19 @@ internal sealed partial class ZabCore
         foreach (var p in S.Learners)
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, heartbeats: false);
+            if (p.RoundSent < S.Round && p.State is LearnerState.Streaming or LearnerState.Snapshot)
+                SendPing(p, heartbeats: false);
         }
-        if (S.Counter >= _options.CounterLimit && S.IsEstablished && S.Successor.IsNone) RenewForCounter();
+        if (S.Counter >= _options.CounterLimit && S.IsEstablished && S.Successor.IsNone)
+            RenewForCounter();
     }
 
     /// <summary>Starts a new epoch under the same leader, well before the zxid counter overflows into the epoch (ZOOKEEPER-1277).</summary>
     private void RenewForCounter()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabCounterOverflows)) return;
+        if (Mutants.On(Mutant.ZabCounterOverflows))
+            return;
 #endif
         Rules.Reached(Rule.ZabCounterUsedUp);
         HandOverTo(S.Self, "the counter of its epoch is used up");
@@ -64,17 +71,21 @@ internal sealed partial class ZabCore
     /// <summary>Sends what the learner's state allows. An observer receives only committed entries (INFORM).</summary>
     private void SendEntries(LearnerProgress p)
     {
-        if (p.State != LearnerState.Streaming || p.Delayed || S.Role != Role.Leader) return;
+        if (p.State != LearnerState.Streaming || p.Delayed || S.Role != Role.Leader)
+            return;
         if (RequiresSnapshot(p))
         {
             // A silent peer gets only heartbeats.
-            if (HasRecentContact(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase) SendSnapshot(p);
+            if (HasRecentContact(p) && S.Snapshot.Index > 0 && S.Snapshot.Index >= p.LostBase)
+                SendSnapshot(p);
             return;
         }
         long end = p.IsVoter ? S.Log.Last : Math.Max(S.Commit, p.Begin);
-        if (!p.Opened && p.Next > end) SendPropose(p, p.Next - 1, p.Next - 1); // an empty message opens the stream
+        if (!p.Opened && p.Next > end)
+            SendPropose(p, p.Next - 1, p.Next - 1); // an empty message opens the stream
         var limits = p.StopAndWait ? _options.Window with { MaxMessages = 1 } : _options.Window;
-        while (p.TryReserve(S.Log, end, limits, out long first, out long last)) SendPropose(p, first - 1, last);
+        while (p.TryReserve(S.Log, end, limits, out long first, out long last))
+            SendPropose(p, first - 1, last);
     }
 
     private void SendPropose(LearnerProgress p, long prev, long last)
@@ -83,18 +94,21 @@ internal sealed partial class ZabCore
         p.Opened = true;
         p.RoundSent = S.Round;
         p.CommitSent = S.Commit;
-        _out.Send(p.Id, new Propose
-        {
-            Epoch = S.Accepted,
-            Run = p.Run,
-            Attempt = p.Attempt,
-            PrevIndex = prev,
-            PrevEpoch = before,
-            Last = last,
-            Commit = S.Commit,
-            Round = S.Round,
-            ProvenMicros = p.Proven,
-        });
+        _out.Send(
+            p.Id,
+            new Propose
+            {
+                Epoch = S.Accepted,
+                Run = p.Run,
+                Attempt = p.Attempt,
+                PrevIndex = prev,
+                PrevEpoch = before,
+                Last = last,
+                Commit = S.Commit,
+                Round = S.Round,
+                ProvenMicros = p.Proven,
+            }
+        );
     }
 
     /// <summary>
@@ -105,21 +119,25 @@ internal sealed partial class ZabCore
     {
         p.RoundSent = S.Round;
         p.CommitSent = S.Commit;
-        _out.Send(p.Id, new Ping
-        {
-            Epoch = S.Accepted,
-            Run = p.Run,
-            Attempt = p.Attempt,
-            Sent = heartbeats && p.State == LearnerState.Streaming && p.Opened && !p.Delayed ? p.Next - 1 : 0,
-            Commit = S.Commit,
-            Round = S.Round,
-            ProvenMicros = p.Proven,
-        });
+        _out.Send(
+            p.Id,
+            new Ping
+            {
+                Epoch = S.Accepted,
+                Run = p.Run,
+                Attempt = p.Attempt,
+                Sent = heartbeats && p.State == LearnerState.Streaming && p.Opened && !p.Delayed ? p.Next - 1 : 0,
+                Commit = S.Commit,
+                Round = S.Round,
+                ProvenMicros = p.Proven,
+            }
+        );
     }
 
     private void Rewind(ReplicaId peer)
     {
-        if (S.Learner(peer) is { } p) Rewind(p);
+        if (S.Learner(peer) is { } p)
+            Rewind(p);
     }
 
     /// <summary>
@@ -128,7 +146,8 @@ internal sealed partial class ZabCore
     /// </summary>
     private static void Rewind(LearnerProgress p)
     {
-        if (p.State == LearnerState.Snapshot) p.State = LearnerState.Streaming;
+        if (p.State == LearnerState.Snapshot)
+            p.State = LearnerState.Streaming;
         p.Opened = p.Delayed = false;
         p.StopAndWait = true;
         p.ClearFlights();
@@ -138,11 +157,14 @@ internal sealed partial class ZabCore
     /// <summary>Pauses or resumes a peer whose entries must be read from disk. The round and commit position do not wait.</summary>
     private void OnDelayed(Delayed m)
     {
-        if (S.Role != Role.Leader || S.Learner(m.To) is not { } p || p.Delayed == m.Waits) return;
+        if (S.Role != Role.Leader || S.Learner(m.To) is not { } p || p.Delayed == m.Waits)
+            return;
         Rules.Reached(Rule.ZabEntriesReadFromDisk, m.Waits);
         p.Delayed = m.Waits;
-        if (p.Delayed) SendPing(p, heartbeats: false);
-        else SendEntries(p);
+        if (p.Delayed)
+            SendPing(p, heartbeats: false);
+        else
+            SendEntries(p);
     }
 
     // ---- Replies
@@ -151,21 +173,25 @@ internal sealed partial class ZabCore
     {
         bool current = m.Epoch == S.Accepted;
         Mutants.Swap(Mutant.ZabOldAckTaken, ref current, m.Match <= S.Log.Last);
-        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
-        if (!from.Old) p.AckedRound = Math.Max(p.AckedRound, m.Round);
+        if (S.Role != Role.Leader || !current || AcceptSender(from, m.Run, m.SentMicros) is not { } p)
+            return;
+        if (!from.Old)
+            p.AckedRound = Math.Max(p.AckedRound, m.Round);
         p.Activated = Math.Max(p.Activated, m.Activated);
         TakeMatch(p, m.Match);
         ConfirmRounds();
         AdvanceCommit();
         CompleteChange();
-        if (S.Role == Role.Leader && S.Learner(p.Id) == p) SendEntries(p);
+        if (S.Role == Role.Leader && S.Learner(p.Id) == p)
+            SendEntries(p);
     }
 
     private void TakeMatch(LearnerProgress p, long match)
     {
         Invariant.That(match <= S.Log.Last, "Z-SYNC-EQUAL", $"{p.Id} acknowledges {match}, the leader's log ends at {S.Log.Last}");
         p.Acknowledge(match); // an acknowledgment from an earlier attempt is still valid
-        if (p.Flights.Count == 0 && match > p.Begin) p.StopAndWait = false;
+        if (p.Flights.Count == 0 && match > p.Begin)
+            p.StopAndWait = false;
         HandOverIfCaughtUp(p);
     }
 
@@ -178,15 +204,20 @@ internal sealed partial class ZabCore
     private void AdvanceCommit()
     {
         long index = CommittedBy();
-        if (index <= S.Commit || index < S.EpochStart) return;
+        if (index <= S.Commit || index < S.EpochStart)
+            return;
         bool establishes = S.Phase == ZabPhase.Synchronisation;
         DeliverTo(index);
-        if (establishes) Establish();
+        if (establishes)
+            Establish();
         foreach (var p in S.Learners)
         {
-            if (p.State != LearnerState.Streaming) continue;
-            if (!p.IsVoter) SendEntries(p);
-            if (p.CommitSent < S.Commit && (p.Next > S.Log.Last || !p.IsVoter)) SendPing(p, heartbeats: false); // COMMIT; the first one is UPTODATE
+            if (p.State != LearnerState.Streaming)
+                continue;
+            if (!p.IsVoter)
+                SendEntries(p);
+            if (p.CommitSent < S.Commit && (p.Next > S.Log.Last || !p.IsVoter))
+                SendPing(p, heartbeats: false); // COMMIT; the first one is UPTODATE
         }
     }
 
@@ -197,10 +228,13 @@ internal sealed partial class ZabCore
         var match = new LearnerValues(S, VoterValue.Match, own);
         long index = QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, match);
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabNewQuorumAlone)) return index;
-        if (Mutants.On(Mutant.ZabOldQuorumAlone) && S.Outgoing is { } alone) return QuorumSystem.Reached(alone, QuorumPhase.Write, match);
+        if (Mutants.On(Mutant.ZabNewQuorumAlone))
+            return index;
+        if (Mutants.On(Mutant.ZabOldQuorumAlone) && S.Outgoing is { } alone)
+            return QuorumSystem.Reached(alone, QuorumPhase.Write, match);
 #endif
-        if (S.Outgoing is not { } outgoing) return index;
+        if (S.Outgoing is not { } outgoing)
+            return index;
         long byOld = QuorumSystem.Reached(outgoing, QuorumPhase.Write, match);
         return Math.Min(index, byOld) >= Math.Max(S.Latest.Index, S.EpochStart) ? index : Math.Min(byOld, S.Latest.Index - 1);
     }
@@ -211,13 +245,16 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabEstablished);
         S.Phase = ZabPhase.Broadcast;
         _out.Log("epoch established", (long)S.Accepted, S.Commit);
-        if (S.Reads.Open(S.Commit)) StartReadRound();
-        if (S.Retiring) OnRetire();
+        if (S.Reads.Open(S.Commit))
+            StartReadRound();
+        if (S.Retiring)
+            OnRetire();
     }
 
     private void DeliverTo(long index)
     {
-        if (index <= S.Commit) return;
+        if (index <= S.Commit)
+            return;
         _out.Deliver(S.Commit + 1, index);
         S.Commit = index;
         Activate();

@@ -12,13 +12,21 @@ internal sealed partial class ZabCore
     /// Gets whether the member may lead: it is a voter with weight, knows all active configurations, has no damaged entries, and is not
     /// shutting down.
     /// </summary>
-    private bool MayCampaign => S.SelfVotes && S.Outgoing is null or { VoterCount: > 0 } && (S.Damaged.Count == 0
+    private bool MayCampaign =>
+        S.SelfVotes
+        && S.Outgoing is null or { VoterCount: > 0 }
+        && (S.Damaged.Count == 0
 #if MUTANTS
-        || Mutants.On(Mutant.ZabMarkedStands)
+            || Mutants.On(Mutant.ZabMarkedStands)
 #endif
-        ) && !S.Retiring && Electors().MayLead(S.Self);
+        )
+        && !S.Retiring
+        && Electors().MayLead(S.Self);
 
-    private Electorate Electors() => S.Outgoing is { } outgoing ? new Electorate(S.Self, S.Directory, S.Configuration, outgoing) : new Electorate(S.Self, S.Directory, S.Configuration);
+    private Electorate Electors() =>
+        S.Outgoing is { } outgoing
+            ? new Electorate(S.Self, S.Directory, S.Configuration, outgoing)
+            : new Electorate(S.Self, S.Directory, S.Configuration);
 
     // ---- Phase 0
 
@@ -31,14 +39,17 @@ internal sealed partial class ZabCore
         S.Leader = ReplicaId.None;
         S.LeaderEnd = default;
         _out.Log("looks for a leader: " + reason, (long)S.Accepted);
-        if (S.Damaged.Count > 0 && S.LossDeadline == Instant.Never) S.LossDeadline = S.CountedNow + _options.SilenceMicros;
-        if (!S.SelfVotes) _election!.OnLeaderFound(ReplicaId.None, 0, default);
+        if (S.Damaged.Count > 0 && S.LossDeadline == Instant.Never)
+            S.LossDeadline = S.CountedNow + _options.SilenceMicros;
+        if (!S.SelfVotes)
+            _election!.OnLeaderFound(ReplicaId.None, 0, default);
         else if (!S.SoleVoter)
         {
             S.InitDeadline = S.CountedNow + _options.SilenceMicros;
             Decided(_election!.StartLooking(S.CountedNow, MayCampaign ? new Vote(S.Self, S.DurableEnd) : Vote.None, Electors(), _out));
         }
-        else if (MayCampaign) BecomeProspectiveLeader("it is alone");
+        else if (MayCampaign)
+            BecomeProspectiveLeader("it is alone");
     }
 
     /// <summary>
@@ -53,16 +64,21 @@ internal sealed partial class ZabCore
             Rules.Reached(Rule.ZabCalledUnelected);
             BecomeProspectiveLeader("it heard of nobody better");
         }
-        else StartLooking("nobody was elected in time");
+        else
+            StartLooking("nobody was elected in time");
     }
 
     /// <summary>Acts on the election's result, if there is one.</summary>
     private void Decided(in Vote vote)
     {
-        if (vote.Leader.IsNone) return;
-        if (vote.Leader != S.Self) FollowCandidate(vote);
-        else if (MayCampaign) BecomeProspectiveLeader("it was elected");
-        else StartLooking("it may not lead");
+        if (vote.Leader.IsNone)
+            return;
+        if (vote.Leader != S.Self)
+            FollowCandidate(vote);
+        else if (MayCampaign)
+            BecomeProspectiveLeader("it was elected");
+        else
+            StartLooking("it may not lead");
     }
 
     private void OnElection(Sender from, ElectionMessage m)
@@ -71,10 +87,19 @@ internal sealed partial class ZabCore
         {
             // The sender lost contact or acted on a spurious link reset. It rejoins in one round trip, without a new epoch.
             Rules.Reached(Rule.ZabLookerCalledBack);
-            if (S.Learner(from.Id) is { } p && p.Directory == from.Directory) SendNewEpoch(p);
+            if (S.Learner(from.Id) is { } p && p.Directory == from.Directory)
+                SendNewEpoch(p);
         }
-        else if (m.FromLooker && S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery) _out.Send(from.Id, new Call(S.End));
-        else if (m.FromLooker && S.Role == Role.Follower && S.Leader == from.Id && S.SelfVotes && !from.Old && S.SilenceDeadline - S.CountedNow < _options.SilenceMicros - 2 * _options.HeartbeatMicros)
+        else if (m.FromLooker && S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery)
+            _out.Send(from.Id, new Call(S.End));
+        else if (
+            m.FromLooker
+            && S.Role == Role.Follower
+            && S.Leader == from.Id
+            && S.SelfVotes
+            && !from.Old
+            && S.SilenceDeadline - S.CountedNow < _options.SilenceMicros - 2 * _options.HeartbeatMicros
+        )
         {
             Rules.Reached(Rule.ZabLeaderLooks);
             StartLooking("its leader looks for one itself");
@@ -85,7 +110,8 @@ internal sealed partial class ZabCore
     /// <summary>Clears the leader state and the incoming stream. Uncommitted proposals are reported as unknown, never refused.</summary>
     private void Leave()
     {
-        if (S.Role == Role.Leader || S.EpochChosen || S.Learners.Length > 0) ReleaseLeadership();
+        if (S.Role == Role.Leader || S.EpochChosen || S.Learners.Length > 0)
+            ReleaseLeadership();
         S.Reads.RefuseForwarded(_out);
         S.Opened = false;
         S.Position = 0;
@@ -95,8 +121,10 @@ internal sealed partial class ZabCore
     private void ReleaseLeadership()
     {
         S.Reads.EndLeadership(_out);
-        if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
-        if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Unknown, reason: "leadership was lost");
+        if (S.ChangeProposal != 0)
+            _out.Answer(S.ChangeProposal, AnswerKind.Unknown, reason: "leadership was lost");
+        if (S.TransferProposal != 0)
+            _out.Answer(S.TransferProposal, AnswerKind.Unknown, reason: "leadership was lost");
         S.ChangeIndex = S.ChangeProposal = S.TransferProposal = 0;
         S.Successor = ReplicaId.None;
         S.HeartbeatDeadline = S.QuorumDeadline = S.TransferDeadline = Instant.Never;
@@ -123,10 +151,18 @@ internal sealed partial class ZabCore
         var early = S.EarlyCEpochs;
         S.EarlyCEpochs = [];
         foreach (var e in early)
-            if (S.CountedNow - e.At < _options.SilenceMicros && S.Learner(e.Id) is { } p && p.Directory == e.Directory && TrackRun(p, e.Message.Run)) TakeCEpoch(p, e.Message);
-        if (S.Phase != ZabPhase.Discovery || S.Role != Role.Candidate) return; // an early CEPOCH reported a more recent history
+            if (
+                S.CountedNow - e.At < _options.SilenceMicros
+                && S.Learner(e.Id) is { } p
+                && p.Directory == e.Directory
+                && TrackRun(p, e.Message.Run)
+            )
+                TakeCEpoch(p, e.Message);
+        if (S.Phase != ZabPhase.Discovery || S.Role != Role.Candidate)
+            return; // an early CEPOCH reported a more recent history
         foreach (var p in S.Learners)
-            if (p.IsVoter && !p.SentCEpoch) _out.Send(p.Id, new Call(S.End));
+            if (p.IsVoter && !p.SentCEpoch)
+                _out.Send(p.Id, new Call(S.End));
         ChooseEpochIfFollowed();
     }
 
@@ -142,16 +178,23 @@ internal sealed partial class ZabCore
         {
             S.EarlyCEpochs.RemoveAll(e => e.Id == from.Id);
             S.EarlyCEpochs.Add(new EarlyCEpoch(from.Id, from.Directory, m, S.CountedNow));
-            if (MayCampaign && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1) BecomeProspectiveLeader("a quorum turned to it");
+            if (MayCampaign && S.Reached(QuorumPhase.Election, new EarlyValues(S)) >= 1)
+                BecomeProspectiveLeader("a quorum turned to it");
             return;
         }
         if (S.Role == Role.Follower)
         {
-            if (m.Turns) SendCEpoch(from.Id, turns: false); // this member is not a leader, so it only reports its state
-            else if (S.Leader == from.Id && S.Phase == ZabPhase.Discovery) StartLooking("the one it turned to leads nobody");
+            if (m.Turns)
+                SendCEpoch(from.Id, turns: false); // this member is not a leader, so it only reports its state
+            else if (S.Leader == from.Id && S.Phase == ZabPhase.Discovery)
+                StartLooking("the one it turned to leads nobody");
             return;
         }
-        if (S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery && YieldToNewerHistory(from.Id, m.Stands, m.End) || AcceptSender(from, m.Run, 0) is not { } p) return;
+        if (
+            S.Role == Role.Candidate && S.Phase == ZabPhase.Discovery && YieldToNewerHistory(from.Id, m.Stands, m.End)
+            || AcceptSender(from, m.Run, 0) is not { } p
+        )
+            return;
         if (S.Role == Role.Candidate)
         {
             TakeCEpoch(p, m);
@@ -163,30 +206,43 @@ internal sealed partial class ZabCore
             Rules.Reached(Rule.ZabEpochRenewed);
             HandOverTo(S.Self, "a member has accepted a newer epoch");
         }
-        else if (p.State == LearnerState.Away) SendNewEpoch(p);
+        else if (p.State == LearnerState.Away)
+            SendNewEpoch(p);
     }
 
     private void TakeCEpoch(LearnerProgress p, CEpoch m)
     {
-        if (S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery) return;
+        if (S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery)
+            return;
         p.CanLead = m.Stands;
-        if (YieldToNewerHistory(p.Id, p.CanLead, m.End) || !m.Turns) return;
+        if (YieldToNewerHistory(p.Id, p.CanLead, m.End) || !m.Turns)
+            return;
         p.SentCEpoch = true;
-        if (!S.EpochChosen) return;
-        if (m.Accepted > S.Accepted) ChooseHigherEpoch();
-        else if (p.State == LearnerState.Away && !p.GotNewEpoch) SendNewEpoch(p); // the next heartbeat resends a lost NEWEPOCH
+        if (!S.EpochChosen)
+            return;
+        if (m.Accepted > S.Accepted)
+            ChooseHigherEpoch();
+        else if (p.State == LearnerState.Away && !p.GotNewEpoch)
+            SendNewEpoch(p); // the next heartbeat resends a lost NEWEPOCH
     }
 
     /// <summary>Chooses an epoch above all accepted ones once a quorum has sent CEPOCH (L2), and announces it when durable.</summary>
     private void ChooseEpochIfFollowed()
     {
-        if (S.EpochChosen || S.Role != Role.Candidate || S.Phase != ZabPhase.Discovery || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.SentCEpoch, 1)) < 1) return;
+        if (
+            S.EpochChosen
+            || S.Role != Role.Candidate
+            || S.Phase != ZabPhase.Discovery
+            || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.SentCEpoch, 1)) < 1
+        )
+            return;
         Rules.Reached(Rule.ZabEpochChosen);
         S.EpochChosen = true;
         Accept(Math.Max(S.HighestAccepted, S.Accepted) + 1, S.Self, S.Directory);
         _out.Log("new epoch", (long)S.Accepted);
         foreach (var p in S.Learners)
-            if (p.SentCEpoch) SendNewEpoch(p);
+            if (p.SentCEpoch)
+                SendNewEpoch(p);
     }
 
     private void ChooseHigherEpoch()
@@ -212,19 +268,23 @@ internal sealed partial class ZabCore
     /// <summary>Handles ACK-E (L3), which a learner also sends to request a new stream.</summary>
     private void OnAckEpoch(Sender from, AckEpoch m)
     {
-        if (!S.EpochChosen || m.Epoch != S.Accepted || AcceptSender(from, m.Run, m.SentMicros) is not { } p) return;
-        if (p.State != LearnerState.Away && m.Attempt <= p.Attempt) return; // a duplicate, or superseded by a later attempt
+        if (!S.EpochChosen || m.Epoch != S.Accepted || AcceptSender(from, m.Run, m.SentMicros) is not { } p)
+            return;
+        if (p.State != LearnerState.Away && m.Attempt <= p.Attempt)
+            return; // a duplicate, or superseded by a later attempt
         OpenStream(p, m);
         if (S.Role == Role.Leader)
         {
             SendEntries(p);
             return;
         }
-        if (YieldToNewerHistory(p.Id, p.CanLead, m.End)) return;
+        if (YieldToNewerHistory(p.Id, p.CanLead, m.End))
+            return;
         bool counts = m.Answer == EpochAnswer.Promised && !S.End.IsBehind(m.End);
         Rules.Reached(Rule.ZabUncountedAck, !counts);
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabUncountedAckCounted) || (Mutants.On(Mutant.ZabLeadsFromBehind) && m.Answer == EpochAnswer.Promised)) counts = true;
+        if (Mutants.On(Mutant.ZabUncountedAckCounted) || (Mutants.On(Mutant.ZabLeadsFromBehind) && m.Answer == EpochAnswer.Promised))
+            counts = true;
 #endif
         if (m.Answer == EpochAnswer.PromisedToAnother && !counts && p.IsVoter)
         {
@@ -243,9 +303,11 @@ internal sealed partial class ZabCore
     private bool YieldToNewerHistory(ReplicaId id, bool stands, in LogEnd end)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabLeadsFromBehind)) return false;
+        if (Mutants.On(Mutant.ZabLeadsFromBehind))
+            return false;
 #endif
-        if (!S.End.IsBehind(end) || !stands) return false;
+        if (!S.End.IsBehind(end) || !stands)
+            return false;
         Rules.Reached(Rule.ZabYieldedToWhoIsAhead);
         HandOverTo(id, "a follower has the newer history", end);
         return true;
@@ -265,7 +327,8 @@ internal sealed partial class ZabCore
         S.InitDeadline = S.CountedNow + _options.InitMicros;
         _out.Log("turns to", vote.Leader.Value);
         Rules.Reached(Rule.ZabTurned);
-        if (S.SuspectedLeader == vote.Leader) S.SuspectedLeader = ReplicaId.None;
+        if (S.SuspectedLeader == vote.Leader)
+            S.SuspectedLeader = ReplicaId.None;
         _election!.OnLeaderFound(vote.Leader, 0, vote.End);
         SendCEpoch(vote.Leader, turns: true);
     }
@@ -282,16 +345,19 @@ internal sealed partial class ZabCore
     {
         if (S.Leader == from.Id && S.Role == Role.Follower)
         {
-            if (S.Opened) FollowCandidate(new Vote(from.Id, m.End)); // the leader is starting a new epoch
+            if (S.Opened)
+                FollowCandidate(new Vote(from.Id, m.End)); // the leader is starting a new epoch
             else
             {
                 RecordLeaderContact(from);
                 SendCEpoch(from.Id, turns: true);
             }
         }
-        else if (Prefers(from, m.End)) FollowCandidate(new Vote(from.Id, m.End));
+        else if (Prefers(from, m.End))
+            FollowCandidate(new Vote(from.Id, m.End));
         // The caller then yields, or learns that it needs no quorum of the removed voters.
-        else if (m.End.IsBehind(S.End)) SendCEpoch(from.Id, turns: false);
+        else if (m.End.IsBehind(S.End))
+            SendCEpoch(from.Id, turns: false);
     }
 
     /// <summary>
@@ -301,8 +367,11 @@ internal sealed partial class ZabCore
     /// </summary>
     private bool Prefers(in Sender from, in LogEnd end)
     {
-        if (end.IsBehind(S.End) || S.Role == Role.Leader || S.EpochChosen || S.Phase > ZabPhase.Discovery) return false;
-        bool prefers = S.Phase == ZabPhase.Looking || new Vote(from.Id, end).Outranks(new Vote(S.Role == Role.Follower ? S.Leader : S.Self, S.LeaderEnd));
+        if (end.IsBehind(S.End) || S.Role == Role.Leader || S.EpochChosen || S.Phase > ZabPhase.Discovery)
+            return false;
+        bool prefers =
+            S.Phase == ZabPhase.Looking
+            || new Vote(from.Id, end).Outranks(new Vote(S.Role == Role.Follower ? S.Leader : S.Self, S.LeaderEnd));
         Rules.Reached(Rule.ZabCalled, prefers);
         return prefers;
     }
@@ -320,21 +389,32 @@ internal sealed partial class ZabCore
             return;
         }
         bool mine = S.Role == Role.Follower && S.Leader == from.Id && (!S.Opened || m.Epoch > S.Accepted);
-        if (m.Elected ? MayJoin(from, m.Epoch) : mine || Prefers(from, m.End)) Join(from, m.Epoch, m.End);
+        if (m.Elected ? MayJoin(from, m.Epoch) : mine || Prefers(from, m.End))
+            Join(from, m.Epoch, m.End);
     }
 
     /// <summary>Returns whether to join an elected leader. A quorum promised it this epoch, so older leaders have lost theirs.</summary>
     private bool MayJoin(in Sender from, ulong epoch)
     {
         Invariant.That(S.Role != Role.Leader || epoch != S.Accepted, "Z-LEADER-ONE", $"{from.Id} and {S.Self} both lead epoch {epoch}");
-        Invariant.That(!S.FollowsElected || epoch != S.Accepted || S.Leader == from.Id, "Z-LEADER-ONE", $"{from.Id} and {S.Leader} both lead epoch {epoch}");
+        Invariant.That(
+            !S.FollowsElected || epoch != S.Accepted || S.Leader == from.Id,
+            "Z-LEADER-ONE",
+            $"{from.Id} and {S.Leader} both lead epoch {epoch}"
+        );
         return epoch >= S.Accepted;
     }
 
     /// <summary>Persists acceptedEpoch and then sends ACK-E. From then on, only messages of this attempt are applied.</summary>
     private void Join(in Sender from, ulong epoch, in LogEnd end)
     {
-        bool again = S.Role == Role.Follower && S.Leader == from.Id && S.Phase == ZabPhase.Synchronisation && S.Accepted == epoch && !S.Opened && S.Attempt > 0;
+        bool again =
+            S.Role == Role.Follower
+            && S.Leader == from.Id
+            && S.Phase == ZabPhase.Synchronisation
+            && S.Accepted == epoch
+            && !S.Opened
+            && S.Attempt > 0;
         if (S.Role != Role.Follower || S.Leader != from.Id)
         {
             Leave();
@@ -347,7 +427,8 @@ internal sealed partial class ZabCore
             // Session activity was reported to another leader or epoch, so the first ACK must not claim it (sessions.md §6.1).
             S.AnsweredUpTo = Math.Min(S.AnsweredUpTo, 0);
         }
-        if (epoch > S.Accepted) Accept(epoch, from.Id, from.Directory);
+        if (epoch > S.Accepted)
+            Accept(epoch, from.Id, from.Directory);
         S.Phase = ZabPhase.Synchronisation;
         S.Role = Role.Follower;
         S.Leader = from.Id;
@@ -356,14 +437,17 @@ internal sealed partial class ZabCore
         S.SuspectedLeader = ReplicaId.None;
         _election!.OnLeaderFound(from.Id, epoch, end);
         RecordLeaderContact(from);
-        if (again) SendAckEpoch(); // the earlier ACK-E is in flight or was lost
-        else RequestStream();
+        if (again)
+            SendAckEpoch(); // the earlier ACK-E is in flight or was lost
+        else
+            RequestStream();
     }
 
     /// <summary>Resets the leader timeout. A message that the host flagged as old does not extend it (DESIGN §3, Time).</summary>
     private void RecordLeaderContact(in Sender from)
     {
-        if (!from.Old || S.SilenceDeadline == Instant.Never) S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
+        if (!from.Old || S.SilenceDeadline == Instant.Never)
+            S.SilenceDeadline = S.CountedNow + _options.SilenceMicros;
     }
 
     // ---- Handover without an election
@@ -371,28 +455,37 @@ internal sealed partial class ZabCore
     /// <summary>Designates the next leader and notifies the learners (§4.2 R3, R6). A handover to itself starts a new epoch.</summary>
     private void HandOverTo(ReplicaId heir, string reason, LogEnd end = default)
     {
-        if (end == default) end = S.End;
+        if (end == default)
+            end = S.End;
         _out.Log("hands over: " + reason, heir.Value);
         Rules.Reached(Rule.ZabHandedOver);
         var message = new HandOver(S.Role == Role.Leader ? S.Accepted : 0, heir);
         foreach (var p in S.Learners)
-            if (p.SentCEpoch || p.State != LearnerState.Away || p.Id == heir) _out.Send(p.Id, message);
+            if (p.SentCEpoch || p.State != LearnerState.Away || p.Id == heir)
+                _out.Send(p.Id, message);
         if (S.TransferProposal != 0 && heir == S.Successor)
         {
             _out.Answer(S.TransferProposal, AnswerKind.Done);
             S.TransferProposal = 0;
         }
-        if (heir == S.Self) BecomeProspectiveLeader(reason);
-        else if (S.SelfVotes) FollowCandidate(new Vote(heir, end));
-        else StartLooking("it has no vote any more");
+        if (heir == S.Self)
+            BecomeProspectiveLeader(reason);
+        else if (S.SelfVotes)
+            FollowCandidate(new Vote(heir, end));
+        else
+            StartLooking("it has no vote any more");
     }
 
     private void OnHandOver(Sender from, HandOver m)
     {
-        if (S.Role != Role.Follower || S.Leader != from.Id || (S.Opened ? m.Epoch != S.Accepted : m.Epoch != 0 && m.Epoch != S.Accepted)) return;
-        if (m.To != S.Self) FollowCandidate(new Vote(m.To, S.LeaderEnd));
-        else if (MayCampaign) BecomeProspectiveLeader("it was designated");
-        else StartLooking("it was designated and may not lead");
+        if (S.Role != Role.Follower || S.Leader != from.Id || (S.Opened ? m.Epoch != S.Accepted : m.Epoch != 0 && m.Epoch != S.Accepted))
+            return;
+        if (m.To != S.Self)
+            FollowCandidate(new Vote(m.To, S.LeaderEnd));
+        else if (MayCampaign)
+            BecomeProspectiveLeader("it was designated");
+        else
+            StartLooking("it was designated and may not lead");
     }
 
     // ---- Link changes, which are only hints
@@ -400,23 +493,29 @@ internal sealed partial class ZabCore
     private void OnLinkDown(ReplicaId peer)
     {
         Rewind(peer);
-        if (S.Role != Role.Follower || peer != S.Leader) return;
+        if (S.Role != Role.Follower || peer != S.Leader)
+            return;
         Rules.Reached(Rule.ZabLinkHinted);
-        if (S.SelfVotes) (S.SuspectedLeader, S.SuspectedUntil) = (peer, S.CountedNow + _options.HeartbeatMicros);
+        if (S.SelfVotes)
+            (S.SuspectedLeader, S.SuspectedUntil) = (peer, S.CountedNow + _options.HeartbeatMicros);
         StartLooking("the link to its leader was reset");
     }
 
     private void OnLinkUp(LinkUp m)
     {
-        if (S.SuspectedLeader == m.Peer) S.SuspectedLeader = ReplicaId.None;
+        if (S.SuspectedLeader == m.Peer)
+            S.SuspectedLeader = ReplicaId.None;
         if (S.Learner(m.Peer) is { } p)
         {
-            if (p.Directory != m.Directory || !TrackRun(p, m.Run)) return;
+            if (p.Directory != m.Directory || !TrackRun(p, m.Run))
+                return;
             Rewind(p);
             InviteLearner(p);
         }
-        else if (S.Phase == ZabPhase.Looking) _election!.OnLinkUp(m.Peer, _out);
-        else if (S.Role == Role.Follower && S.Leader == m.Peer && S.Phase == ZabPhase.Discovery) SendCEpoch(m.Peer, turns: true);
+        else if (S.Phase == ZabPhase.Looking)
+            _election!.OnLinkUp(m.Peer, _out);
+        else if (S.Role == Role.Follower && S.Leader == m.Peer && S.Phase == ZabPhase.Discovery)
+            SendCEpoch(m.Peer, turns: true);
     }
 }
 
@@ -425,9 +524,11 @@ internal readonly struct EarlyValues(ZabState state) : IVoterValues
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? 1 : 0;
+        if (voter.Id == state.Self)
+            return voter.Directory == state.Directory ? 1 : 0;
         foreach (var e in state.EarlyCEpochs)
-            if (e.Id == voter.Id && e.Directory == voter.Directory && state.CountedNow - e.At < Limits.ElectionTimeoutMicros) return 1;
+            if (e.Id == voter.Id && e.Directory == voter.Directory && state.CountedNow - e.At < Limits.ElectionTimeoutMicros)
+                return 1;
         return 0;
     }
 }

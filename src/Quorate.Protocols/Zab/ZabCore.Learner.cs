@@ -25,34 +25,45 @@ internal sealed partial class ZabCore
         var after = S.PromisePending ? S.PromiseTicket : Ticket.None;
         Mutants.Swap(Mutant.ZabAckEpochUngated, ref after, Ticket.None);
         bool marked = S.LeaderEnd.IsBehind(S.DamagedEnd);
-        var answer = !mine ? EpochAnswer.PromisedToAnother : marked ? EpochAnswer.Marked : EpochAnswer.Promised;
+        var answer =
+            !mine ? EpochAnswer.PromisedToAnother
+            : marked ? EpochAnswer.Marked
+            : EpochAnswer.Promised;
         var end = S.End;
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabMarkPromises) && mine) (answer, end) = (EpochAnswer.Promised, new LogEnd(S.Log.TryTermOf(whole, out ulong readable) ? readable : 0, whole));
-        if (Mutants.On(Mutant.ZabClaimsWhatItApplied)) (end, whole) = (new LogEnd(S.Log.TryTermOf(S.Commit, out ulong applied) ? applied : 0, S.Commit), S.Commit);
+        if (Mutants.On(Mutant.ZabMarkPromises) && mine)
+            (answer, end) = (EpochAnswer.Promised, new LogEnd(S.Log.TryTermOf(whole, out ulong readable) ? readable : 0, whole));
+        if (Mutants.On(Mutant.ZabClaimsWhatItApplied))
+            (end, whole) = (new LogEnd(S.Log.TryTermOf(S.Commit, out ulong applied) ? applied : 0, S.Commit), S.Commit);
 #endif
-        _out.Send(S.Leader, new AckEpoch
-        {
-            Epoch = S.Accepted,
-            Run = S.Run,
-            Attempt = S.Attempt,
-            Answer = answer,
-            End = end,
-            Committed = S.BaseLost ? 0 : S.Commit,
-            Whole = whole,
-            Runs = NewestRuns(whole),
-            LostBase = S.BaseLost ? S.Log.BeginIndex : 0,
-            SentMicros = S.ClaimedMicros,
-        }, after);
+        _out.Send(
+            S.Leader,
+            new AckEpoch
+            {
+                Epoch = S.Accepted,
+                Run = S.Run,
+                Attempt = S.Attempt,
+                Answer = answer,
+                End = end,
+                Committed = S.BaseLost ? 0 : S.Commit,
+                Whole = whole,
+                Runs = NewestRuns(whole),
+                LostBase = S.BaseLost ? S.Log.BeginIndex : 0,
+                SentMicros = S.ClaimedMicros,
+            },
+            after
+        );
     }
 
     private EpochRun[] NewestRuns(long whole)
     {
         int end = S.Log.Runs.Length;
-        while (end > 0 && S.Log.Runs[end - 1].First > whole) end--;
+        while (end > 0 && S.Log.Runs[end - 1].First > whole)
+            end--;
         int first = Math.Max(0, end - AckEpoch.MaxRuns);
         var runs = new EpochRun[end - first];
-        for (int i = 0; i < runs.Length; i++) runs[i] = new EpochRun(S.Log.Runs[first + i].First, S.Log.Runs[first + i].Term);
+        for (int i = 0; i < runs.Length; i++)
+            runs[i] = new EpochRun(S.Log.Runs[first + i].First, S.Log.Runs[first + i].Term);
         return runs;
     }
 
@@ -63,9 +74,22 @@ internal sealed partial class ZabCore
     /// </summary>
     private bool IsCurrentStream(Sender from, StreamMessage m)
     {
-        bool mine = S.Role == Role.Follower && S.Phase >= ZabPhase.Synchronisation && S.Leader == from.Id && m.Epoch == S.Accepted && m.Run == S.Run && m.Attempt == S.Attempt;
+        bool mine =
+            S.Role == Role.Follower
+            && S.Phase >= ZabPhase.Synchronisation
+            && S.Leader == from.Id
+            && m.Epoch == S.Accepted
+            && m.Run == S.Run
+            && m.Attempt == S.Attempt;
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabAttemptIgnored) && S.Role == Role.Follower && S.Phase >= ZabPhase.Synchronisation && S.Leader == from.Id && m.Run == S.Run) mine = true;
+        if (
+            Mutants.On(Mutant.ZabAttemptIgnored)
+            && S.Role == Role.Follower
+            && S.Phase >= ZabPhase.Synchronisation
+            && S.Leader == from.Id
+            && m.Run == S.Run
+        )
+            mine = true;
 #endif
         if (!mine)
         {
@@ -75,7 +99,8 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabHeardLeader);
         RecordLeaderContact(from);
         S.InitDeadline = S.LossDeadline = Instant.Never; // the elected leader will repair any damage
-        if (from.Old || m.ProvenMicros == 0) return true;
+        if (from.Old || m.ProvenMicros == 0)
+            return true;
         S.MayServeUntil = Math.Max(S.MayServeUntil, m.ProvenMicros + _options.ServeWithoutLeaderMicros);
         S.ProvenCommit = Math.Max(S.ProvenCommit, m.Commit);
         return true;
@@ -88,8 +113,10 @@ internal sealed partial class ZabCore
     private void OnForeignStream(Sender from, StreamMessage m)
     {
         bool joined = S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation && m.Epoch == S.Accepted;
-        if (joined) RecordLeaderContact(from);
-        if (m is not Ping) return;
+        if (joined)
+            RecordLeaderContact(from);
+        if (m is not Ping)
+            return;
         if (m.Epoch < S.Accepted)
         {
             Rules.Reached(Rule.ZabOldEpochRefused);
@@ -97,16 +124,19 @@ internal sealed partial class ZabCore
         }
         else if (joined)
         {
-            if (!S.Opened) SendAckEpoch(); // the request for this attempt may be lost
+            if (!S.Opened)
+                SendAckEpoch(); // the request for this attempt may be lost
         }
-        else if (MayJoin(from, m.Epoch) && (from.Id != S.SuspectedLeader || S.CountedNow >= S.SuspectedUntil)) Join(from, m.Epoch, default);
+        else if (MayJoin(from, m.Epoch) && (from.Id != S.SuspectedLeader || S.CountedNow >= S.SuspectedUntil))
+            Join(from, m.Epoch, default);
     }
 
     // ---- PROPOSE, COMMIT, PING
 
     private void OnPropose(Sender from, Propose m)
     {
-        if (!IsCurrentStream(from, m) || S.BaseLost) return;
+        if (!IsCurrentStream(from, m) || S.BaseLost)
+            return;
         if (S.Opened ? m.PrevIndex > S.Position : !OpensHere(m))
         {
             LoseStream("a proposal is missing", m.PrevIndex);
@@ -128,21 +158,25 @@ internal sealed partial class ZabCore
     /// Checks the entry before the attempt's first one. An equal index and epoch imply equal logs up to there, so later messages need no
     /// check.
     /// </summary>
-    private bool OpensHere(Propose m) => m.PrevIndex <= S.Commit || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.IntactUpTo)
+    private bool OpensHere(Propose m) =>
+        m.PrevIndex <= S.Commit
+        || (S.Log.Matches(m.PrevIndex, m.PrevEpoch) && m.PrevIndex <= S.IntactUpTo)
 #if MUTANTS
         || (Mutants.On(Mutant.ZabSyncLooksForward) && m.PrevIndex <= S.Log.Last)
 #endif
-        ;
+    ;
 
     private void OnPing(Sender from, Ping m)
     {
-        if (!IsCurrentStream(from, m)) return;
+        if (!IsCurrentStream(from, m))
+            return;
         if (m.Sent > S.Position && !S.BaseLost)
         {
             LoseStream("its end is missing", m.Sent);
             return;
         }
-        if (S.Opened) Follow(m);
+        if (S.Opened)
+            Follow(m);
         Acknowledge(from, m.Round, brought: false);
     }
 
@@ -160,7 +194,8 @@ internal sealed partial class ZabCore
         Mutants.Swap(Mutant.ZabDeliversWhileSyncing, ref commit, S.Position);
         Mutants.Swap(Mutant.ZabCommitsPastItsStream, ref commit, Math.Min(m.Commit, S.Log.Last));
         DeliverTo(commit);
-        if (S.Phase == ZabPhase.Synchronisation && S.Log.TryTermOf(S.Commit, out ulong epoch) && epoch == S.Accepted) S.Phase = ZabPhase.Broadcast;
+        if (S.Phase == ZabPhase.Synchronisation && S.Log.TryTermOf(S.Commit, out ulong epoch) && epoch == S.Accepted)
+            S.Phase = ZabPhase.Broadcast;
     }
 
     /// <summary>
@@ -177,7 +212,8 @@ internal sealed partial class ZabCore
             Rules.Reached(Rule.ZabDamagedEntryPutBack, S.IsDamaged(m.First + at));
             at += S.IsDamaged(m.First + at) ? S.Repair(m.First + at, entries[at..], _batch, _out) : 1;
         }
-        if (at < entries.Length) AppendFrom(m.First + at, entries[at..]);
+        if (at < entries.Length)
+            AppendFrom(m.First + at, entries[at..]);
         S.Position = Math.Max(S.Position, m.Last);
     }
 
@@ -185,8 +221,9 @@ internal sealed partial class ZabCore
 
     private void AppendFrom(long first, ReadOnlySpan<TermedEntry> entries)
     {
-        if (first <= S.Log.Last) TruncateFrom(first);
-        for (int at = 0; at < entries.Length;)
+        if (first <= S.Log.Last)
+            TruncateFrom(first);
+        for (int at = 0; at < entries.Length; )
         {
             ulong epoch = entries[at].Term;
             long runFirst = S.Log.Last + 1;
@@ -195,7 +232,8 @@ internal sealed partial class ZabCore
                 var entry = entries[at++].Entry;
                 _batch.Add(entry);
                 S.Log.Append(epoch, entry.Payload.Length);
-                if (entry.Kind == EntryKind.Configuration) AdoptConfiguration(S.Log.Last, entry.Payload);
+                if (entry.Kind == EntryKind.Configuration)
+                    AdoptConfiguration(S.Log.Last, entry.Payload);
             }
             PersistBatch(runFirst, epoch); // a record holds one epoch and replaces everything from its first index on
         }
@@ -215,12 +253,14 @@ internal sealed partial class ZabCore
     /// <summary>Forgets the damaged entries that a leader has overwritten or moved this log past (storage.md §2.4).</summary>
     private void ClearRepaired(long verified)
     {
-        if (S.Damaged.Count == 0 || !S.Log.TryTermOf(verified, out ulong epoch)) return;
+        if (S.Damaged.Count == 0 || !S.Log.TryTermOf(verified, out ulong epoch))
+            return;
         var reached = new LogEnd(epoch, verified);
         for (int i = S.Damaged.Count - 1; i >= 0; i--)
         {
             var d = S.Damaged[i];
-            if (d.Index > verified && reached.IsBehind(new LogEnd(d.Term, d.Index))) continue;
+            if (d.Index > verified && reached.IsBehind(new LogEnd(d.Term, d.Index)))
+                continue;
             Rules.Reached(Rule.ZabBroughtPastItsMark);
             _out.Log("damaged entry brought back: index, epoch", d.Index, (long)d.Term, level: 1);
             S.Damaged.RemoveAt(i);
@@ -243,26 +283,34 @@ internal sealed partial class ZabCore
         S.EchoedRound = Math.Max(S.EchoedRound, round);
         if (gate <= S.Durable)
         {
-            if (!newRound && !brought && match == S.AckedMatch) return; // a commit notification needs no reply
+            if (!newRound && !brought && match == S.AckedMatch)
+                return; // a commit notification needs no reply
             S.AckedMatch = match;
             SendAck(from.Id, match, round, Ticket.None);
             return;
         }
         Rules.Reached(Rule.ZabRoundEchoedBeforeTheDisk, newRound);
-        if (newRound) SendAck(from.Id, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), round, Ticket.None);
-        if (!brought && match <= S.AckedMatch && gate <= S.AckedGate) return; // an earlier reply waits for the same ticket
+        if (newRound)
+            SendAck(from.Id, S.PromisePending ? 0 : Math.Min(match, S.DurableIndex), round, Ticket.None);
+        if (!brought && match <= S.AckedMatch && gate <= S.AckedGate)
+            return; // an earlier reply waits for the same ticket
         S.AckedMatch = match;
         S.AckedGate = gate;
         SendAck(from.Id, match, round, gate);
     }
 
-    private void SendAck(ReplicaId to, long match, long round, Ticket after) => _out.Send(to, new Ack
-    {
-        Epoch = S.Accepted,
-        Run = S.Run,
-        Match = match,
-        Round = round,
-        Activated = S.ActivatedTicket <= S.Durable || S.ActivatedTicket <= after ? S.Activated : 0,
-        SentMicros = S.ClaimedMicros,
-    }, after);
+    private void SendAck(ReplicaId to, long match, long round, Ticket after) =>
+        _out.Send(
+            to,
+            new Ack
+            {
+                Epoch = S.Accepted,
+                Run = S.Run,
+                Match = match,
+                Round = round,
+                Activated = S.ActivatedTicket <= S.Durable || S.ActivatedTicket <= after ? S.Activated : 0,
+                SentMicros = S.ClaimedMicros,
+            },
+            after
+        );
 }

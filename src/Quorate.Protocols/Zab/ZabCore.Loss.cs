@@ -17,19 +17,21 @@ internal sealed partial class ZabCore
     {
         S.LossDeadline = Instant.Never;
         var entries = S.EntriesToQuery();
-        if (entries.Length == 0) return;
+        if (entries.Length == 0)
+            return;
         S.LossDeadline = S.CountedNow + _options.SilenceMicros + S.Rng.Below(_options.SilenceMicros);
         Rules.Reached(Rule.ZabAskedAboutItsMark);
         _out.Log("asks the voters about its mark: entries, highest", S.Damaged.Count, S.HighestDamagedIndex);
         var query = new LossQuestion(S.LossEpoch, S.Run, entries);
         var asked = new List<ReplicaId> { S.Self };
         foreach (var at in S.Configurations)
-            foreach (var m in at.Configuration.Members)
-            {
-                if (!m.Voter || asked.Contains(m.Id)) continue;
-                asked.Add(m.Id);
-                _out.Send(m.Id, query);
-            }
+        foreach (var m in at.Configuration.Members)
+        {
+            if (!m.Voter || asked.Contains(m.Id))
+                continue;
+            asked.Add(m.Id);
+            _out.Send(m.Id, query);
+        }
     }
 
     private void OnLossQuestion(Sender from, LossQuestion m)
@@ -37,19 +39,24 @@ internal sealed partial class ZabCore
         if (m.Epoch > S.Accepted)
         {
             // The leader will repair the damage; do not accept the epoch.
-            if (S.Role == Role.Leader || (S.FollowsElected && S.CountedNow < S.SilenceDeadline)) return;
+            if (S.Role == Role.Leader || (S.FollowsElected && S.CountedNow < S.SilenceDeadline))
+                return;
             S.HighestAccepted = Math.Max(S.HighestAccepted, m.Epoch);
-            if (S.EpochChosen) ChooseHigherEpoch();
+            if (S.EpochChosen)
+                ChooseHigherEpoch();
             else
             {
                 Accept(m.Epoch, ZabState.NoCandidate, 0);
-                if (S.Phase >= ZabPhase.Synchronisation) StartLooking("its leader's epoch is over");
+                if (S.Phase >= ZabPhase.Synchronisation)
+                    StartLooking("its leader's epoch is over");
             }
-            if (m.Epoch > S.Accepted) return;
+            if (m.Epoch > S.Accepted)
+                return;
         }
         Rules.Reached(Rule.ZabLossQuestionAnswered);
         var had = new bool[m.Entries.Length];
-        for (int i = 0; i < had.Length; i++) had[i] = Had(m.Entries[i]);
+        for (int i = 0; i < had.Length; i++)
+            had[i] = Had(m.Entries[i]);
 
         // Wait until the epoch is durable. Otherwise a crash could restore an epoch in which a denied entry can still be acknowledged.
         _out.Send(from.Id, new LossAnswer(m.Epoch, m.Run, m.Entries, had), S.PromisePending ? S.PromiseTicket : Ticket.None);
@@ -59,14 +66,17 @@ internal sealed partial class ZabCore
     /// Determines whether this voter ever had the entry, from headers (including those of damaged entries) and snapshots. Pending writes
     /// count too, because their acknowledgments may be sent after this answer.
     /// </summary>
-    private bool Had(in DamagedEntry entry) => (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) || S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
+    private bool Had(in DamagedEntry entry) =>
+        (S.Log.BeginIndex > 0 && entry.Index <= S.Log.BeginIndex) || S.Log.Matches(entry.Index, entry.Term) || S.Damaged.Contains(entry);
 
     private void OnLossAnswer(Sender from, LossAnswer m)
     {
-        if (m.Run != S.Run || m.Asked != S.LossEpoch || S.Damaged.Count == 0) return;
+        if (m.Run != S.Run || m.Asked != S.LossEpoch || S.Damaged.Count == 0)
+            return;
         S.LossAnswers.RemoveAll(a => a.Id == from.Id && a.Directory == from.Directory);
         S.LossAnswers.Add(new LossAnswerOf(from.Id, from.Directory, m));
-        if (S.FollowsElected) return; // the leader will repair the damage
+        if (S.FollowsElected)
+            return; // the leader will repair the damage
 
         long lowest = 0;
         for (int i = S.Damaged.Count - 1; i >= 0 && !S.IsLostBase(S.Damaged[i]) && WasNeverDecided(S.Damaged[i]); i--)
@@ -75,11 +85,13 @@ internal sealed partial class ZabCore
             Rules.Reached(Rule.ZabDeniedEntryLeftTheMark);
             _out.Log("damaged entry leaves the mark, the voters never had it: index, epoch", lowest, (long)S.Damaged[i].Term, level: 2);
         }
-        if (lowest > 0) DiscardFrom(lowest);
+        if (lowest > 0)
+            DiscardFrom(lowest);
     }
 
     /// <summary>Returns whether the other voters that never had the entry intersect every quorum that could commit it.</summary>
-    private bool WasNeverDecided(in DamagedEntry entry) => QuorumSystem.IntersectsEveryQuorum(S.ConfigurationAsOf(entry.Index).Configuration, QuorumPhase.Write, new NeverHadValues(S, entry));
+    private bool WasNeverDecided(in DamagedEntry entry) =>
+        QuorumSystem.IntersectsEveryQuorum(S.ConfigurationAsOf(entry.Index).Configuration, QuorumPhase.Write, new NeverHadValues(S, entry));
 
     /// <summary>Truncates the log from this index with one record. If an entry was never committed, neither were those after it.</summary>
     private void DiscardFrom(long index)
@@ -90,11 +102,13 @@ internal sealed partial class ZabCore
             TruncateFrom(index);
             S.PromiseTicket = _out.PersistCut(index - 1); // later promises about this log wait for the truncation
         }
-        if (S.Damaged.Count > 0) return;
+        if (S.Damaged.Count > 0)
+            return;
         S.LossAnswers.Clear();
         S.LossDeadline = Instant.Never;
         _out.Log("nothing is damaged any more: the log ends at, epoch", S.Log.Last, (long)S.Log.LastTerm, level: 1);
-        if (S.Phase == ZabPhase.Looking) StartLooking("it may stand again");
+        if (S.Phase == ZabPhase.Looking)
+            StartLooking("it may stand again");
     }
 
     // ---- Loss accepted by an operator
@@ -110,7 +124,8 @@ internal sealed partial class ZabCore
         }
         long lowest = m.Indexes.Min();
         foreach (var d in S.Damaged)
-            if (d.Index >= lowest) _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
+            if (d.Index >= lowest)
+                _out.Log("damaged entry leaves the mark, an operator accepts its loss: index, epoch", d.Index, (long)d.Term, level: 2);
         if (S.Log.Last > S.HighestDamagedIndex)
             _out.Log("whole entries above go with it: from, to", S.HighestDamagedIndex + 1, S.Log.Last, level: 2);
         S.AcceptedLoss = m.Proposal;
@@ -125,10 +140,12 @@ internal readonly struct NeverHadValues(ZabState state, DamagedEntry entry) : IV
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return 0;
+        if (voter.Id == state.Self)
+            return 0;
         foreach (var a in state.LossAnswers)
         {
-            if (a.Id != voter.Id || a.Directory != voter.Directory) continue;
+            if (a.Id != voter.Id || a.Directory != voter.Directory)
+                continue;
             int at = Array.IndexOf(a.Answer.Entries, entry);
             return at >= 0 && !a.Answer.Had[at] ? 1 : 0;
         }

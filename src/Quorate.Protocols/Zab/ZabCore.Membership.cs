@@ -12,13 +12,20 @@ internal sealed partial class ZabCore
 {
     private void ProposeConfiguration(in Proposal p)
     {
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (!S.IsEstablished) _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's epoch is not established yet");
-        else if (S.Latest.Index > S.Commit || S.ChangeIndex > 0) _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
-        else if (!S.Successor.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
-        else if (p.Configuration is not { } next) _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
-        else if (ValidateConfiguration(next) is { } reason) _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
-        else if (!IsCaughtUp(next)) _out.Answer(p.Id, AnswerKind.Busy, reason: "no quorum of the new configuration is caught up yet");
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (!S.IsEstablished)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "the leader's epoch is not established yet");
+        else if (S.Latest.Index > S.Commit || S.ChangeIndex > 0)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "another change is under way");
+        else if (!S.Successor.IsNone)
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "leadership is being handed over");
+        else if (p.Configuration is not { } next)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: "no configuration was given");
+        else if (ValidateConfiguration(next) is { } reason)
+            _out.Answer(p.Id, AnswerKind.Refused, reason: reason);
+        else if (!IsCaughtUp(next))
+            _out.Answer(p.Id, AnswerKind.Busy, reason: "no quorum of the new configuration is caught up yet");
         else
         {
             Rules.Reached(Rule.ZabChangeProposed);
@@ -34,7 +41,8 @@ internal sealed partial class ZabCore
         ConfigurationChange.Validate(next) ?? QuorumSystem.Validate(next);
 
     /// <summary>Returns whether a quorum of the new configuration is connected and caught up, so commits will not stall (§4.2).</summary>
-    private bool IsCaughtUp(ClusterConfiguration next) => QuorumSystem.Reached(next, QuorumPhase.Write, new CaughtUpValues(S, _options)) >= 1;
+    private bool IsCaughtUp(ClusterConfiguration next) =>
+        QuorumSystem.Reached(next, QuorumPhase.Write, new CaughtUpValues(S, _options)) >= 1;
 
     /// <summary>Adopts a configuration when any member appends it. From then on both quorums are required (R1, R2).</summary>
     private void AdoptConfiguration(long index, in Payload payload)
@@ -52,9 +60,11 @@ internal sealed partial class ZabCore
     private void RollBackConfigurations(long first)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabConfigurationNotRolledBack)) return;
+        if (Mutants.On(Mutant.ZabConfigurationNotRolledBack))
+            return;
 #endif
-        if (!S.RollBackConfigurations(first)) return;
+        if (!S.RollBackConfigurations(first))
+            return;
         Rules.Reached(Rule.ZabConfigurationRolledBack);
         SetActivated(Math.Max(S.Activated, S.Latest.Index));
         _out.Log("configuration rolled back to the one at", S.Latest.Index);
@@ -64,27 +74,32 @@ internal sealed partial class ZabCore
     private void OnConfigurationChanged()
     {
         _out.Log("configuration at", S.Latest.Index);
-        if (S.Learners.Length > 0 || S.Role == Role.Leader) SyncLearners();
+        if (S.Learners.Length > 0 || S.Role == Role.Leader)
+            SyncLearners();
     }
 
     /// <summary>Rebuilds the learner list. A removed member stays until its removal is known to be committed.</summary>
     private void SyncLearners()
     {
         var learners = new List<LearnerProgress>();
-        foreach (var m in S.Configuration.Members) Keep(m, leaving: false);
+        foreach (var m in S.Configuration.Members)
+            Keep(m, leaving: false);
         if (S.Outgoing is { } outgoing)
-            foreach (var m in outgoing.Members) Keep(m, leaving: true);
+            foreach (var m in outgoing.Members)
+                Keep(m, leaving: true);
         foreach (var p in S.Learners)
-            if (S.ChangeIndex > 0 && !learners.Exists(q => q.Id == p.Id)) Stay(p);
+            if (S.ChangeIndex > 0 && !learners.Exists(q => q.Id == p.Id))
+                Stay(p);
         learners.Sort((a, b) => a.Id.CompareTo(b.Id));
         S.Learners = [.. learners];
-        S.HeartbeatDeadline = S.Learners.Length == 0 ? Instant.Never
-            : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
+        S.HeartbeatDeadline =
+            S.Learners.Length == 0 ? Instant.Never : Math.Min(S.HeartbeatDeadline, S.CountedNow + _options.HeartbeatMicros);
         S.QuorumDeadline = S.SoleVoter ? Instant.Never : Math.Min(S.QuorumDeadline, S.CountedNow + _options.SilenceMicros);
 
         void Keep(ConfiguredMember m, bool leaving)
         {
-            if (m.Id == S.Self || learners.Exists(q => q.Id == m.Id)) return;
+            if (m.Id == S.Self || learners.Exists(q => q.Id == m.Id))
+                return;
             var p = S.Learner(m.Id) is { } known && known.Directory == m.Directory ? known : null;
 
             // Treat a new learner as recently active, or adding it could make the leader fail its quorum check.
@@ -110,11 +125,14 @@ internal sealed partial class ZabCore
     /// </summary>
     private void Activate()
     {
-        if (S.Latest.Index > S.Commit || S.Latest.Index <= S.Activated) return;
+        if (S.Latest.Index > S.Commit || S.Latest.Index <= S.Activated)
+            return;
         Rules.Reached(Rule.ZabActivated);
         SetActivated(S.Latest.Index);
-        if (S.Role == Role.Leader) SyncLearners();
-        else if (S.Opened) SendAck(S.Leader, 0, S.EchoedRound, S.ActivatedTicket);
+        if (S.Role == Role.Leader)
+            SyncLearners();
+        else if (S.Opened)
+            SendAck(S.Leader, 0, S.EchoedRound, S.ActivatedTicket);
     }
 
     private void SetActivated(long index)
@@ -126,11 +144,14 @@ internal sealed partial class ZabCore
     /// <summary>Activates the latest configuration if another member reports a committed entry of this log at or after it.</summary>
     private void LearnActivated(in LogEnd committed)
     {
-        if (S.Latest.Index <= S.Activated || S.Latest.Index > committed.Index || !S.Log.Matches(committed.Index, committed.Epoch)) return;
+        if (S.Latest.Index <= S.Activated || S.Latest.Index > committed.Index || !S.Log.Matches(committed.Index, committed.Epoch))
+            return;
         Rules.Reached(Rule.ZabActivationHeardOf);
         SetActivated(S.Latest.Index);
-        if (S.Learners.Length > 0) SyncLearners();
-        if (S.Phase == ZabPhase.Looking) StartLooking("its configuration is in force alone");
+        if (S.Learners.Length > 0)
+            SyncLearners();
+        if (S.Phase == ZabPhase.Looking)
+            StartLooking("its configuration is in force alone");
     }
 
     /// <summary>
@@ -139,31 +160,45 @@ internal sealed partial class ZabCore
     /// </summary>
     private void CompleteChange()
     {
-        if (S.ChangeIndex == 0 || S.Role != Role.Leader || S.Latest.Index > S.Commit) return;
+        if (S.ChangeIndex == 0 || S.Role != Role.Leader || S.Latest.Index > S.Commit)
+            return;
         long own = S.ActivatedTicket <= S.Durable ? S.Activated : 0;
         if (QuorumSystem.Reached(S.Configuration, QuorumPhase.Write, new LearnerValues(S, VoterValue.Activated, own)) < S.ChangeIndex)
             return;
         Rules.Reached(Rule.ZabChangeDone);
-        if (S.ChangeProposal != 0) _out.Answer(S.ChangeProposal, AnswerKind.Done);
+        if (S.ChangeProposal != 0)
+            _out.Answer(S.ChangeProposal, AnswerKind.Done);
         S.ChangeIndex = S.ChangeProposal = 0;
         foreach (var p in S.Learners)
-            if (p.Leaving && p.State == LearnerState.Streaming) SendPing(p, heartbeats: false);
+            if (p.Leaving && p.State == LearnerState.Streaming)
+                SendPing(p, heartbeats: false);
         SyncLearners();
-        if (S.SelfVotes) return;
+        if (S.SelfVotes)
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabRemovedLeaderStays)) return;
+        if (Mutants.On(Mutant.ZabRemovedLeaderStays))
+            return;
 #endif
-        if (ChooseSuccessor(ReplicaId.None) is { } heir) BeginHandOver(heir);
-        else StartLooking("it has no vote any more");
+        if (ChooseSuccessor(ReplicaId.None) is { } heir)
+            BeginHandOver(heir);
+        else
+            StartLooking("it has no vote any more");
     }
 
     // ---- Requested leadership transfer
 
     private void ProposeTransfer(in Proposal p)
     {
-        if (S.Role != Role.Leader) _out.Answer(p.Id, AnswerKind.Redirect);
-        else if (!S.IsEstablished || !S.Successor.IsNone) _out.Answer(p.Id, AnswerKind.Busy, reason: S.Successor.IsNone ? "the leader's epoch is not established yet" : "a transfer is under way");
-        else if (p.Target == S.Self) _out.Answer(p.Id, AnswerKind.Done);
+        if (S.Role != Role.Leader)
+            _out.Answer(p.Id, AnswerKind.Redirect);
+        else if (!S.IsEstablished || !S.Successor.IsNone)
+            _out.Answer(
+                p.Id,
+                AnswerKind.Busy,
+                reason: S.Successor.IsNone ? "the leader's epoch is not established yet" : "a transfer is under way"
+            );
+        else if (p.Target == S.Self)
+            _out.Answer(p.Id, AnswerKind.Done);
         else if (ChooseSuccessor(p.Target) is not { } heir)
             _out.Answer(p.Id, AnswerKind.Refused, reason: p.Target.IsNone ? "there is no other voter" : $"{p.Target} is not a voter");
         else
@@ -176,8 +211,10 @@ internal sealed partial class ZabCore
     private void OnRetire()
     {
         S.Retiring = true;
-        if (S.IsEstablished && S.Successor.IsNone && ChooseSuccessor(ReplicaId.None) is { } heir) BeginHandOver(heir);
-        else if (S.Phase == ZabPhase.Looking && S.SelfVotes && !S.SoleVoter) StartLooking("it does not stand any more");
+        if (S.IsEstablished && S.Successor.IsNone && ChooseSuccessor(ReplicaId.None) is { } heir)
+            BeginHandOver(heir);
+        else if (S.Phase == ZabPhase.Looking && S.SelfVotes && !S.SoleVoter)
+            StartLooking("it does not stand any more");
     }
 
     /// <summary>Returns the named voter or, if none is named, the most up-to-date voter, preferring those that replied recently.</summary>
@@ -186,9 +223,15 @@ internal sealed partial class ZabCore
         LearnerProgress? best = null;
         foreach (var p in S.Learners)
         {
-            if (!S.Configuration.IsVoter(p.Id, p.Directory) || !Electors().MayLead(p.Id)) continue;
-            if (p.Id == named) return p;
-            if (named.IsNone && (best is null || (HasRecentContact(p) != HasRecentContact(best) ? HasRecentContact(p) : p.Match > best.Match))) best = p;
+            if (!S.Configuration.IsVoter(p.Id, p.Directory) || !Electors().MayLead(p.Id))
+                continue;
+            if (p.Id == named)
+                return p;
+            if (
+                named.IsNone
+                && (best is null || (HasRecentContact(p) != HasRecentContact(best) ? HasRecentContact(p) : p.Match > best.Match))
+            )
+                best = p;
         }
         return best;
     }
@@ -205,19 +248,24 @@ internal sealed partial class ZabCore
 
     private void HandOverIfCaughtUp(LearnerProgress p)
     {
-        if (S.Role == Role.Leader && S.Successor == p.Id && p.Match == S.Log.Last) HandOverTo(p.Id, "it holds everything");
+        if (S.Role == Role.Leader && S.Successor == p.Id && p.Match == S.Log.Last)
+            HandOverTo(p.Id, "it holds everything");
     }
 
     private void AbortTransfer()
     {
         Rules.Reached(Rule.ZabTransferGivenUp);
-        if (S.TransferProposal != 0) _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not catch up in time");
+        if (S.TransferProposal != 0)
+            _out.Answer(S.TransferProposal, AnswerKind.Busy, reason: "the target did not catch up in time");
         S.TransferProposal = 0;
         S.Successor = ReplicaId.None;
         S.TransferDeadline = Instant.Never;
-        if (!S.SelfVotes) StartLooking("it has no vote any more");
-        else if (S.Retiring) OnRetire();
-        if (S.IsEstablished && S.Successor.IsNone && S.Counter >= _options.CounterLimit) RenewForCounter();
+        if (!S.SelfVotes)
+            StartLooking("it has no vote any more");
+        else if (S.Retiring)
+            OnRetire();
+        if (S.IsEstablished && S.Successor.IsNone && S.Counter >= _options.CounterLimit)
+            RenewForCounter();
     }
 }
 
@@ -226,8 +274,15 @@ internal readonly struct CaughtUpValues(ZabState state, ZabOptions options) : IV
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (voter.Id == state.Self) return voter.Directory == state.Directory ? 1 : 0;
-        return state.Learner(voter.Id) is { State: LearnerState.Streaming } p && p.Directory == voter.Directory && state.CountedNow - p.Contact < options.SilenceMicros
-            && p.Match >= state.Log.BeginIndex && state.Log.BytesOf(p.Match + 1, state.Log.Last) <= options.CaughtUpBytes ? 1 : 0;
+        if (voter.Id == state.Self)
+            return voter.Directory == state.Directory ? 1 : 0;
+        return
+            state.Learner(voter.Id) is { State: LearnerState.Streaming } p
+            && p.Directory == voter.Directory
+            && state.CountedNow - p.Contact < options.SilenceMicros
+            && p.Match >= state.Log.BeginIndex
+            && state.Log.BytesOf(p.Match + 1, state.Log.Last) <= options.CaughtUpBytes
+            ? 1
+            : 0;
     }
 }

@@ -28,21 +28,27 @@ internal sealed partial class ZabCore
         print.Add(S.AckedMatch);
         print.Add(S.Reads.Forwarded.Count);
         print.Add((ulong)S.SuspectedLeader.Value);
-        foreach (var e in S.EarlyCEpochs) print.Add((ulong)e.Id.Value);
+        foreach (var e in S.EarlyCEpochs)
+            print.Add((ulong)e.Id.Value);
         _election?.AddTo(ref print);
-        ReplicaState.AddDeadlineOrder(ref print,
-            [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]);
-        if (S.Learners.Length > 0 || S.Role == Role.Leader) AddLeader(ref print);
+        ReplicaState.AddDeadlineOrder(
+            ref print,
+            [S.SilenceDeadline, S.InitDeadline, S.LossDeadline, S.HeartbeatDeadline, S.QuorumDeadline, S.TransferDeadline]
+        );
+        if (S.Learners.Length > 0 || S.Role == Role.Leader)
+            AddLeader(ref print);
     }
 
     private void AddDamaged(ref Fingerprint print)
     {
-        foreach (var d in S.Damaged) print.Add(d.Index);
+        foreach (var d in S.Damaged)
+            print.Add(d.Index);
         print.Add(S.BaseLost);
         foreach (var a in S.LossAnswers)
         {
             print.Add((ulong)a.Id.Value);
-            foreach (bool had in a.Answer.Had) print.Add(had);
+            foreach (bool had in a.Answer.Had)
+                print.Add(had);
         }
     }
 

@@ -23,17 +23,21 @@ internal sealed partial class ZabCore
     /// <summary>Confirms the latest round that a quorum acknowledged: any later leader was elected after it started.</summary>
     private void ConfirmRounds()
     {
-        if (S.Role != Role.Leader) return;
+        if (S.Role != Role.Leader)
+            return;
         long round = S.Reached(QuorumPhase.Write, new LearnerValues(S, VoterValue.Round, S.Round));
-        if (!S.Reads.Confirm(round, S.Learners, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil)) return;
+        if (!S.Reads.Confirm(round, S.Learners, _options.ServeWithoutLeaderMicros, ref S.MayServeUntil))
+            return;
         Rules.Reached(Rule.ZabRoundConfirmed);
-        if (S.Reads.AnswerConfirmed(_out)) StartReadRound();
+        if (S.Reads.AnswerConfirmed(_out))
+            StartReadRound();
     }
 
     /// <summary>Queues or refuses a read. Returns true if the caller must call <see cref="StartReadRound"/>.</summary>
     private bool QueueRead(in PendingRead read)
     {
-        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out)) return false;
+        if (S.Reads.RefuseIfFull(read, _options.MaxPendingReads, _out))
+            return false;
         bool open = S.IsEstablished;
         Mutants.Swap(Mutant.ZabReadsBeforeEstablished, ref open, true);
         Rules.Reached(Rule.ZabReadWaitsForEpoch, !open);
@@ -43,17 +47,22 @@ internal sealed partial class ZabCore
     /// <summary>Starts the round that queued reads wait for, unless too many rounds are unconfirmed.</summary>
     private void StartReadRound()
     {
-        if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter)) return;
+        if (S.Role != Role.Leader || (S.Reads.IsSaturated && !S.SoleVoter))
+            return;
         StartRound();
-        if (S.SoleVoter) ConfirmRounds();
-        else Broadcast();
+        if (S.SoleVoter)
+            ConfirmRounds();
+        else
+            Broadcast();
     }
 
     private void OnSyncRequest(Sender from, SyncRequest m)
     {
         var read = PendingRead.Remote(from.Id, m.Run, m.Token);
-        if (S.Role != Role.Leader) S.Reads.Refuse(read, _out);
-        else if (QueueRead(read)) StartReadRound();
+        if (S.Role != Role.Leader)
+            S.Reads.Refuse(read, _out);
+        else if (QueueRead(read))
+            StartReadRound();
     }
 
     private void ForwardRead(long proposal)
@@ -64,6 +73,7 @@ internal sealed partial class ZabCore
 
     private void OnSyncReply(SyncReply m)
     {
-        if (m.Run == S.Run) S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
+        if (m.Run == S.Run)
+            S.Reads.CompleteForwarded(m.Token, m.Index, m.Granted, _out);
     }
 }

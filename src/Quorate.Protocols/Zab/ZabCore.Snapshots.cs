@@ -10,9 +10,13 @@ internal sealed partial class ZabCore
 
     private void OnSnapshotStored(in SnapshotIdentity snapshot, long keepFrom)
     {
-        if (S.IsSuperseded(snapshot) || S.BaseLost) return;
-        Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "Z-SNAPSHOT",
-            $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"); // ZOOKEEPER-1558
+        if (S.IsSuperseded(snapshot) || S.BaseLost)
+            return;
+        Invariant.That(
+            snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term),
+            "Z-SNAPSHOT",
+            $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"
+        ); // ZOOKEEPER-1558
         Rules.Reached(Rule.ZabLogCompacted);
         S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Learners.Where(HasRecentContact), _out);
         S.ForgetConfigurations();
@@ -40,7 +44,13 @@ internal sealed partial class ZabCore
     private bool WantsSnapshot()
     {
         foreach (var p in S.Learners)
-            if (p.State == LearnerState.Streaming && RequiresSnapshot(p) && S.Snapshot.Index < Math.Max(p.LostBase, 1) && HasRecentContact(p)) return true;
+            if (
+                p.State == LearnerState.Streaming
+                && RequiresSnapshot(p)
+                && S.Snapshot.Index < Math.Max(p.LostBase, 1)
+                && HasRecentContact(p)
+            )
+                return true;
         return false;
     }
 
@@ -53,15 +63,21 @@ internal sealed partial class ZabCore
     private void OnSnap(Sender from, Snap m)
     {
         var snapshot = m.Body.Snapshot;
-        if ((S.Role == Role.Follower || S.Phase == ZabPhase.Looking) && (S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Commit)) Install(m);
-        if (S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation) RequestStream();
+        if (
+            (S.Role == Role.Follower || S.Phase == ZabPhase.Looking)
+            && (S.BaseLost ? snapshot.Index >= S.Log.BeginIndex : snapshot.Index > S.Commit)
+        )
+            Install(m);
+        if (S.Role == Role.Follower && S.Leader == from.Id && S.Phase >= ZabPhase.Synchronisation)
+            RequestStream();
     }
 
     private void OnReceiveFailed(ReceiveFailed m)
     {
         Rules.Reached(Rule.ZabSnapshotNotStored);
         _out.Log("snapshot not stored: from, at", m.From.Value, m.Snapshot.Index);
-        if (S.Role == Role.Follower && S.Leader == m.From && S.Phase >= ZabPhase.Synchronisation) RequestStream();
+        if (S.Role == Role.Follower && S.Leader == m.From && S.Phase >= ZabPhase.Synchronisation)
+            RequestStream();
     }
 
     private void Install(Snap m)
@@ -71,9 +87,13 @@ internal sealed partial class ZabCore
         Rules.Reached(Rule.ZabInstalled);
         S.Activated = Math.Max(S.Activated, m.Configuration.Index);
         bool later = snapshot.Term > S.Accepted;
-        if (later) (S.Accepted, S.PromisedTo, S.PromisedToDirectory) = (snapshot.Term, ZabState.NoCandidate, 0);
-        var ticket = _out.PersistSwitch(m.Body, keepTail,
-            new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
+        if (later)
+            (S.Accepted, S.PromisedTo, S.PromisedToDirectory) = (snapshot.Term, ZabState.NoCandidate, 0);
+        var ticket = _out.PersistSwitch(
+            m.Body,
+            keepTail,
+            new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated)
+        );
         _out.DeliverInstall(m.Body);
         S.SwitchTo(snapshot, m.Configuration, keepTail, ticket);
         S.PromiseTicket = S.ActivatedTicket = ticket;
@@ -82,6 +102,7 @@ internal sealed partial class ZabCore
         ClearRepaired(snapshot.Index);
         OnConfigurationChanged();
         _out.Log("snapshot installed at, tail kept", snapshot.Index, keepTail ? 1 : 0);
-        if (later && S.Phase >= ZabPhase.Synchronisation) StartLooking("its leader's epoch is over");
+        if (later && S.Phase >= ZabPhase.Synchronisation)
+            StartLooking("its leader's epoch is over");
     }
 }

@@ -11,7 +11,13 @@ internal sealed partial class ZabCore
     /// <summary>Becomes the leader once a quorum has promised (L3). Its own ACK-E counts when its epoch and log are durable.</summary>
     private void LeadIfPromised()
     {
-        if (!S.EpochChosen || S.Role != Role.Candidate || S.PromisePending || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.Promised, 1)) < 1) return;
+        if (
+            !S.EpochChosen
+            || S.Role != Role.Candidate
+            || S.PromisePending
+            || S.Reached(QuorumPhase.Election, new LearnerValues(S, VoterValue.Promised, 1)) < 1
+        )
+            return;
         Rules.Reached(Rule.ZabElected);
         S.Phase = ZabPhase.Synchronisation;
         S.Role = Role.Leader;
@@ -36,7 +42,8 @@ internal sealed partial class ZabCore
         StartRound();
         foreach (var p in S.Learners)
         {
-            if (p.State == LearnerState.Waiting) p.State = LearnerState.Streaming;
+            if (p.State == LearnerState.Waiting)
+                p.State = LearnerState.Streaming;
             InviteLearner(p);
         }
     }
@@ -46,15 +53,19 @@ internal sealed partial class ZabCore
     {
         if (S.Role == Role.Candidate && p.State == LearnerState.Away && !(p.SentCEpoch && S.EpochChosen))
         {
-            if (p.IsVoter) _out.Send(p.Id, new Call(S.End));
+            if (p.IsVoter)
+                _out.Send(p.Id, new Call(S.End));
         }
-        else if (p.State == LearnerState.Away) SendNewEpoch(p);
+        else if (p.State == LearnerState.Away)
+            SendNewEpoch(p);
         // The learner sent ACK-E and is waiting; show that this member is alive.
-        else if (S.Role == Role.Candidate) _out.Send(p.Id, new Call(S.End));
+        else if (S.Role == Role.Candidate)
+            _out.Send(p.Id, new Call(S.End));
         else
         {
             SendEntries(p);
-            if (p.RoundSent < S.Round) SendPing(p, heartbeats: false);
+            if (p.RoundSent < S.Round)
+                SendPing(p, heartbeats: false);
         }
     }
 
@@ -89,8 +100,10 @@ internal sealed partial class ZabCore
         {
             while (at >= m.Runs[run].First && at > m.Committed)
             {
-                if (!S.Log.TryTermOf(at, out ulong own)) return at; // before the start of the local log
-                if (own == m.Runs[run].Epoch) return at;
+                if (!S.Log.TryTermOf(at, out ulong own))
+                    return at; // before the start of the local log
+                if (own == m.Runs[run].Epoch)
+                    return at;
                 at = at == S.Log.BeginIndex ? at - 1 : Math.Max(S.Log.FirstOfTermAt(at), m.Runs[run].First) - 1;
             }
         }
@@ -100,7 +113,8 @@ internal sealed partial class ZabCore
     /// <summary>Records contact with the sender. Returns null unless it is the latest run of a configured member and directory.</summary>
     private LearnerProgress? AcceptSender(in Sender from, ulong run, long sentMicros)
     {
-        if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run)) return null;
+        if (S.Learner(from.Id) is not { } p || p.Directory != from.Directory || !TrackRun(p, run))
+            return null;
         p.RecordContact(from, S.CountedNow, sentMicros);
         return p;
     }
@@ -111,8 +125,10 @@ internal sealed partial class ZabCore
     /// </summary>
     private static bool TrackRun(LearnerProgress p, ulong run)
     {
-        if (run < p.Run) return false;
-        if (run == p.Run) return true;
+        if (run < p.Run)
+            return false;
+        if (run == p.Run)
+            return true;
         Rules.Reached(Rule.ZabNewRunForgotten, p.Run != 0);
         p.Run = run;
         p.State = LearnerState.Away;
@@ -140,11 +156,14 @@ internal sealed partial class ZabCore
     private void Heartbeat()
     {
         S.HeartbeatDeadline = S.CountedNow + _options.HeartbeatMicros;
-        if (S.Role == Role.Leader) StartRound();
+        if (S.Role == Role.Leader)
+            StartRound();
         foreach (var p in S.Learners)
         {
-            if (S.Role == Role.Leader && p.State is LearnerState.Streaming or LearnerState.Snapshot) SendPing(p, heartbeats: true);
-            else InviteLearner(p);
+            if (S.Role == Role.Leader && p.State is LearnerState.Streaming or LearnerState.Snapshot)
+                SendPing(p, heartbeats: true);
+            else
+                InviteLearner(p);
         }
     }
 }

@@ -10,6 +10,7 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
 {
     private readonly ZabOptions _options = options;
     private ZabState S = new();
+
     /// <summary>The leader oracle. Any is safe (DSN'11 §IV); progress needs one that names the same live leader to a quorum.</summary>
     private IElection? _election = election;
     private ZabShadow _shadow = new();
@@ -54,22 +55,54 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         Enter(now, outbox);
         switch (message)
         {
-            case HostMessage host: OnHost(host); break;
-            case Propose m: OnPropose(from, m); break;
-            case Ack m: OnAck(from, m); break;
-            case Ping m: OnPing(from, m); break;
-            case ElectionMessage m: OnElection(from, m); break;
-            case Call m: OnCall(from, m); break;
-            case CEpoch m: OnCEpoch(from, m); break;
-            case NewEpoch m: OnNewEpoch(from, m); break;
-            case AckEpoch m: OnAckEpoch(from, m); break;
-            case Snap m: OnSnap(from, m); break;
-            case HandOver m: OnHandOver(from, m); break;
-            case SyncRequest m: OnSyncRequest(from, m); break;
-            case SyncReply m: OnSyncReply(m); break;
-            case LossQuestion m: OnLossQuestion(from, m); break;
-            case LossAnswer m: OnLossAnswer(from, m); break;
-            default: _out.Log("message dropped: not one of ZAB's"); break;
+            case HostMessage host:
+                OnHost(host);
+                break;
+            case Propose m:
+                OnPropose(from, m);
+                break;
+            case Ack m:
+                OnAck(from, m);
+                break;
+            case Ping m:
+                OnPing(from, m);
+                break;
+            case ElectionMessage m:
+                OnElection(from, m);
+                break;
+            case Call m:
+                OnCall(from, m);
+                break;
+            case CEpoch m:
+                OnCEpoch(from, m);
+                break;
+            case NewEpoch m:
+                OnNewEpoch(from, m);
+                break;
+            case AckEpoch m:
+                OnAckEpoch(from, m);
+                break;
+            case Snap m:
+                OnSnap(from, m);
+                break;
+            case HandOver m:
+                OnHandOver(from, m);
+                break;
+            case SyncRequest m:
+                OnSyncRequest(from, m);
+                break;
+            case SyncReply m:
+                OnSyncReply(m);
+                break;
+            case LossQuestion m:
+                OnLossQuestion(from, m);
+                break;
+            case LossAnswer m:
+                OnLossAnswer(from, m);
+                break;
+            default:
+                _out.Log("message dropped: not one of ZAB's");
+                break;
         }
     }
 
@@ -82,28 +115,45 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         {
             switch (p.Kind)
             {
-                case ProposalKind.Command: ProposeCommand(p); break;
-                case ProposalKind.Configuration: ProposeConfiguration(p); break;
-                case ProposalKind.Read when S.Role == Role.Leader: reads |= QueueRead(PendingRead.Local(p.Id)); break;
-                case ProposalKind.Read: ForwardRead(p.Id); break;
-                case ProposalKind.Transfer: ProposeTransfer(p); break;
-                default: _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal"); break;
+                case ProposalKind.Command:
+                    ProposeCommand(p);
+                    break;
+                case ProposalKind.Configuration:
+                    ProposeConfiguration(p);
+                    break;
+                case ProposalKind.Read when S.Role == Role.Leader:
+                    reads |= QueueRead(PendingRead.Local(p.Id));
+                    break;
+                case ProposalKind.Read:
+                    ForwardRead(p.Id);
+                    break;
+                case ProposalKind.Transfer:
+                    ProposeTransfer(p);
+                    break;
+                default:
+                    _out.Answer(p.Id, AnswerKind.Refused, reason: "unknown kind of proposal");
+                    break;
             }
         }
         bool appended = S.Log.Last >= first;
-        if (appended) PersistBatch(first, S.Accepted);
-        if (reads) StartReadRound();
-        if (appended) Broadcast();
+        if (appended)
+            PersistBatch(first, S.Accepted);
+        if (reads)
+            StartReadRound();
+        if (appended)
+            Broadcast();
     }
 
     public void Durable(Instant now, Ticket upTo, Outbox outbox)
     {
         Enter(now, outbox);
-        if (upTo <= S.Durable) return;
+        if (upTo <= S.Durable)
+            return;
         S.Durable = upTo;
         S.Spans.RemoveDurable(upTo);
         S.AnswerAcceptedLoss(_out);
-        if (S.EpochChosen && S.Role == Role.Candidate) LeadIfPromised();
+        if (S.EpochChosen && S.Role == Role.Candidate)
+            LeadIfPromised();
         if (S.Role == Role.Leader)
         {
             AdvanceCommit();
@@ -114,13 +164,20 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     public void Wake(Instant now, Outbox outbox)
     {
         Enter(now, outbox);
-        if (S.CountedNow >= S.QuorumDeadline) CheckQuorum();
-        if (S.CountedNow >= S.TransferDeadline) AbortTransfer();
-        if (S.CountedNow >= S.HeartbeatDeadline) Heartbeat();
-        if (S.CountedNow >= S.SilenceDeadline) StartLooking("its leader is silent");
-        if (S.CountedNow >= S.InitDeadline) OnInitTimeout();
-        if (S.CountedNow >= S.LossDeadline) SendLossQueries();
-        if (S.CountedNow >= _election!.NextWake) Decided(_election.Wake(S.CountedNow, _out));
+        if (S.CountedNow >= S.QuorumDeadline)
+            CheckQuorum();
+        if (S.CountedNow >= S.TransferDeadline)
+            AbortTransfer();
+        if (S.CountedNow >= S.HeartbeatDeadline)
+            Heartbeat();
+        if (S.CountedNow >= S.SilenceDeadline)
+            StartLooking("its leader is silent");
+        if (S.CountedNow >= S.InitDeadline)
+            OnInitTimeout();
+        if (S.CountedNow >= S.LossDeadline)
+            SendLossQueries();
+        if (S.CountedNow >= _election!.NextWake)
+            Decided(_election.Wake(S.CountedNow, _out));
     }
 
     // ---- Properties
@@ -140,9 +197,19 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         bool leads = S.Role == Role.Leader;
         var role = S.SelfVotes ? S.Role : Role.Learner;
         long serve = leads && S.SoleVoter ? Instant.Never : S.MayServeUntil;
-        return new ReplicaStatus(leads ? Role.Leader : role, S.Accepted, S.Leader, MayPropose(), serve, S.Commit,
-            Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0), S.Latest.Index,
-            S.Damaged.Count, S.HighestDamagedIndex, leads && WantsSnapshot());
+        return new ReplicaStatus(
+            leads ? Role.Leader : role,
+            S.Accepted,
+            S.Leader,
+            MayPropose(),
+            serve,
+            S.Commit,
+            Math.Max(S.ProvenCommit, S.IsEstablished ? S.Commit : 0),
+            S.Latest.Index,
+            S.Damaged.Count,
+            S.HighestDamagedIndex,
+            leads && WantsSnapshot()
+        );
     }
 
     /// <summary>
@@ -152,16 +219,20 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     private int MayPropose()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader && S.Successor.IsNone) return _options.MaxEntryBytes;
-        if (Mutants.On(Mutant.ZabCounterOverflows) && S.IsEstablished && S.Successor.IsNone) return _options.MaxEntryBytes;
+        if (Mutants.On(Mutant.ZabProposesEarly) && S.Role == Role.Leader && S.Successor.IsNone)
+            return _options.MaxEntryBytes;
+        if (Mutants.On(Mutant.ZabCounterOverflows) && S.IsEstablished && S.Successor.IsNone)
+            return _options.MaxEntryBytes;
 #endif
         return S.Counter < _options.CounterLimit ? (int)Math.Clamp(ProposalCapacity(), 0, int.MaxValue) : 0;
     }
 
     private long ProposalCapacity()
     {
-        if (!S.IsEstablished || !S.Successor.IsNone) return 0;
-        long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last), room = _options.MaxUncommittedBytes - uncommitted;
+        if (!S.IsEstablished || !S.Successor.IsNone)
+            return 0;
+        long uncommitted = S.Log.BytesOf(S.Commit + 1, S.Log.Last),
+            room = _options.MaxUncommittedBytes - uncommitted;
         return uncommitted <= 1 ? Math.Max(room, _options.MaxEntryBytes) : room;
     }
 
@@ -177,23 +248,49 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
     {
         switch (message)
         {
-            case LinkUp m: OnLinkUp(m); break;
-            case LinkDown m: OnLinkDown(m.Peer); break;
-            case Undelivered m: Rewind(m.To); break;
-            case Delayed m: OnDelayed(m); break;
-            case Applied m: S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit)); break;
-            case SnapshotStored m: OnSnapshotStored(m.Snapshot, m.KeepFrom); break;
-            case SnapshotFailed: _out.Log("snapshot failed: the log stays"); break;
-            case ReceiveFailed m: OnReceiveFailed(m); break;
-            case LogSpace: break; // the host refuses new writes; only history decides who leads
-            case Answered m: S.AnsweredUpTo = m.UpToMicros; break;
-            case AcceptLoss m: OnAcceptLoss(m); break;
-            case Retire: OnRetire(); break;
-            default: _out.Log("host message dropped"); break;
+            case LinkUp m:
+                OnLinkUp(m);
+                break;
+            case LinkDown m:
+                OnLinkDown(m.Peer);
+                break;
+            case Undelivered m:
+                Rewind(m.To);
+                break;
+            case Delayed m:
+                OnDelayed(m);
+                break;
+            case Applied m:
+                S.Applied = Math.Max(S.Applied, Math.Min(m.Index, S.Commit));
+                break;
+            case SnapshotStored m:
+                OnSnapshotStored(m.Snapshot, m.KeepFrom);
+                break;
+            case SnapshotFailed:
+                _out.Log("snapshot failed: the log stays");
+                break;
+            case ReceiveFailed m:
+                OnReceiveFailed(m);
+                break;
+            case LogSpace:
+                break; // the host refuses new writes; only history decides who leads
+            case Answered m:
+                S.AnsweredUpTo = m.UpToMicros;
+                break;
+            case AcceptLoss m:
+                OnAcceptLoss(m);
+                break;
+            case Retire:
+                OnRetire();
+                break;
+            default:
+                _out.Log("host message dropped");
+                break;
         }
     }
 
-    private void PersistPromise() => S.PromiseTicket = _out.PersistPromise(new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
+    private void PersistPromise() =>
+        S.PromiseTicket = _out.PersistPromise(new Promise(S.Accepted, S.PromisedTo.Value, S.PromisedToDirectory, (ulong)S.Activated));
 
     /// <summary>Persists acceptedEpoch and the leader that it was promised to in one record (zab.md §9 H3).</summary>
     private void Accept(ulong epoch, ReplicaId leader, ulong directory)
@@ -228,12 +325,14 @@ internal sealed partial class ZabCore(ZabOptions options, IElection? election = 
         S.PromisedToDirectory = promise.VoteDirectory;
         S.Activated = (long)promise.Extra;
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabAcceptedForgotten)) (S.Accepted, S.PromisedTo) = (0, ReplicaId.None);
+        if (Mutants.On(Mutant.ZabAcceptedForgotten))
+            (S.Accepted, S.PromisedTo) = (0, ReplicaId.None);
 #endif
         S.HighestAccepted = S.Accepted;
 
         // Writes complete in order, so an accepted epoch is durable before its entries. Only a damaged log can violate this.
         ulong min = Math.Max(S.Log.LastTerm, S.Snapshot.Term);
-        if (min > S.Accepted) Accept(min, ZabState.NoCandidate, 0);
+        if (min > S.Accepted)
+            Accept(min, ZabState.NoCandidate, 0);
     }
 }

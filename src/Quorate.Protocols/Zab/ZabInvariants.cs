@@ -27,7 +27,8 @@ internal static class ZabInvariants
         CheckEpochs(s, shadow);
         CheckLog(s, shadow);
         CheckDamaged(s, shadow);
-        if (s.Learners.Length > 0 || s.Role == Role.Leader) CheckLeader(core, s, shadow);
+        if (s.Learners.Length > 0 || s.Role == Role.Leader)
+            CheckLeader(core, s, shadow);
         shadow.Accepted = s.Accepted;
         shadow.GivenTo = s.PromisedTo;
         shadow.Activated = s.Activated;
@@ -43,19 +44,44 @@ internal static class ZabInvariants
     {
         Invariant.That(s.Log.LastTerm <= s.Accepted, "Z-EPOCH-ORDER", $"current epoch {s.Log.LastTerm}, accepted {s.Accepted}"); // DSN'11, Alg. 1 and 2
         Invariant.That(s.Accepted >= shadow.Accepted, "Z-EPOCH-ORDER", $"accepted {shadow.Accepted}, then {s.Accepted}");
-        if (s.Accepted == shadow.Accepted && !shadow.GivenTo.IsNone) Invariant.That(s.PromisedTo == shadow.GivenTo, "Z-EPOCH-ONE", $"epoch {s.Accepted} promised to {shadow.GivenTo}, then to {s.PromisedTo}"); // zab.md §9 H3
-        Invariant.That(s.Activated >= shadow.Activated && s.Activated <= s.Log.Last, "Z-CONFIG-LOG", $"the configuration at {shadow.Activated} was committed, then that at {s.Activated}; the log ends at {s.Log.Last}");
+        if (s.Accepted == shadow.Accepted && !shadow.GivenTo.IsNone)
+            Invariant.That(
+                s.PromisedTo == shadow.GivenTo,
+                "Z-EPOCH-ONE",
+                $"epoch {s.Accepted} promised to {shadow.GivenTo}, then to {s.PromisedTo}"
+            ); // zab.md §9 H3
+        Invariant.That(
+            s.Activated >= shadow.Activated && s.Activated <= s.Log.Last,
+            "Z-CONFIG-LOG",
+            $"the configuration at {shadow.Activated} was committed, then that at {s.Activated}; the log ends at {s.Log.Last}"
+        );
         Invariant.That(s.Round >= shadow.Round, "Z-ROUND", "a round number came back");
-        Invariant.That(!s.Opened || (s.Role == Role.Follower && s.Phase >= ZabPhase.Synchronisation && s.Position <= s.Log.Last), "Z-FOLLOW-ONE", $"{s.Role} in {s.Phase} with a stream at {s.Position}, log to {s.Log.Last}");
+        Invariant.That(
+            !s.Opened || (s.Role == Role.Follower && s.Phase >= ZabPhase.Synchronisation && s.Position <= s.Log.Last),
+            "Z-FOLLOW-ONE",
+            $"{s.Role} in {s.Phase} with a stream at {s.Position}, log to {s.Log.Last}"
+        );
     }
 
     private static void CheckLog(ZabState s, ZabShadow shadow)
     {
         var log = s.Log;
         Invariant.That(s.Commit >= shadow.Commit, "Z-DELIVER-PREFIX", $"delivered {shadow.Commit}, then {s.Commit}");
-        Invariant.That(s.Applied <= s.Commit && s.Commit <= log.Last && s.Commit >= s.Snapshot.Index, "Z-DELIVER-PREFIX", $"snapshot {s.Snapshot.Index}, applied {s.Applied}, delivered {s.Commit}, last {log.Last}");
-        Invariant.That(log.BeginIndex <= s.Snapshot.Index || (log.BeginIndex == 0 && s.Snapshot.IsNone) || s.BaseLost, "Z-SNAPSHOT", $"begin {log.BeginIndex}, snapshot {s.Snapshot.Index}");
-        Invariant.That(s.Snapshot.IsNone || log.Matches(s.Snapshot.Index, s.Snapshot.Term), "Z-SNAPSHOT", $"snapshot ({s.Snapshot.Index}, {s.Snapshot.Term}) is not of this log");
+        Invariant.That(
+            s.Applied <= s.Commit && s.Commit <= log.Last && s.Commit >= s.Snapshot.Index,
+            "Z-DELIVER-PREFIX",
+            $"snapshot {s.Snapshot.Index}, applied {s.Applied}, delivered {s.Commit}, last {log.Last}"
+        );
+        Invariant.That(
+            log.BeginIndex <= s.Snapshot.Index || (log.BeginIndex == 0 && s.Snapshot.IsNone) || s.BaseLost,
+            "Z-SNAPSHOT",
+            $"begin {log.BeginIndex}, snapshot {s.Snapshot.Index}"
+        );
+        Invariant.That(
+            s.Snapshot.IsNone || log.Matches(s.Snapshot.Index, s.Snapshot.Term),
+            "Z-SNAPSHOT",
+            $"snapshot ({s.Snapshot.Index}, {s.Snapshot.Term}) is not of this log"
+        );
         ulong epoch = log.BeginTerm;
         long index = log.BeginIndex;
         foreach (var run in log.Runs)
@@ -90,19 +116,56 @@ internal static class ZabInvariants
     {
         foreach (var p in s.Learners)
         {
-            Invariant.That(p.Match < p.Next && p.Next <= s.Log.Last + 1, "Z-SYNC-EQUAL", $"{p.Id}: match {p.Match}, next {p.Next}, last {s.Log.Last}");
-            Invariant.That(p.Flights.Count <= core.Options.MaxInflightMessages, "Z-WINDOW", $"{p.Id}: {p.Flights.Count} messages in flight");
-            Invariant.That(p.IsVoter == (s.Configuration.IsVoter(p.Id, p.Directory) || s.Outgoing?.IsVoter(p.Id, p.Directory) == true), "Z-OBS-NEVER-COUNTS", $"{p.Id} is {(p.IsVoter ? "a" : "no")} voter for its leader");
+            Invariant.That(
+                p.Match < p.Next && p.Next <= s.Log.Last + 1,
+                "Z-SYNC-EQUAL",
+                $"{p.Id}: match {p.Match}, next {p.Next}, last {s.Log.Last}"
+            );
+            Invariant.That(
+                p.Flights.Count <= core.Options.MaxInflightMessages,
+                "Z-WINDOW",
+                $"{p.Id}: {p.Flights.Count} messages in flight"
+            );
+            Invariant.That(
+                p.IsVoter == (s.Configuration.IsVoter(p.Id, p.Directory) || s.Outgoing?.IsVoter(p.Id, p.Directory) == true),
+                "Z-OBS-NEVER-COUNTS",
+                $"{p.Id} is {(p.IsVoter ? "a" : "no")} voter for its leader"
+            );
         }
-        if (s.Role != Role.Leader) return;
-        Invariant.That(s.Leader == s.Self && s.PromisedTo == s.Self && s.EpochChosen, "Z-EPOCH-ONE", $"leads epoch {s.Accepted}, which it promised to {s.PromisedTo}");
-        Invariant.That((s.EpochStart <= s.Log.BeginIndex || s.Log.FirstOfTermAt(s.EpochStart) == s.EpochStart)
-            && s.Log.LastTerm == s.Accepted, "Z-LEADER-QUIET",
-            $"epoch {s.Accepted} opened at {s.EpochStart}"); // no entry of the epoch precedes its opening
-        if (s.Phase == ZabPhase.Synchronisation) Invariant.That(s.Log.Last == s.EpochStart && s.Commit < s.EpochStart, "Z-LEADER-QUIET", $"not established, and proposed up to {s.Log.Last}, delivered {s.Commit}"); // Alg. 3; L5
-        Invariant.That(s.Counter <= s.Log.Last - s.EpochStart && s.Counter <= uint.MaxValue, "Z-CTR-LIMIT", $"{s.Counter} zxids behind the opening at {s.EpochStart}, last {s.Log.Last}"); // ZOOKEEPER-1277
-        Invariant.That(s.Counter < core.Options.CounterLimit || !s.IsEstablished || !s.Successor.IsNone, "Z-CTR-LIMIT", $"counter {s.Counter}, limit {core.Options.CounterLimit}, and the epoch goes on");
-        if (shadow.Role == Role.Leader && shadow.Accepted == s.Accepted) Invariant.That(s.Log.Last >= shadow.Last && s.Counter >= shadow.Counter, "Z-LOCAL-PO", $"last fell from {shadow.Last} to {s.Log.Last}");
+        if (s.Role != Role.Leader)
+            return;
+        Invariant.That(
+            s.Leader == s.Self && s.PromisedTo == s.Self && s.EpochChosen,
+            "Z-EPOCH-ONE",
+            $"leads epoch {s.Accepted}, which it promised to {s.PromisedTo}"
+        );
+        Invariant.That(
+            (s.EpochStart <= s.Log.BeginIndex || s.Log.FirstOfTermAt(s.EpochStart) == s.EpochStart) && s.Log.LastTerm == s.Accepted,
+            "Z-LEADER-QUIET",
+            $"epoch {s.Accepted} opened at {s.EpochStart}"
+        ); // no entry of the epoch precedes its opening
+        if (s.Phase == ZabPhase.Synchronisation)
+            Invariant.That(
+                s.Log.Last == s.EpochStart && s.Commit < s.EpochStart,
+                "Z-LEADER-QUIET",
+                $"not established, and proposed up to {s.Log.Last}, delivered {s.Commit}"
+            ); // Alg. 3; L5
+        Invariant.That(
+            s.Counter <= s.Log.Last - s.EpochStart && s.Counter <= uint.MaxValue,
+            "Z-CTR-LIMIT",
+            $"{s.Counter} zxids behind the opening at {s.EpochStart}, last {s.Log.Last}"
+        ); // ZOOKEEPER-1277
+        Invariant.That(
+            s.Counter < core.Options.CounterLimit || !s.IsEstablished || !s.Successor.IsNone,
+            "Z-CTR-LIMIT",
+            $"counter {s.Counter}, limit {core.Options.CounterLimit}, and the epoch goes on"
+        );
+        if (shadow.Role == Role.Leader && shadow.Accepted == s.Accepted)
+            Invariant.That(
+                s.Log.Last >= shadow.Last && s.Counter >= shadow.Counter,
+                "Z-LOCAL-PO",
+                $"last fell from {shadow.Last} to {s.Log.Last}"
+            );
         foreach (var r in s.Reads.Pending)
             Invariant.That(r.Index < 0 || s.IsEstablished, "Z-ROUND", $"read at {r.Index} before the epoch is established");
     }

@@ -141,7 +141,8 @@ internal sealed class ZabState() : ConsensusState(new ZabReads())
     /// <summary>
     /// Gets the previous configuration while the latest one is not known to be committed, or null. Both then need a quorum.
     /// </summary>
-    public ClusterConfiguration? Outgoing => Configurations.Count > 1 && Latest.Index > Math.Max(Commit, Activated) ? Configurations[^2].Configuration : null;
+    public ClusterConfiguration? Outgoing =>
+        Configurations.Count > 1 && Latest.Index > Math.Max(Commit, Activated) ? Configurations[^2].Configuration : null;
 
     /// <summary>Gets the highest index up to which the log would survive a crash.</summary>
     public long DurableIndex => Spans.Count == 0 ? Log.Last : Spans[0].First - 1;
@@ -153,7 +154,8 @@ internal sealed class ZabState() : ConsensusState(new ZabReads())
         {
             var end = default(LogEnd);
             foreach (var d in Damaged)
-                if (end.IsBehind(new LogEnd(d.Term, d.Index))) end = new LogEnd(d.Term, d.Index);
+                if (end.IsBehind(new LogEnd(d.Term, d.Index)))
+                    end = new LogEnd(d.Term, d.Index);
             return end;
         }
     }
@@ -172,13 +174,15 @@ internal sealed class ZabState() : ConsensusState(new ZabReads())
     public LearnerProgress? Learner(ReplicaId id) => PeerWindow.Find(Learners, id);
 
     /// <summary>Returns the highest value that a quorum of every active configuration has reached.</summary>
-    public long Reached<T>(QuorumPhase phase, in T values) where T : struct, IVoterValues
+    public long Reached<T>(QuorumPhase phase, in T values)
+        where T : struct, IVoterValues
     {
         long reached = ReachedIn(Configuration, phase, values);
         return Outgoing is { } outgoing ? Math.Min(reached, ReachedIn(outgoing, phase, values)) : reached;
     }
 
-    private static long ReachedIn<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values) where T : struct, IVoterValues =>
+    private static long ReachedIn<T>(ClusterConfiguration configuration, QuorumPhase phase, in T values)
+        where T : struct, IVoterValues =>
         phase == QuorumPhase.Election ? Electorate.ReachedIn(configuration, values) : QuorumSystem.Reached(configuration, phase, values);
 
     public ZabState Copy()

@@ -8,16 +8,23 @@ namespace Quorate.Runtime.Bootstrap;
 /// bootstrap completes, it is only an offer.
 /// </summary>
 /// <param name="Rules">The <see cref="Signatures.GroupRules"/>, one per line; usually empty.</param>
-internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configuration, string Protocol = BootstrapRecord.Raft,
-    string Rules = "")
+internal sealed record BootstrapRecord(
+    long Number,
+    ClusterConfiguration Configuration,
+    string Protocol = BootstrapRecord.Raft,
+    string Rules = ""
+)
 {
     public ConfiguredMember[] Members => Configuration.Members;
 
     /// <summary>The default protocol. Its records use format 1, which predates the other protocols and names none.</summary>
     public const string Raft = "raft";
 
-    private const byte FormatRaft = 1, FormatWithProtocol = 2, FormatWithRules = 3;
-    private const byte LargeRequestsFlag = 0x80, ImportFlag = 0x40;
+    private const byte FormatRaft = 1,
+        FormatWithProtocol = 2,
+        FormatWithRules = 3;
+    private const byte LargeRequestsFlag = 0x80,
+        ImportFlag = 0x40;
 
     /// <summary>Gets the ZooKeeper data that the cluster starts from, if any. Older releases cannot decode such a record.</summary>
     public ImportedState? Import { get; init; }
@@ -28,13 +35,19 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     public byte[] Encode()
     {
         var w = new ByteWriter(256);
-        byte format = Rules.Length > 0 ? FormatWithRules : Protocol == Raft ? FormatRaft : FormatWithProtocol;
-        if (Import is not null) format |= ImportFlag;
+        byte format =
+            Rules.Length > 0 ? FormatWithRules
+            : Protocol == Raft ? FormatRaft
+            : FormatWithProtocol;
+        if (Import is not null)
+            format |= ImportFlag;
         w.Byte(LargeRequests ? (byte)(format | LargeRequestsFlag) : format);
         w.Int64(Number);
         w.Sized(Configuration.Encode());
-        if (Protocol != Raft || Rules.Length > 0) w.Text(Protocol);
-        if (Rules.Length > 0) w.Text(Rules);
+        if (Protocol != Raft || Rules.Length > 0)
+            w.Text(Protocol);
+        if (Rules.Length > 0)
+            w.Text(Rules);
         Import?.Write(w);
         return w.Written.ToArray();
     }
@@ -43,16 +56,21 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     public static BootstrapRecord? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        int flags = r.Byte(), format = flags & ~(LargeRequestsFlag | ImportFlag);
-        if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules)) return null;
+        int flags = r.Byte(),
+            format = flags & ~(LargeRequestsFlag | ImportFlag);
+        if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules))
+            return null;
         long number = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
-        string protocol = format == FormatRaft ? Raft : r.Text(), rules = format == FormatWithRules ? r.Text() : "";
+        string protocol = format == FormatRaft ? Raft : r.Text(),
+            rules = format == FormatWithRules ? r.Text() : "";
         var import = (flags & ImportFlag) == 0 ? null : ImportedState.Read(ref r);
-        if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue)) return null;
+        if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue))
+            return null;
         return new BootstrapRecord(number, configuration, protocol, rules)
         {
-            LargeRequests = (flags & LargeRequestsFlag) != 0, Import = import,
+            LargeRequests = (flags & LargeRequestsFlag) != 0,
+            Import = import,
         };
     }
 
@@ -72,9 +90,11 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
 
     /// <summary>Returns an error message if the record belongs to another protocol, or <see langword="null"/>.</summary>
     public string? ValidateProtocol(string protocol) =>
-        Protocol == protocol ? null : "this data directory belongs to a cluster that was formed "
-        + $"with the protocol {Protocol}, so it cannot be served with {protocol}. Start the member with --protocol {Protocol}, or use a "
-        + "different --data directory";
+        Protocol == protocol
+            ? null
+            : "this data directory belongs to a cluster that was formed "
+                + $"with the protocol {Protocol}, so it cannot be served with {protocol}. Start the member with --protocol {Protocol}, or use a "
+                + "different --data directory";
 
     public bool Contains(ReplicaId id, ulong directory) => Members.Any(m => m.Id == id && m.Directory == directory);
 }
@@ -94,13 +114,21 @@ internal interface IBootstrapStore
 /// all directory ids, and every listed member syncs it. A member is permanently formed once it knows that all have done so. Until then, no
 /// member votes, and a later offer may replace the list. An unformed member adopts the record of a formed one.
 /// </summary>
-internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory, Mesh mesh, IBootstrapStore store, IEventLog eventLog,
-    ImportFormation import)
+internal sealed class ClusterBootstrap(
+    MemberOptions options,
+    ulong ownDirectory,
+    Mesh mesh,
+    IBootstrapStore store,
+    IEventLog eventLog,
+    ImportFormation import
+)
 {
     private readonly ReplicaId _self = options.Self;
     private readonly string _protocol = options.Protocol.Name;
     private readonly (ReplicaId Id, string Address)[] _listed =
-        [.. options.Members.Where(m => !options.IsObserver(m.Id)).OrderBy(m => m.Id)];
+    [
+        .. options.Members.Where(m => !options.IsObserver(m.Id)).OrderBy(m => m.Id),
+    ];
     private readonly ServerAgreement _servers = new(options);
     private readonly PeerState[] _peers = new PeerState[256];
     private BootstrapRecord? _offer;
@@ -111,7 +139,9 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 
     private struct PeerState
     {
-        public bool Up, SameList, Accepted;
+        public bool Up,
+            SameList,
+            Accepted;
         public ulong Directory;
     }
 
@@ -127,15 +157,20 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
                 print.Add((ulong)id.Value);
                 print.Add(Encoding.UTF8.GetBytes(_servers.Setting is null ? address : "server")); // ServerAgreement compares those
             }
-            if (options.LargeRequests) print.Add((ulong)Limits.LargeEntryBytes);
-            if (options.Quorums.Rule != default) print.Add(Encoding.UTF8.GetBytes(options.Quorums.Text));
+            if (options.LargeRequests)
+                print.Add((ulong)Limits.LargeEntryBytes);
+            if (options.Quorums.Rule != default)
+                print.Add(Encoding.UTF8.GetBytes(options.Quorums.Text));
             return print.Value;
         }
     }
 
     private string[] Settings =>
-        [_servers.Setting ?? "members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")), "protocol " + _protocol,
-            "quorums " + options.Quorums.Text + (options.LargeRequests ? " and " + RequestLimit.Describe(isLarge: true) : "")];
+        [
+            _servers.Setting ?? "members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")),
+            "protocol " + _protocol,
+            "quorums " + options.Quorums.Text + (options.LargeRequests ? " and " + RequestLimit.Describe(isLarge: true) : ""),
+        ];
 
     /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
     public BootstrapRecord? Formed { get; private set; }
@@ -148,9 +183,12 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     /// </summary>
     public void Start(BootstrapRecord? stored, bool formed, BootstrapRecord? given = null)
     {
-        if (formed) Formed = stored;
-        else if (given is not null) Complete(given);
-        else if (stored?.Protocol == _protocol && stored.LargeRequests == options.LargeRequests) _offer = stored;
+        if (formed)
+            Formed = stored;
+        else if (given is not null)
+            Complete(given);
+        else if (stored?.Protocol == _protocol && stored.LargeRequests == options.LargeRequests)
+            _offer = stored;
         if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self)
             Complete(NextOffer(Configure([new ConfiguredMember(_self, ownDirectory, true, _listed[0].Address)])));
     }
@@ -158,11 +196,13 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     public void OnLinkUp(ReplicaId peer, ulong directory)
     {
         ref var h = ref _peers[peer.Value];
-        if (h.Directory != directory) h = default;
+        if (h.Directory != directory)
+            h = default;
         h.Up = true;
         h.Directory = directory;
         import.OnLinkChanged(peer);
-        if (Formed is null) Announce(peer);
+        if (Formed is null)
+            Announce(peer);
     }
 
     public void OnLinkDown(ReplicaId peer)
@@ -175,22 +215,31 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     /// <summary>Repeats this member's announcement and, at the lowest id, the offer.</summary>
     public void Poll(Instant now)
     {
-        if (Formed is not null || now.Micros < _next) return;
+        if (Formed is not null || now.Micros < _next)
+            return;
         _next = now.Micros + 100_000;
         foreach (var (id, _) in _listed)
-            if (id != _self) Announce(id);
+            if (id != _self)
+                Announce(id);
         if (_listed.Length > Limits.MaxVoters)
         {
-            if (++_polls == 10) LogJoinOnly();
+            if (++_polls == 10)
+                LogJoinOnly();
             return;
         }
-        if (_listed.Length > 0 && _listed[0].Id == _self) Propose();
-        if (Formed is null && ++_polls % 10 == 0) LogMissingMembers();
+        if (_listed.Length > 0 && _listed[0].Id == _self)
+            Propose();
+        if (Formed is null && ++_polls % 10 == 0)
+            LogMissingMembers();
     }
 
-    private void LogJoinOnly() => eventLog.Log(LogEvent.Waiting, 2,
-        $"waiting to join an existing cluster: {_listed.Length} members are listed, but at most {Limits.MaxVoters} may vote and form a "
-        + "new cluster. Form the cluster with a shorter list, and add each further member with `quorate members add`");
+    private void LogJoinOnly() =>
+        eventLog.Log(
+            LogEvent.Waiting,
+            2,
+            $"waiting to join an existing cluster: {_listed.Length} members are listed, but at most {Limits.MaxVoters} may vote and form a "
+                + "new cluster. Form the cluster with a shorter list, and add each further member with `quorate members add`"
+        );
 
     /// <summary>
     /// Logs the missing members one second after the start and whenever they change, so that the operator sees why nothing happens.
@@ -199,11 +248,16 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     {
         string[] missing = [.. _listed.Where(m => m.Id != _self && !_peers[m.Id.Value].Up).Select(m => mesh.Describe(m.Id))];
         string text = missing.Length < 2 ? string.Concat(missing) : $"{string.Join(", ", missing[..^1])} and {missing[^1]}";
-        if (text == _missing) return;
+        if (text == _missing)
+            return;
         _missing = text;
-        if (text.Length > 0) eventLog.Log(LogEvent.Waiting, 1,
-            $"waiting for {text}: a new cluster forms only when {(WithQuorum ? "a majority" : "all")} of its members are connected"
-            + (WithQuorum ? $", including member {_listed[0].Id.Value}, which has the lowest id" : ""));
+        if (text.Length > 0)
+            eventLog.Log(
+                LogEvent.Waiting,
+                1,
+                $"waiting for {text}: a new cluster forms only when {(WithQuorum ? "a majority" : "all")} of its members are connected"
+                    + (WithQuorum ? $", including member {_listed[0].Id.Value}, which has the lowest id" : "")
+            );
     }
 
     /// <summary>Handles a bootstrap frame, given the applied configuration. Returns false if the frame is malformed.</summary>
@@ -217,14 +271,26 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
                 ulong hash = r.UInt64();
                 string[] settings = r.AtEnd ? [] : [r.Text(), r.Text(), r.Text()]; // members of the first release send the hash alone
                 var imported = r.AtEnd ? null : ImportedState.Read(ref r);
-                if (!r.Failed && Formed is null) import.Choice.OnAnnounce(from.Id, imported);
-                if (!r.Failed) OnAnnounce(from, hash, settings, present);
+                if (!r.Failed && Formed is null)
+                    import.Choice.OnAnnounce(from.Id, imported);
+                if (!r.Failed)
+                    OnAnnounce(from, hash, settings, present);
                 break;
-            case BootstrapFrame.Offer: OnOffer(from, r.Sized(), present); break;
-            case BootstrapFrame.Accept: OnAccept(from, r.Int64()); break;
-            case BootstrapFrame.Formed: OnFormed(from, r.Sized()); break;
-            case BootstrapFrame.SeedRequest or BootstrapFrame.SeedChunk: import.OnFrame(from.Id, frame, ref r); break;
-            default: r.Fail(); break;
+            case BootstrapFrame.Offer:
+                OnOffer(from, r.Sized(), present);
+                break;
+            case BootstrapFrame.Accept:
+                OnAccept(from, r.Int64());
+                break;
+            case BootstrapFrame.Formed:
+                OnFormed(from, r.Sized());
+                break;
+            case BootstrapFrame.SeedRequest or BootstrapFrame.SeedChunk:
+                import.OnFrame(from.Id, frame, ref r);
+                break;
+            default:
+                r.Fail();
+                break;
         }
         return !r.Failed;
     }
@@ -240,16 +306,22 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         h.Up = true;
         h.Directory = from.Directory;
         h.SameList = _servers.Accept(from.Id, settings) && listHash == ListHash;
-        if (h.SameList || _mismatchLogged) return;
+        if (h.SameList || _mismatchLogged)
+            return;
         _mismatchLogged = true;
-        eventLog.Log(LogEvent.Waiting, 2,
-            $"member {from.Id.Value} was started with {DescribeMismatch(settings)}. The cluster cannot form until these settings match");
+        eventLog.Log(
+            LogEvent.Waiting,
+            2,
+            $"member {from.Id.Value} was started with {DescribeMismatch(settings)}. The cluster cannot form until these settings match"
+        );
     }
 
     private string DescribeMismatch(string[] theirs)
     {
-        if (_servers.Conflict is { } conflict) return conflict;
-        if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", Settings)}";
+        if (_servers.Conflict is { } conflict)
+            return conflict;
+        if (theirs.Length == 0)
+            return $"different settings from this member, which has {string.Join("; ", Settings)}";
         var (there, here) = (theirs.Except(Settings), Settings.Except(theirs));
         return $"{string.Join("; ", there)}, but this member was started with {string.Join("; ", here)}";
     }
@@ -258,7 +330,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 #if MUTANTS
         || Mutants.On(Mutant.FormedByQuorum)
 #endif
-        ;
+    ;
 
     private BootstrapRecord NextOffer(ClusterConfiguration configuration) =>
         new((_offer?.Number ?? 0) + 1, configuration, _protocol) { LargeRequests = options.LargeRequests, Import = options.Import };
@@ -273,51 +345,72 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
             var (id, address) = _listed[i];
             ref var h = ref _peers[id.Value];
             bool here = id == _self || (h.Up && h.SameList);
-            if (id != _self && here) present++;
-            members[i] = new ConfiguredMember(id, id == _self ? ownDirectory : here ? h.Directory : 0, true, address);
+            if (id != _self && here)
+                present++;
+            members[i] = new ConfiguredMember(
+                id,
+                id == _self ? ownDirectory
+                    : here ? h.Directory
+                    : 0,
+                true,
+                address
+            );
         }
-        if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length)) return;
+        if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length))
+            return;
         var configuration = Configure(members);
-        if (!import.Choice.TryChoose(configuration, out var imported)) return;
+        if (!import.Choice.TryChoose(configuration, out var imported))
+            return;
         bool isCurrent = _offer is not null && _offer.Members.SequenceEqual(configuration.Members) && _offer.Import == imported;
-        if (!isCurrent && !Offer(NextOffer(configuration) with { Import = imported })) return;
+        if (!isCurrent && !Offer(NextOffer(configuration) with { Import = imported }))
+            return;
         foreach (var (id, _) in _listed)
-            if (id != _self && !_peers[id.Value].Accepted) SendList(id, BootstrapFrame.Offer, _offer!);
+            if (id != _self && !_peers[id.Value].Accepted)
+                SendList(id, BootstrapFrame.Offer, _offer!);
     }
 
     private ClusterConfiguration Configure(ConfiguredMember[] voters) => _servers.Describe(options.Quorums.ApplyTo(voters));
 
     private bool Offer(BootstrapRecord offer)
     {
-        if (!store.Save(0, offer.Encode(), false)) return false;
+        if (!store.Save(0, offer.Encode(), false))
+            return false;
         _offer = offer;
-        for (int i = 0; i < _peers.Length; i++) _peers[i].Accepted = false;
+        for (int i = 0; i < _peers.Length; i++)
+            _peers[i].Accepted = false;
         return true;
     }
 
     /// <summary>Sends the record to a peer, but only if the record or the configuration lists it (storage.md §6.4).</summary>
     private void SendFormedList(in Sender from, BootstrapRecord formed, ClusterConfiguration present)
     {
-        if ((formed.Configuration.Find(from.Id) ?? present.Find(from.Id)) is not null) SendList(from.Id, BootstrapFrame.Formed, formed);
+        if ((formed.Configuration.Find(from.Id) ?? present.Find(from.Id)) is not null)
+            SendList(from.Id, BootstrapFrame.Formed, formed);
     }
 
     private void OnOffer(in Sender from, ReadOnlySpan<byte> bytes, ClusterConfiguration present)
     {
-        if (BootstrapRecord.Decode(bytes) is not { } offer || offer.Protocol != _protocol) return;
-        if (Formed is null && offer.LargeRequests != options.LargeRequests) return;
+        if (BootstrapRecord.Decode(bytes) is not { } offer || offer.Protocol != _protocol)
+            return;
+        if (Formed is null && offer.LargeRequests != options.LargeRequests)
+            return;
         if (Formed is not null)
         {
             SendFormedList(from, Formed, present);
             return;
         }
-        if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self) return;
-        if (!offer.Contains(_self, ownDirectory) || !offer.Contains(from.Id, from.Directory) || !import.MayAccept(offer)) return;
+        if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self)
+            return;
+        if (!offer.Contains(_self, ownDirectory) || !offer.Contains(from.Id, from.Directory) || !import.MayAccept(offer))
+            return;
         if (_offer is null || offer.Number != _offer.Number || !offer.Members.SequenceEqual(_offer.Members))
         {
-            if (!store.Save(0, offer.Encode(), false)) return;
+            if (!store.Save(0, offer.Encode(), false))
+                return;
             _offer = offer;
         }
-        if (mesh.Begin(from.Id, FrameKind.Formation) is not { } w) return;
+        if (mesh.Begin(from.Id, FrameKind.Formation) is not { } w)
+            return;
         w.Byte((byte)BootstrapFrame.Accept);
         w.Int64(offer.Number);
         mesh.End(from.Id);
@@ -325,42 +418,57 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 
     private void OnAccept(in Sender from, long number)
     {
-        if (Formed is not null || _offer is null || number != _offer.Number || !_offer.Contains(from.Id, from.Directory)) return;
-        if (!import.MayAccept(_offer)) return; // the peer accepts again when the offer is repeated
+        if (Formed is not null || _offer is null || number != _offer.Number || !_offer.Contains(from.Id, from.Directory))
+            return;
+        if (!import.MayAccept(_offer))
+            return; // the peer accepts again when the offer is repeated
         _peers[from.Id.Value].Accepted = true;
         int accepted = 1;
         foreach (var m in _offer.Members)
-            if (m.Id != _self && m.Directory != 0 && _peers[m.Id.Value] is { Accepted: true, Up: true } h && h.Directory == m.Directory) accepted++;
-        if (accepted < _offer.Members.Count(m => m.Directory != 0)) return;
-        if (!Complete(_offer)) return;
+            if (m.Id != _self && m.Directory != 0 && _peers[m.Id.Value] is { Accepted: true, Up: true } h && h.Directory == m.Directory)
+                accepted++;
+        if (accepted < _offer.Members.Count(m => m.Directory != 0))
+            return;
+        if (!Complete(_offer))
+            return;
         foreach (var m in _offer.Members)
-            if (m.Id != _self) SendList(m.Id, BootstrapFrame.Formed, _offer);
+            if (m.Id != _self)
+                SendList(m.Id, BootstrapFrame.Formed, _offer);
     }
 
     private void OnFormed(in Sender from, ReadOnlySpan<byte> bytes)
     {
-        if (Formed is not null || BootstrapRecord.Decode(bytes) is not { } list) return;
+        if (Formed is not null || BootstrapRecord.Decode(bytes) is not { } list)
+            return;
         if (list.ValidateProtocol(_protocol) is not null)
         {
-            if (!_mismatchLogged) eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with "
-                + $"the protocol {list.Protocol}; this member was started with {_protocol}. Restart it with --protocol {list.Protocol}");
+            if (!_mismatchLogged)
+                eventLog.Log(
+                    LogEvent.Setting,
+                    2,
+                    $"member {from.Id.Value} belongs to a cluster that was formed with "
+                        + $"the protocol {list.Protocol}; this member was started with {_protocol}. Restart it with --protocol {list.Protocol}"
+                );
             _mismatchLogged = true;
             return;
         }
         if (RequestLimit.Validate(list, options) is { } otherLimit)
         {
-            if (!_mismatchLogged) eventLog.Log(LogEvent.Setting, 2, otherLimit);
+            if (!_mismatchLogged)
+                eventLog.Log(LogEvent.Setting, 2, otherLimit);
             _mismatchLogged = true;
             return;
         }
-        if (!import.MayJoin(list)) return;
+        if (!import.MayJoin(list))
+            return;
         eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to an existing cluster: joining that cluster");
         Complete(list);
     }
 
     private bool Complete(BootstrapRecord list)
     {
-        if (!store.Save(list.ClusterId, list.Encode(), true)) return false;
+        if (!store.Save(list.ClusterId, list.Encode(), true))
+            return false;
         Formed = list;
         mesh.Formed(list.ClusterId);
         string members = list.Configuration.Members is [{ Address: "" } only] ? $"member {only.Id.Value}" : list.Configuration.ToString();
@@ -371,10 +479,12 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     private void Announce(ReplicaId to)
     {
         var w = mesh.Begin(to, FrameKind.Formation);
-        if (w is null) return;
+        if (w is null)
+            return;
         w.Byte((byte)BootstrapFrame.Announce);
         w.UInt64(ListHash);
-        foreach (string setting in Settings) w.Text(setting);
+        foreach (string setting in Settings)
+            w.Text(setting);
         options.Import?.Write(w);
         mesh.End(to);
     }
@@ -382,7 +492,8 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     private void SendList(ReplicaId to, BootstrapFrame frame, BootstrapRecord list)
     {
         var w = mesh.Begin(to, FrameKind.Formation);
-        if (w is null) return;
+        if (w is null)
+            return;
         w.Byte((byte)frame);
         w.Sized(list.Encode());
         mesh.End(to);

@@ -11,9 +11,12 @@ internal sealed class ImportChoice(ReplicaId self, ImportedState? own, IEventLog
 
     public void OnAnnounce(ReplicaId peer, ImportedState? state)
     {
-        if (state is null) Forget(peer);
-        else _announced[peer.Value] = state;
-        if (own is null && state is not null) LogWaiting(WithoutImport(self));
+        if (state is null)
+            Forget(peer);
+        else
+            _announced[peer.Value] = state;
+        if (own is null && state is not null)
+            LogWaiting(WithoutImport(self));
     }
 
     public void Forget(ReplicaId peer) => _announced.Remove(peer.Value);
@@ -23,12 +26,15 @@ internal sealed class ImportChoice(ReplicaId self, ImportedState? own, IEventLog
     public bool TryChoose(ClusterConfiguration configuration, out ImportedState? choice)
     {
         choice = null;
-        if (own is null) return _announced.Count == 0;
+        if (own is null)
+            return _announced.Count == 0;
         var (newest, highestEpoch) = (ImportedState.Empty, 0u);
         foreach (var voter in configuration.Members.Where(static m => m.Voter && m.Directory != 0))
         {
-            if (StateOf(voter.Id) is not { } state) return LogWaiting(WithoutImport(voter.Id));
-            if (state.IsNewerThan(newest)) newest = state;
+            if (StateOf(voter.Id) is not { } state)
+                return LogWaiting(WithoutImport(voter.Id));
+            if (state.IsNewerThan(newest))
+                newest = state;
             highestEpoch = Math.Max(highestEpoch, state.HighestEpoch);
         }
         bool isComplete = configuration.Members.All(static m => !m.Voter || m.Directory != 0);
@@ -36,8 +42,10 @@ internal sealed class ImportChoice(ReplicaId self, ImportedState? own, IEventLog
         if (!isComplete && !Membership.Membership.HasQuorum(configuration, new WithData(this)))
             return LogWaiting("waiting for more members: those that have ZooKeeper data are not a quorum, so they may lack recent writes");
         if (!newest.HasData)
-            return LogWaiting("no voting member has found ZooKeeper data to import. Check dataDir and dataLogDir, or start all members "
-                + "without --import to form an empty cluster");
+            return LogWaiting(
+                "no voting member has found ZooKeeper data to import. Check dataDir and dataLogDir, or start all members "
+                    + "without --import to form an empty cluster"
+            );
         choice = newest with { HighestEpoch = highestEpoch };
         return true;
     }
@@ -49,7 +57,8 @@ internal sealed class ImportChoice(ReplicaId self, ImportedState? own, IEventLog
 
     private bool LogWaiting(string reason)
     {
-        if (reason != _logged) eventLog.Log(LogEvent.Waiting, 2, reason);
+        if (reason != _logged)
+            eventLog.Log(LogEvent.Waiting, 2, reason);
         _logged = reason;
         return false;
     }

@@ -26,11 +26,15 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
     /// <summary>Determines whether this member may accept an offer. If it only lacks the offer's data, it fetches that.</summary>
     public bool MayAccept(BootstrapRecord offer)
     {
-        if (offer.Import is not { } chosen) return options.Import is null;
-        if (Failed is not null || options.Import is not { } own) return false;
-        if (own.IsNewerThan(chosen) || own.HighestEpoch > chosen.HighestEpoch) return false; // the offer predates this member's restart
+        if (offer.Import is not { } chosen)
+            return options.Import is null;
+        if (Failed is not null || options.Import is not { } own)
+            return false;
+        if (own.IsNewerThan(chosen) || own.HighestEpoch > chosen.HighestEpoch)
+            return false; // the offer predates this member's restart
 #if MUTANTS
-        if (Mutants.On(Mutant.ImportAcceptedWithoutData)) return true;
+        if (Mutants.On(Mutant.ImportAcceptedWithoutData))
+            return true;
 #endif
         try
         {
@@ -45,25 +49,34 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
     /// <summary>Determines whether this member may join a cluster. It fails if that would hide ZooKeeper's writes.</summary>
     public bool MayJoin(BootstrapRecord formed)
     {
-        if (options.Import is not { HasData: true } own) return true;
-        if (formed.Import is { } chosen) return own.Epoch <= chosen.HighestEpoch || Fail(chosen.DescribeDivergence(own.Epoch, own.Zxid));
+        if (options.Import is not { HasData: true } own)
+            return true;
+        if (formed.Import is { } chosen)
+            return own.Epoch <= chosen.HighestEpoch || Fail(chosen.DescribeDivergence(own.Epoch, own.Zxid));
         bool isRestored = formed.Members.Any(static m => m.Returning);
-        return isRestored || Fail("the other members have formed a cluster without ZooKeeper's data. To import it, stop all members, move "
-            + "their Quorate data directories away, and start them with --import. To join without it, move ZooKeeper's version-2 "
-            + "directories away");
+        return isRestored
+            || Fail(
+                "the other members have formed a cluster without ZooKeeper's data. To import it, stop all members, move "
+                    + "their Quorate data directories away, and start them with --import. To join without it, move ZooKeeper's version-2 "
+                    + "directories away"
+            );
     }
 
     /// <summary>Handles a frame of <see cref="SeedTransfer"/>. It is ignored unless this member is importing.</summary>
     public void OnFrame(ReplicaId from, BootstrapFrame frame, ref ByteReader r)
     {
         var (digest, offset) = (r.UInt64(), r.Int64());
-        bool isChunk = frame == BootstrapFrame.SeedChunk, isLast = isChunk && r.Bool();
+        bool isChunk = frame == BootstrapFrame.SeedChunk,
+            isLast = isChunk && r.Bool();
         var bytes = isChunk ? r.Sized() : default;
-        if (r.Failed || Failed is not null || options.Import is null || store.Identity.Formed) return;
+        if (r.Failed || Failed is not null || options.Import is null || store.Identity.Formed)
+            return;
         try
         {
-            if (isChunk) _transfer.OnChunk(from, digest, offset, isLast, bytes);
-            else _transfer.OnRequest(from, digest, offset);
+            if (isChunk)
+                _transfer.OnChunk(from, digest, offset, isLast, bytes);
+            else
+                _transfer.OnRequest(from, digest, offset);
         }
         catch (Exception failure) when (failure is DiskException or StorageRefusal)
         {
@@ -77,19 +90,24 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
     /// <summary>Continues to install the imported data at an initial voter. Any other member receives it from the leader.</summary>
     public void Install(BootstrapRecord formed)
     {
-        if (_isInstalled || Failed is not null || (formed.Import ?? options.Import) is null) return;
+        if (_isInstalled || Failed is not null || (formed.Import ?? options.Import) is null)
+            return;
         try
         {
-            if (_install is null && formed.Import is { } chosen) Begin(formed, chosen);
-            if (_install?.Poll() == false) return;
+            if (_install is null && formed.Import is { } chosen)
+                Begin(formed, chosen);
+            if (_install?.Poll() == false)
+                return;
             Dispose();
             ImportSeed.DeleteAll(disk, options.Storage.DataDirectory);
             _isInstalled = true;
         }
         catch (Exception failure) when (failure is DiskException or StorageRefusal)
         {
-            Fail($"the imported data cannot be installed: {Describe(failure)}. Start this member again. If the error remains, empty "
-                + $"{options.Storage.DataDirectory}, and start it with --import");
+            Fail(
+                $"the imported data cannot be installed: {Describe(failure)}. Start this member again. If the error remains, empty "
+                    + $"{options.Storage.DataDirectory}, and start it with --import"
+            );
         }
     }
 
@@ -104,7 +122,8 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
     private void Begin(BootstrapRecord formed, ImportedState chosen)
     {
         store.UseRules(RulesLevel.V8);
-        if (store.Journal.Partition(0).Map.Last > 0) return;
+        if (store.Journal.Partition(0).Map.Last > 0)
+            return;
         if (formed.Configuration.IsVoter(options.Self, store.Identity.Directory))
         {
             eventLog.Log(LogEvent.Import, 1, $"the cluster starts from the ZooKeeper data of member {chosen.Source.Value} ({chosen})");
@@ -119,7 +138,8 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
 
     private bool Fail(string message)
     {
-        if (Failed is null) eventLog.Log(LogEvent.Import, 3, message);
+        if (Failed is null)
+            eventLog.Log(LogEvent.Import, 3, message);
         Failed ??= new DiskException(DiskFailure.Broken, message);
         return false;
     }

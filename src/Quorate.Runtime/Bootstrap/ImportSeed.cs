@@ -24,7 +24,12 @@ internal sealed class ImportSeed(IDisk disk, string dataDirectory, ulong digest)
     /// <summary>Writes a seed and returns its digest.</summary>
     /// <param name="writeSlice">Appends the next slice of the state machine, and returns true if it was the last.</param>
     public static ulong Write(
-        IDisk disk, string dataDirectory, SessionTable sessions, (ulong Digest, long Rows) machine, Func<ByteWriter, bool> writeSlice)
+        IDisk disk,
+        string dataDirectory,
+        SessionTable sessions,
+        (ulong Digest, long Rows) machine,
+        Func<ByteWriter, bool> writeSlice
+    )
     {
         ulong digest = unchecked(sessions.Digest + machine.Digest);
         var (seed, record) = (new ImportSeed(disk, dataDirectory, digest), new ByteWriter());
@@ -62,7 +67,8 @@ internal sealed class ImportSeed(IDisk disk, string dataDirectory, ulong digest)
         foreach (string name in disk.List(FolderIn(dataDirectory)))
         {
             string path = Path.Join(FolderIn(dataDirectory), name);
-            if (name.Contains(Suffix, StringComparison.Ordinal) && path != kept) disk.Delete(path);
+            if (name.Contains(Suffix, StringComparison.Ordinal) && path != kept)
+                disk.Delete(path);
         }
     }
 
@@ -71,13 +77,15 @@ internal sealed class ImportSeed(IDisk disk, string dataDirectory, ulong digest)
     {
         disk.CreateDirectory(FolderIn(dataDirectory));
         disk.SyncDirectory(dataDirectory);
-        if (disk.Exists(PartPath)) disk.Delete(PartPath);
+        if (disk.Exists(PartPath))
+            disk.Delete(PartPath);
     }
 
     /// <summary>Makes <see cref="PartPath"/> durable under its final name.</summary>
     public void Publish()
     {
-        using (var file = disk.Open(PartPath, create: false)) file.Sync();
+        using (var file = disk.Open(PartPath, create: false))
+            file.Sync();
         disk.Rename(PartPath, FilePath);
         disk.SyncDirectory(FolderIn(dataDirectory));
     }

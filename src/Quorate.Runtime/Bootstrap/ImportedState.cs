@@ -31,7 +31,8 @@ internal sealed record ImportedState(ReplicaId Source, uint Epoch, long Zxid, ui
     public bool IsNewerThan(ImportedState other)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ImportIgnoresEpoch)) return (HasData, Zxid).CompareTo((other.HasData, other.Zxid)) > 0;
+        if (Mutants.On(Mutant.ImportIgnoresEpoch))
+            return (HasData, Zxid).CompareTo((other.HasData, other.Zxid)) > 0;
 #endif
         return (HasData, Epoch, Zxid).CompareTo((other.HasData, other.Epoch, other.Zxid)) > 0;
     }

@@ -13,7 +13,8 @@ internal static class LostQuorum
     /// <summary>Returns why the partition must not be recovered at this member, or null if it may be.</summary>
     public static string? Validate(Survivor survivor, SurvivingPartition partition)
     {
-        if (partition.Copy is not { } copy) return "this member has no copy of the partition";
+        if (partition.Copy is not { } copy)
+            return "this member has no copy of the partition";
         if (survivor.Groups!.MayBeIncomplete(partition) || partition.Row.Present.Find(survivor.Self) is null)
             return "this member has no vote in the partition, so its copy may be incomplete";
         // Either may be the newer one: the catalog learns of changes late, and this copy may have fallen behind.
@@ -47,7 +48,10 @@ internal static class LostQuorum
         FirstSurvivor(listed, root) ?? FirstSurvivor(latest, root);
 
     private static ReplicaId? FirstSurvivor(ClusterConfiguration partition, ClusterConfiguration root) =>
-        partition.Members.Where(m => m.Voter && !IsLost(m, root)).OrderBy(static m => m.Id.Value).Select(static m => (ReplicaId?)m.Id)
+        partition
+            .Members.Where(m => m.Voter && !IsLost(m, root))
+            .OrderBy(static m => m.Id.Value)
+            .Select(static m => (ReplicaId?)m.Id)
             .FirstOrDefault();
 
     /// <summary>Returns the other voters that still have their copy.</summary>
@@ -55,21 +59,22 @@ internal static class LostQuorum
         partition.Copy!.Latest.Members.Where(m => m.Voter && m.Id != survivor.Self && !IsLost(m, survivor.Configuration)).Select(m => m.Id);
 
     /// <summary>Returns why no partition of this group is recovered in this way, or null.</summary>
-    public static string? Validate(GroupRow group) => group switch
-    {
-        { Protocol: GroupRow.Gossip } => "a gossip group has no partitions",
-        { Protocol: GroupRow.PrimaryBackup } =>
-            "with primary-backup, choose a copy with `quorate groups promote` while the member is running",
-        { IsVolatile: true } => $"partitions of storage level {group.Storage} restart automatically",
-        _ => null,
-    };
+    public static string? Validate(GroupRow group) =>
+        group switch
+        {
+            { Protocol: GroupRow.Gossip } => "a gossip group has no partitions",
+            { Protocol: GroupRow.PrimaryBackup } =>
+                "with primary-backup, choose a copy with `quorate groups promote` while the member is running",
+            { IsVolatile: true } => $"partitions of storage level {group.Storage} restart automatically",
+            _ => null,
+        };
 
     internal static bool HasQuorum(ClusterConfiguration partition, ClusterConfiguration root, ReplicaId excluded = default) =>
         Membership.Membership.HasQuorum(partition, new NotLost(root, excluded));
 
     private static bool IsLost(ConfiguredMember voter, ClusterConfiguration root) =>
         root.Find(voter.Id) is not { } member
-            || (member.Directory != 0 && ReplicaAssignment.IncarnationOf(voter.Directory, member.Directory) is null);
+        || (member.Directory != 0 && ReplicaAssignment.IncarnationOf(voter.Directory, member.Directory) is null);
 
     private readonly struct NotLost(ClusterConfiguration root, ReplicaId excluded) : IVoterValues
     {

@@ -42,7 +42,8 @@ internal static class MemorySeeds
         {
             store.Snapshots.AllowBurst();
             store.Poll(member.Now);
-            if (store.Failed is { } failed) throw failed;
+            if (store.Failed is { } failed)
+                throw failed;
         }
         foreach (string path in member.Options.MemorySeeds)
         {
@@ -56,8 +57,10 @@ internal static class MemorySeeds
         var r = new ByteReader(file.Read());
         var group = GroupRow.Decode(r.Sized());
         int number = r.Int32();
-        if (ClusterConfiguration.Decode(r.Sized()) is not { } formed || group is null) throw file.Damaged();
-        if (!formed.IsVoter(store.Identity.Self, store.Identity.Directory)) throw file.Damaged();
+        if (ClusterConfiguration.Decode(r.Sized()) is not { } formed || group is null)
+            throw file.Damaged();
+        if (!formed.IsVoter(store.Identity.Self, store.Identity.Directory))
+            throw file.Damaged();
         store.Assignments.Set(CatalogAssignments.Of(group, group.Partitions.First(p => p.Number == number), AssignmentState.Begun, formed));
         var promise = new Promise(r.UInt64(), 0, 0);
         var writer = store.Snapshots.BeginWrite(number, new SnapshotIdentity(r.Int64(), r.UInt64(), r.UInt64()));
@@ -69,11 +72,14 @@ internal static class MemorySeeds
         }
         writer.Finish(rows);
         SnapshotEvent outcome;
-        while (!store.Snapshots.TryTakeEvent(out outcome)) poll();
-        if (outcome.Kind != SnapshotEventKind.Stored) throw new DiskException(DiskFailure.Broken, outcome.Reason);
+        while (!store.Snapshots.TryTakeEvent(out outcome))
+            poll();
+        if (outcome.Kind != SnapshotEventKind.Stored)
+            throw new DiskException(DiskFailure.Broken, outcome.Reason);
         var outbox = new Outbox();
         outbox.PersistSwitch(outcome.Body, keepTail: false, promise);
         store.Journal.Partition(number).Gather(outbox.Actions[0] with { Ticket = default }, default); // all tickets belong to the core
-        while (!store.Journal.IsQuiet) poll();
+        while (!store.Journal.IsQuiet)
+            poll();
     }
 }

@@ -35,7 +35,8 @@ internal sealed class NewCluster : IDisposable
         Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
         Recover(survivor.Root, _store, Configuration, RecoveryEpochs.OfRoot(_usedEpoch, RandomOffset));
         // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.
-        if (survivor.Groups is { } groups) RecoverGroups(groups);
+        if (survivor.Groups is { } groups)
+            RecoverGroups(groups);
         var formed = new BootstrapRecord(1, Configuration, survivor.Protocol) { LargeRequests = survivor.LargeRequests };
         _store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         ClusterId = formed.ClusterId;
@@ -60,11 +61,15 @@ internal sealed class NewCluster : IDisposable
     public bool Poll(Instant now)
     {
         _store.Poll(now);
-        if (_store.Failed is { } failed) throw failed;
-        if (!_snapshots.Poll() || !IsSaved(_store)) return false;
-        if (!_closing) _store.BeginClose();
+        if (_store.Failed is { } failed)
+            throw failed;
+        if (!_snapshots.Poll() || !IsSaved(_store))
+            return false;
+        if (!_closing)
+            _store.BeginClose();
         _closing = true;
-        if (!_store.IsClosed) return false;
+        if (!_store.IsClosed)
+            return false;
         _store.Dispose();
         Former = MemberStore.ActivateSuccessor(_disk, _survivor.Storage);
         return true;
@@ -94,7 +99,8 @@ internal sealed class NewCluster : IDisposable
         var catalog = new OfflineCatalog(_survivor.Sessions);
         var all = groups.All.ToArray(); // before the catalog changes
         uint highest = _usedEpoch;
-        foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
+        foreach (var p in all)
+            highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
         var jump = catalog.SkipNumbers(highest, RandomOffset);
         foreach (var group in groups.Catalog.Groups.ToArray())
         {
@@ -112,9 +118,11 @@ internal sealed class NewCluster : IDisposable
 
     /// <summary>Puts the survivor into a partition's configuration, replacing another member if it held no replica.</summary>
     private ClusterConfiguration IncludeSurvivor(ClusterConfiguration present) =>
-        present.Find(_survivor.Self) is not null || present.Members.Length == 0 ? present
-        : present.Without(present.Members[^1].Id).With(new ConfiguredMember(_survivor.Self, 0, true,
-            _survivor.Configuration.Find(_survivor.Self)?.Address ?? ""));
+        present.Find(_survivor.Self) is not null || present.Members.Length == 0
+            ? present
+            : present
+                .Without(present.Members[^1].Id)
+                .With(new ConfiguredMember(_survivor.Self, 0, true, _survivor.Configuration.Find(_survivor.Self)?.Address ?? ""));
 
     /// <summary>
     /// Makes this member the only voter and marks the other voters as returning. Weights and zones are kept, unless one voter cannot
@@ -123,11 +131,14 @@ internal sealed class NewCluster : IDisposable
     internal static ClusterConfiguration WithOnlyVoter(ClusterConfiguration former, ReplicaId self, ulong directory)
     {
         var own = former.Find(self) ?? new ConfiguredMember(self, 0, true, "");
-        var members = former.Members.Where(m => m.Id != self).Select(m =>
-            m with { Directory = 0, Voter = false, Returning = m.Voter || m.Returning })
-            .Append(own with { Directory = directory, Voter = true, Returning = false }).ToList();
+        var members = former
+            .Members.Where(m => m.Id != self)
+            .Select(m => m with { Directory = 0, Voter = false, Returning = m.Voter || m.Returning })
+            .Append(own with { Directory = directory, Voter = true, Returning = false })
+            .ToList();
         var next = new ClusterConfiguration(members, rule: former.Rule) { Version = former.NextVersion };
-        return QuorumSystem.Validate(next) is null ? next
+        return QuorumSystem.Validate(next) is null
+            ? next
             : new ClusterConfiguration(members.Select(m => m with { Weight = 1, Zone = 0 })) { Version = next.Version };
     }
 }

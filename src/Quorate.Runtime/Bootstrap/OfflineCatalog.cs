@@ -21,21 +21,29 @@ internal sealed class OfflineCatalog(SessionHost root)
     public EpochJump SkipNumbers(uint highestEpoch, int randomOffset)
     {
         uint skipped = RecoveryEpochs.GroupJump + (uint)randomOffset;
-        return new EpochJump(Execute(w =>
-        {
-            w.Text("");
-            w.Int32(1_000 + randomOffset / 256);
-            w.UInt32(highestEpoch);
-            w.UInt32(skipped);
-        }).UInt32(), skipped);
+        return new EpochJump(
+            Execute(w =>
+                {
+                    w.Text("");
+                    w.Int32(1_000 + randomOffset / 256);
+                    w.UInt32(highestEpoch);
+                    w.UInt32(skipped);
+                })
+                .UInt32(),
+            skipped
+        );
     }
 
     /// <summary>Allows a member id to hold replicas again.</summary>
-    public void CancelDrain(byte member) => Execute(w =>
-    {
-        w.Byte(member);
-        w.Bool(false);
-    }, GroupOperation.Drain);
+    public void CancelDrain(byte member) =>
+        Execute(
+            w =>
+            {
+                w.Byte(member);
+                w.Bool(false);
+            },
+            GroupOperation.Drain
+        );
 
     /// <summary>Requests that the replicas be spread evenly once the cluster runs.</summary>
     public void Balance() => Execute(static w => w.Bool(true), GroupOperation.Balance);
@@ -43,16 +51,16 @@ internal sealed class OfflineCatalog(SessionHost root)
     /// <summary>Records the recovery of a group, and the partitions that keep their state.</summary>
     public void RecoverGroup(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) =>
         Execute(w =>
-    {
-        w.Text(group);
-        w.Int32(kept.Count);
-        foreach (var (partition, formed, term) in kept)
         {
-            w.Int32(partition);
-            w.Sized(formed.Encode());
-            w.UInt64(term);
-        }
-    });
+            w.Text(group);
+            w.Int32(kept.Count);
+            foreach (var (partition, formed, term) in kept)
+            {
+                w.Int32(partition);
+                w.Sized(formed.Encode());
+                w.UInt64(term);
+            }
+        });
 
     /// <summary>Runs the operation, and returns the fields of its answer.</summary>
     private ByteReader Execute(Action<ByteWriter> arguments, GroupOperation operation = GroupOperation.BeginAnew)
@@ -65,13 +73,19 @@ internal sealed class OfflineCatalog(SessionHost root)
         request.Text(GroupRow.CatalogName);
         request.Byte((byte)operation);
         arguments(request);
-        long zxid = root.Table.NextZxid(), time = root.Table.LogTimeMillis;
-        root.Machine.Prepare(new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1),
+        long zxid = root.Table.NextZxid(),
+            time = root.Table.LogTimeMillis;
+        root.Machine.Prepare(
+            new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1),
             request.Written,
-            transaction);
-        root.Machine.Apply(new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true), transaction.Written,
+            transaction
+        );
+        root.Machine.Apply(
+            new ApplyContext(root.AppliedIndex, zxid, time, 0, WantsResult: true),
+            transaction.Written,
             OfflineEnvironment.Instance,
-            result);
+            result
+        );
         root.Machine.ResetPending();
         var answer = new ByteReader(result.Written);
         answer.Int64();

@@ -12,15 +12,25 @@ internal sealed class OfflineEnvironment : INetwork, IMeshHandler, IRandomSource
         new(Instance, Instance, new MeshIdentity(identity.Self, identity.Directory, identity.Run, identity.ClusterId), Instance);
 
     public Connection Connect(string address, IConnectionOwner owner) => throw NoNetwork();
+
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw NoNetwork();
+
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
+
     public void OnLinkDown(ReplicaId peer) { }
+
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body) => true;
+
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
+
     public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) { }
+
     public void OnBulkEnd(Sender from, bool whole) { }
+
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
+
     public void Fill(Span<byte> bytes) => bytes.Fill(1);
+
     public void Log(LogEvent kind, int level, string text) { }
 
     private static NetworkException NoNetwork() => new("the network is not available during offline recovery");

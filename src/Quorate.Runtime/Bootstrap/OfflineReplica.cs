@@ -15,9 +15,18 @@ internal class OfflineReplica
     public OfflineReplica(Mesh mesh, ReplicaId self, int number, IStateMachine machine, uint firstEpoch, IEventLog eventLog)
     {
         (Number, _firstEpoch) = (number, firstEpoch);
-        Sessions = new SessionHost(self, 0, 0, new SessionOptions(), machine, new PeerFrames(mesh, number), OfflineEnvironment.Instance,
-            eventLog);
-        if (number != 0) Sessions.Table.SetFirstEpoch(firstEpoch);
+        Sessions = new SessionHost(
+            self,
+            0,
+            0,
+            new SessionOptions(),
+            machine,
+            new PeerFrames(mesh, number),
+            OfflineEnvironment.Instance,
+            eventLog
+        );
+        if (number != 0)
+            Sessions.Table.SetFirstEpoch(firstEpoch);
     }
 
     public int Number { get; }
@@ -33,8 +42,14 @@ internal class OfflineReplica
     public static OfflineReplica Create(int number, IStateMachine machine, uint firstEpoch)
     {
         var (offline, self) = (OfflineEnvironment.Instance, new ReplicaId(1));
-        return new OfflineReplica(new Mesh(offline, offline, new MeshIdentity(self, 1, 1, 1), offline), self, number, machine, firstEpoch,
-            offline);
+        return new OfflineReplica(
+            new Mesh(offline, offline, new MeshIdentity(self, 1, 1, 1), offline),
+            self,
+            number,
+            machine,
+            firstEpoch,
+            offline
+        );
     }
 
     public void BeginRestore() => ((IReplicaState)Sessions).BeginRestore();
@@ -46,7 +61,8 @@ internal class OfflineReplica
     public bool EndRestore(in SnapshotIdentity snapshot)
     {
         IReplicaState state = Sessions;
-        if (!state.EndRestore() || _restored is null || state.Digest != snapshot.Digest) return false;
+        if (!state.EndRestore() || _restored is null || state.Digest != snapshot.Digest)
+            return false;
         state.EndInstall(snapshot, _restored);
         return true;
     }
@@ -61,12 +77,14 @@ internal class OfflineReplica
         Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
         Sessions.ApplyConfiguration(configuration);
 #if MUTANTS
-        if (Mutants.On(Mutant.NewClusterCountsOn)) return term;
+        if (Mutants.On(Mutant.NewClusterCountsOn))
+            return term;
 #endif
         Sessions.Table.BeginRecovery(_firstEpoch + (uint)term, NewCluster.Jump + randomOffset);
         (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + randomOffset);
         (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
-        if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)
+        if (Number != 0)
+            Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)
         return term;
     }
 }

@@ -8,7 +8,8 @@ internal sealed class OfflineSnapshots
 {
     public const int SliceBytes = 1024 * 1024;
     private readonly Queue<(OfflineReplica Replica, MemberStore Into)> _waiting = [];
-    private readonly ByteWriter _slice = new(), _second = new();
+    private readonly ByteWriter _slice = new(),
+        _second = new();
     private OfflineReplica? _current; // the replica being written
     private MemberStore _into = null!;
     private SnapshotWriter _writer = null!;
@@ -27,8 +28,10 @@ internal sealed class OfflineSnapshots
     /// <summary>Returns true when all snapshots are stored. Throws <see cref="DiskException"/> if one cannot be written.</summary>
     public bool Poll()
     {
-        if (_current is null && _waiting.TryDequeue(out var next)) BeginWrite(next.Replica, next.Into);
-        if (_current is not null) Write(_current);
+        if (_current is null && _waiting.TryDequeue(out var next))
+            BeginWrite(next.Replica, next.Into);
+        if (_current is not null)
+            Write(_current);
         return _current is null && _waiting.Count == 0;
     }
 
@@ -48,12 +51,15 @@ internal sealed class OfflineSnapshots
         while (!_finished && _writer.Unwritten < Limits.SnapshotUnwrittenBytes)
         {
             _finished = state.WriteSnapshotSlice(SliceBytes, _slice);
-            if (_slice.Length > 1) _writer.Append(_slice.Written);
-            if (_finished) _writer.Finish(state.RowCount);
+            if (_slice.Length > 1)
+                _writer.Append(_slice.Written);
+            if (_finished)
+                _writer.Finish(state.RowCount);
         }
         while (_into.Snapshots.TryTakeEvent(out var e))
         {
-            if (e.Kind != SnapshotEventKind.Stored) throw new DiskException(DiskFailure.Broken, e.Reason);
+            if (e.Kind != SnapshotEventKind.Stored)
+                throw new DiskException(DiskFailure.Broken, e.Reason);
             _current = null;
         }
     }

@@ -26,9 +26,11 @@ internal sealed class QuorumChoice
     public static QuorumChoice? Parse(string text, IReadOnlyList<byte> ids, out string reason)
     {
         reason = "";
-        if (text == "majority") return Majority;
+        if (text == "majority")
+            return Majority;
         int colon = text.IndexOf(':', StringComparison.Ordinal);
-        string kind = colon < 0 ? text : text[..colon], rest = colon < 0 ? "" : text[(colon + 1)..];
+        string kind = colon < 0 ? text : text[..colon],
+            rest = colon < 0 ? "" : text[(colon + 1)..];
         var choice = kind switch
         {
             "flexible" => ParseSizes(text, rest, out reason),
@@ -38,24 +40,36 @@ internal sealed class QuorumChoice
         };
         if (choice is null)
         {
-            if (reason.Length == 0) reason = "it must be 'majority', 'weights:ID=N,...', 'zones:ID=NAME,...' or 'flexible:ELECT/DECIDE'";
+            if (reason.Length == 0)
+                reason = "it must be 'majority', 'weights:ID=N,...', 'zones:ID=NAME,...' or 'flexible:ELECT/DECIDE'";
             return null;
         }
-        if (QuorumSystem.Validate(choice.ApplyTo([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))])) is not { } refusal) return choice;
+        if (
+            QuorumSystem.Validate(choice.ApplyTo([.. ids.Select(id => new ConfiguredMember(new ReplicaId(id), 0, true, ""))]))
+            is not { } refusal
+        )
+            return choice;
         reason = refusal;
         return null;
     }
 
     /// <summary>Creates the configuration of these members with this rule and their weights and zones.</summary>
     public ClusterConfiguration ApplyTo(IReadOnlyList<ConfiguredMember> members) =>
-        new(members.Select(m => _members.TryGetValue(m.Id.Value, out var own) ? m with { Weight = own.Weight, Zone = own.Zone } : m), rule: Rule);
+        new(
+            members.Select(m => _members.TryGetValue(m.Id.Value, out var own) ? m with { Weight = own.Weight, Zone = own.Zone } : m),
+            rule: Rule
+        );
 
     private static QuorumChoice? ParseSizes(string text, string rest, out string reason)
     {
         string[] sizes = rest.Split('/');
         reason = "two numbers are needed, as in flexible:4/3";
-        return sizes.Length == 2 && byte.TryParse(sizes[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte elect) && byte.TryParse(sizes[1], NumberStyles.None, CultureInfo.InvariantCulture, out byte decide)
-            ? new QuorumChoice(text, new QuorumRule(QuorumKind.Flexible, elect, decide)) : null;
+        return
+            sizes.Length == 2
+            && byte.TryParse(sizes[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte elect)
+            && byte.TryParse(sizes[1], NumberStyles.None, CultureInfo.InvariantCulture, out byte decide)
+            ? new QuorumChoice(text, new QuorumRule(QuorumKind.Flexible, elect, decide))
+            : null;
     }
 
     private static QuorumChoice? ParseMembers(string text, string rest, IReadOnlyList<byte> ids, QuorumKind kind, out string reason)
@@ -66,12 +80,24 @@ internal sealed class QuorumChoice
         {
             string[] sides = part.Split('=');
             reason = $"'{part}' must have the form ID={(kind == QuorumKind.Zones ? "ZONE" : "WEIGHT")}, with the id of a listed member";
-            if (sides.Length != 2 || !byte.TryParse(sides[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || !ids.Contains(id) || sides[1].Length == 0) return null;
+            if (
+                sides.Length != 2
+                || !byte.TryParse(sides[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id)
+                || !ids.Contains(id)
+                || sides[1].Length == 0
+            )
+                return null;
             string[] words = kind == QuorumKind.Zones ? sides[1].Split('*') : ["", sides[1]];
             byte weight = 1;
-            if (words.Length > 2 || (words.Length == 2 && !byte.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out weight))) return null;
-            if (!zones.Contains(words[0])) zones.Add(words[0]);
-            if (!choice._members.TryAdd(id, (weight, (byte)zones.IndexOf(words[0])))) return null;
+            if (
+                words.Length > 2
+                || (words.Length == 2 && !byte.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out weight))
+            )
+                return null;
+            if (!zones.Contains(words[0]))
+                zones.Add(words[0]);
+            if (!choice._members.TryAdd(id, (weight, (byte)zones.IndexOf(words[0]))))
+                return null;
         }
         reason = kind == QuorumKind.Zones ? "every member needs a zone" : "every member needs a weight";
         return choice._members.Count == ids.Count ? choice : null;

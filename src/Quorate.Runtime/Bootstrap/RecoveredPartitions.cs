@@ -21,8 +21,14 @@ internal sealed class RecoveredPartitions : IDisposable
     /// <param name="survivor">The member. The caller holds its directory.</param>
     /// <param name="partitions">Partitions that <see cref="LostQuorum"/> allows.</param>
     /// <param name="above">Every new token of these partitions is greater than this.</param>
-    public RecoveredPartitions(Survivor survivor, IEnumerable<SurvivingPartition> partitions, long above, IDisk disk, IRandomSource source,
-        IEventLog eventLog)
+    public RecoveredPartitions(
+        Survivor survivor,
+        IEnumerable<SurvivingPartition> partitions,
+        long above,
+        IDisk disk,
+        IRandomSource source,
+        IEventLog eventLog
+    )
     {
         _store = MemberStore.OpenHeld(disk, survivor.Storage, source, eventLog);
         foreach (var (group, row, copy) in partitions)
@@ -39,10 +45,13 @@ internal sealed class RecoveredPartitions : IDisposable
     public bool Poll(Instant now)
     {
         _store.Poll(now);
-        if (_store.Failed is { } failed) throw failed;
+        if (_store.Failed is { } failed)
+            throw failed;
         // Without its promise a recovered partition could elect a leader in a term that a lost member has used.
-        if (_promises.Exists(p => _store.Journal.Partition(p.Partition).Durable < p.Ticket) || !_snapshots.Poll()) return false;
-        if (!_closing) _store.BeginClose();
+        if (_promises.Exists(p => _store.Journal.Partition(p.Partition).Durable < p.Ticket) || !_snapshots.Poll())
+            return false;
+        if (!_closing)
+            _store.BeginClose();
         _closing = true;
         return _store.IsClosed;
     }

@@ -16,7 +16,9 @@ internal static class RequestLimit
     public static string Describe(bool isLarge) => $"jute.maxbuffer {(isLarge ? "above" : "of at most")} {Limits.LargestRequestBytes}";
 
     /// <summary>Returns an error message if a member's limit does not fit its cluster, or <see langword="null"/>.</summary>
-    public static string? Validate(BootstrapRecord cluster, MemberOptions member) => cluster.LargeRequests == member.LargeRequests ? null
-        : $"jute.maxbuffer: the cluster was formed with {Describe(cluster.LargeRequests)}, and every member needs such a value. "
-            + "Change this member's value, or restore a backup into a new cluster";
+    public static string? Validate(BootstrapRecord cluster, MemberOptions member) =>
+        cluster.LargeRequests == member.LargeRequests
+            ? null
+            : $"jute.maxbuffer: the cluster was formed with {Describe(cluster.LargeRequests)}, and every member needs such a value. "
+                + "Change this member's value, or restore a backup into a new cluster";
 }

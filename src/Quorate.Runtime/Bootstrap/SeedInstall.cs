@@ -17,7 +17,13 @@ internal sealed class SeedInstall : IDisposable
     private long _rows;
     private Step _step;
 
-    private enum Step : byte { Promising, Copying, Storing, Switching }
+    private enum Step : byte
+    {
+        Promising,
+        Copying,
+        Storing,
+        Switching,
+    }
 
     public SeedInstall(IDisk disk, MemberStore store, BootstrapRecord formed)
     {
@@ -32,11 +38,14 @@ internal sealed class SeedInstall : IDisposable
     public bool Poll()
     {
         // Recovery switches to a stored snapshot by itself, so the promise must be durable first.
-        if (_step == Step.Promising && _store.Journal.IsQuiet) BeginSnapshot();
-        while (_step == Step.Copying && _writer!.Unwritten < Limits.SnapshotUnwrittenBytes) CopySlice(_writer);
+        if (_step == Step.Promising && _store.Journal.IsQuiet)
+            BeginSnapshot();
+        while (_step == Step.Copying && _writer!.Unwritten < Limits.SnapshotUnwrittenBytes)
+            CopySlice(_writer);
         if (_store.Snapshots.TryTakeEvent(0, out var outcome))
         {
-            if (outcome.Kind != SnapshotEventKind.Stored) throw new DiskException(DiskFailure.Broken, outcome.Reason);
+            if (outcome.Kind != SnapshotEventKind.Stored)
+                throw new DiskException(DiskFailure.Broken, outcome.Reason);
             var outbox = new Outbox();
             outbox.PersistSwitch(outcome.Body, keepTail: false, new Promise(_term, 0, 0));
             Gather(outbox);

@@ -13,14 +13,16 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
 
     private const long ProgressBytes = 256L * ChunkBytes;
 
-    private ImportedState? _wanted, _held;
+    private ImportedState? _wanted,
+        _held;
     private long _received;
     private int _idleCalls;
 
     /// <summary>Returns true if the seed is durable at this member. Otherwise, starts or continues to fetch it.</summary>
     public bool Obtain(ImportedState state)
     {
-        if (state == _held) return true;
+        if (state == _held)
+            return true;
         var seed = SeedOf(state.Digest);
         if (disk.Exists(seed.FilePath))
         {
@@ -34,26 +36,31 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
             seed.BeginPart();
             (_wanted, _received, _idleCalls) = (state, 0, RetryCalls);
         }
-        if (++_idleCalls > RetryCalls) Request(state);
+        if (++_idleCalls > RetryCalls)
+            Request(state);
         return false;
     }
 
     /// <summary>Abandons a transfer from a peer. After a restart, its seed may have the same state in another order.</summary>
     public void OnLinkChanged(ReplicaId peer)
     {
-        if (_wanted?.Source == peer) _wanted = null;
+        if (_wanted?.Source == peer)
+            _wanted = null;
     }
 
     public void OnRequest(ReplicaId from, ulong digest, long offset)
     {
         string path = SeedOf(digest).FilePath;
-        if (mesh.Unsent(from) >= ChunkBytes || !disk.Exists(path)) return;
+        if (mesh.Unsent(from) >= ChunkBytes || !disk.Exists(path))
+            return;
         using var file = disk.Open(path, create: false);
         long length = file.Length;
-        if (offset < 0 || offset >= length) return;
+        if (offset < 0 || offset >= length)
+            return;
         byte[] chunk = new byte[Math.Min(ChunkBytes, length - offset)];
         int read = file.Read(offset, chunk);
-        if (Begin(from, BootstrapFrame.SeedChunk, digest, offset) is not { } w) return;
+        if (Begin(from, BootstrapFrame.SeedChunk, digest, offset) is not { } w)
+            return;
         w.Bool(offset + read == length);
         w.Sized(chunk.AsSpan(0, read));
         mesh.End(from);
@@ -62,16 +69,21 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
     /// <summary>Stores a chunk. Throws <see cref="StorageRefusal"/> if it completes a damaged seed.</summary>
     public void OnChunk(ReplicaId from, ulong digest, long offset, bool isLast, ReadOnlySpan<byte> bytes)
     {
-        if (_wanted is not { } state || (state.Source, state.Digest, _received) != (from, digest, offset)) return;
+        if (_wanted is not { } state || (state.Source, state.Digest, _received) != (from, digest, offset))
+            return;
         _received += bytes.Length;
-        if (!isLast) Request(state);
+        if (!isLast)
+            Request(state);
         var seed = SeedOf(digest);
-        using (var part = disk.Open(seed.PartPath, create: true)) part.Write(offset, bytes);
+        using (var part = disk.Open(seed.PartPath, create: true))
+            part.Write(offset, bytes);
         if (isLast || _received % ProgressBytes == 0)
             eventLog.Log(LogEvent.Import, 1, $"received {Memory.MemoryLimits.Text(_received)} from member {from.Value}");
-        if (!isLast) return;
+        if (!isLast)
+            return;
         using (var file = new SeedFile(disk, seed.PartPath, create: false))
-            while (!file.Read().IsEmpty) continue; // reading verifies the checksums
+            while (!file.Read().IsEmpty)
+                continue; // reading verifies the checksums
         seed.Publish();
         _wanted = null;
     }
@@ -80,14 +92,16 @@ internal sealed class SeedTransfer(IDisk disk, string dataDirectory, Mesh mesh, 
 
     private void Request(ImportedState state)
     {
-        if (Begin(state.Source, BootstrapFrame.SeedRequest, state.Digest, _received) is null) return;
+        if (Begin(state.Source, BootstrapFrame.SeedRequest, state.Digest, _received) is null)
+            return;
         mesh.End(state.Source);
         _idleCalls = 0;
     }
 
     private ByteWriter? Begin(ReplicaId to, BootstrapFrame frame, ulong digest, long offset)
     {
-        if (mesh.Begin(to, FrameKind.Formation) is not { } w) return null;
+        if (mesh.Begin(to, FrameKind.Formation) is not { } w)
+            return null;
         w.Byte((byte)frame);
         w.UInt64(digest);
         w.Int64(offset);

@@ -20,16 +20,22 @@ internal sealed class ServerAgreement(MemberOptions options)
     /// <summary>Records a peer's announced settings, and returns whether its lines describe the same ensemble.</summary>
     public bool Accept(ReplicaId peer, string[] settings)
     {
-        if (Setting is null) return true;
+        if (Setting is null)
+            return true;
         (_ownLines[peer.Value], Conflict) = (null, null);
-        if (Array.Find(settings, static s => s.StartsWith(Name, StringComparison.Ordinal)) is not { } announced) return false;
+        if (Array.Find(settings, static s => s.StartsWith(Name, StringComparison.Ordinal)) is not { } announced)
+            return false;
         var theirs = Array.ConvertAll(announced[Name.Length..].Split(','), static line => ServerLine.Parse(line, out _));
-        if (theirs.Length != options.Servers.Count || !options.Servers.Zip(theirs).All(p => Matches(p.First, p.Second, peer))) return false;
-        if (options.IsObserver(peer)) return true;
+        if (theirs.Length != options.Servers.Count || !options.Servers.Zip(theirs).All(p => Matches(p.First, p.Second, peer)))
+            return false;
+        if (options.IsObserver(peer))
+            return true;
         var own = Array.Find(theirs, line => line!.MemberId == options.Self)!;
         int other = Array.FindIndex(_ownLines, line => line?.HasAddressOf(own) == false);
-        if (other < 0) _ownLines[peer.Value] = own;
-        else Conflict = $"{own}, but member {other} was started with {_ownLines[other]}";
+        if (other < 0)
+            _ownLines[peer.Value] = own;
+        else
+            Conflict = $"{own}, but member {other} was started with {_ownLines[other]}";
         return other < 0;
     }
 
@@ -44,21 +50,32 @@ internal sealed class ServerAgreement(MemberOptions options)
     /// <summary>Adds lines to a configuration. An observer has no directory id until the leader records it (storage.md §6.3).</summary>
     public static ClusterConfiguration Describe(ClusterConfiguration voters, IReadOnlyList<ServerLine> lines, long version)
     {
-        if (lines.Count == 0) return voters;
-        var members = lines.Select(line => (voters.Find(line.MemberId) ?? new ConfiguredMember(line.MemberId, 0, false, ""))
-            with { Voter = !line.IsObserver, Address = line.DialedAddress, Server = line });
+        if (lines.Count == 0)
+            return voters;
+        var members = lines.Select(line =>
+            (voters.Find(line.MemberId) ?? new ConfiguredMember(line.MemberId, 0, false, "")) with
+            {
+                Voter = !line.IsObserver,
+                Address = line.DialedAddress,
+                Server = line,
+            }
+        );
         return new ClusterConfiguration(members, rule: voters.Rule) { Version = new EnsembleVersion(version, 1) };
     }
 
     /// <summary>Returns an error message if a bootstrap record, which recovery also writes, cannot hold a configuration.</summary>
     public static string? ValidateSize(ClusterConfiguration configuration)
     {
-        const int otherFieldsBytes = 64, maxBytes = Storage.IdentityFile.MaxBootstrapBytes - otherFieldsBytes;
+        const int otherFieldsBytes = 64,
+            maxBytes = Storage.IdentityFile.MaxBootstrapBytes - otherFieldsBytes;
         return configuration.Encode().Length is > maxBytes and var bytes
-            ? $"the list of servers needs {bytes} bytes, but the limit is {maxBytes}; use fewer servers or shorter addresses" : null;
+            ? $"the list of servers needs {bytes} bytes, but the limit is {maxBytes}; use fewer servers or shorter addresses"
+            : null;
     }
 
     private bool Matches(ServerLine ours, ServerLine? theirs, ReplicaId peer) =>
-        theirs is not null && ours.Id == theirs.Id && ours.IsObserver == theirs.IsObserver
+        theirs is not null
+        && ours.Id == theirs.Id
+        && ours.IsObserver == theirs.IsObserver
         && (ours.HasAddressOf(theirs) || (ours.MemberId == options.Self ? ours.IsWildcard : ours.MemberId == peer && theirs.IsWildcard));
 }

@@ -29,19 +29,28 @@ internal sealed class SurvivingGroups
     {
         Catalog = reader.CatalogOf(root);
         Read(store, reader, eventLog);
-        if (store.Mapped is { } mapped) Read(mapped, reader, eventLog);
+        if (store.Mapped is { } mapped)
+            Read(mapped, reader, eventLog);
     }
 
     private void Read(MemberStore store, GroupReader reader, IEventLog eventLog)
     {
         foreach (var assignment in store.Assignments.All)
         {
-            if (assignment.State != AssignmentState.Begun || Catalog.IsGone(assignment.Partition)) continue;
+            if (assignment.State != AssignmentState.Begun || Catalog.IsGone(assignment.Partition))
+                continue;
             try
             {
-                var copy = new SurvivingReplica(store, assignment.Partition, reader.MakeMachine(), assignment.Formed, assignment.Epoch,
-                    eventLog);
-                if (copy.Sessions.AppliedIndex > 0) _copies.Add(assignment.Partition, copy); // otherwise it was joining and has no data yet
+                var copy = new SurvivingReplica(
+                    store,
+                    assignment.Partition,
+                    reader.MakeMachine(),
+                    assignment.Formed,
+                    assignment.Epoch,
+                    eventLog
+                );
+                if (copy.Sessions.AppliedIndex > 0)
+                    _copies.Add(assignment.Partition, copy); // otherwise it was joining and has no data yet
             }
             catch (StorageRefusal refusal)
             {
@@ -53,24 +62,32 @@ internal sealed class SurvivingGroups
     public ICatalog Catalog { get; }
 
     /// <summary>Gets the partitions that were serving, ordered by group.</summary>
-    public IEnumerable<SurvivingPartition> All => Catalog.Groups.Where(static g => g.State == GroupState.Listed)
-        .SelectMany(g => g.Partitions.Where(static p => p.State == GroupState.Listed)
-        .Select(p => new SurvivingPartition(g, p, _copies.GetValueOrDefault(p.Number))));
+    public IEnumerable<SurvivingPartition> All =>
+        Catalog
+            .Groups.Where(static g => g.State == GroupState.Listed)
+            .SelectMany(g =>
+                g.Partitions.Where(static p => p.State == GroupState.Listed)
+                    .Select(p => new SurvivingPartition(g, p, _copies.GetValueOrDefault(p.Number)))
+            );
 
     /// <summary>Merges the copies from another member's data directory.</summary>
     public void Add(SurvivingGroups other)
     {
         foreach (var (number, copy) in other._copies)
-            if (!_copies.TryGetValue(number, out var known) || IsNewer(copy, known)) _copies[number] = copy;
+            if (!_copies.TryGetValue(number, out var known) || IsNewer(copy, known))
+                _copies[number] = copy;
     }
 
     /// <summary>Determines whether the copy may lack committed data, because it was still joining or had fallen out of sync.</summary>
     public bool MayBeIncomplete(SurvivingPartition partition)
     {
-        if (partition.Copy is not { } copy) return true;
+        if (partition.Copy is not { } copy)
+            return true;
         var (id, directory) = copy.Owner;
-        if (partition.Group.Protocol != GroupRow.PrimaryBackup) return !copy.Latest.IsVoter(id, directory);
-        return Catalog.ViewOf(partition.Row.Number) is { } row && View.Decode(row) is { } view
+        if (partition.Group.Protocol != GroupRow.PrimaryBackup)
+            return !copy.Latest.IsVoter(id, directory);
+        return Catalog.ViewOf(partition.Row.Number) is { } row
+            && View.Decode(row) is { } view
             && !view.InSync.Concat(view.Eligible).Any(s => (s.Id, s.Directory) == (id, directory));
     }
 

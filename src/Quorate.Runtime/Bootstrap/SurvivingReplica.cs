@@ -17,8 +17,15 @@ internal sealed class SurvivingReplica : OfflineReplica
     /// <param name="number">The partition number; 0 for the root.</param>
     /// <param name="formed">The configuration at index 0.</param>
     /// <param name="begun">The epoch in which the partition's versions begin.</param>
-    public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun,
-        IEventLog eventLog) : base(OfflineEnvironment.MeshOf(store.Identity), store.Identity.Self, number, machine, begun, eventLog)
+    public SurvivingReplica(
+        MemberStore store,
+        int number,
+        IStateMachine machine,
+        ClusterConfiguration formed,
+        uint begun,
+        IEventLog eventLog
+    )
+        : base(OfflineEnvironment.MeshOf(store.Identity), store.Identity.Self, number, machine, begun, eventLog)
     {
         _store = store;
         _log = store.Journal.Partition(number);
@@ -41,10 +48,13 @@ internal sealed class SurvivingReplica : OfflineReplica
     {
         Sessions.Begin(formed);
         if (_log.BaseLost)
-            throw new StorageRefusal($"{DamageOf()}: the rest of the log is unusable without that data. Restore the file from a backup, "
-                + "or try the directory of another member");
+            throw new StorageRefusal(
+                $"{DamageOf()}: the rest of the log is unusable without that data. Restore the file from a backup, "
+                    + "or try the directory of another member"
+            );
         var body = _store.Snapshots.Newest(Number);
-        if (!body.Snapshot.IsNone) RestoreSnapshot(body);
+        if (!body.Snapshot.IsNone)
+            RestoreSnapshot(body);
         long last = _log.Map.Last;
         Mutants.Swap(Mutant.NewClusterWithoutTail, ref last, body.Snapshot.Index);
         while (Sessions.AppliedIndex < last && _store.TryReadNow(Number, Sessions.AppliedIndex + 1, out var entry) && Follows(entry))
@@ -53,18 +63,21 @@ internal sealed class SurvivingReplica : OfflineReplica
 
     private string DamageOf() =>
         _store.Damage.FirstOrDefault(d => d.Partition == Number)?.ToString()
-            ?? $"{PartitionLog.NameOf(Number)} has lost the start of its log";
+        ?? $"{PartitionLog.NameOf(Number)} has lost the start of its log";
 
     private void RestoreSnapshot(in BodyHandle body)
     {
         BeginRestore();
         var reader = _store.Snapshots.OpenForRestore(body);
         bool whole = true;
-        while (whole && reader.ReadSlice(out var slice)) whole = RestoreSlice(slice);
+        while (whole && reader.ReadSlice(out var slice))
+            whole = RestoreSlice(slice);
         if (!whole || !EndRestore(body.Snapshot))
         {
-            throw new StorageRefusal($"{PartitionLog.NameOf(Number)}: the snapshot at index {body.Snapshot.Index} does not reproduce "
-                + "the state that it was taken from. Try the directory of another member");
+            throw new StorageRefusal(
+                $"{PartitionLog.NameOf(Number)}: the snapshot at index {body.Snapshot.Index} does not reproduce "
+                    + "the state that it was taken from. Try the directory of another member"
+            );
         }
     }
 
@@ -85,10 +98,12 @@ internal sealed class SurvivingReplica : OfflineReplica
             return true;
         }
         var command = Command.Read(entry.Payload);
-        if (command.Kind >= CommandKind.Request) return true; // validated at apply time, so earlier entries do not matter
+        if (command.Kind >= CommandKind.Request)
+            return true; // validated at apply time, so earlier entries do not matter
         bool counts = command.Term == Sessions.Table.OpenedTerm;
         Mutants.Swap(Mutant.NewClusterTakesAnyVote, ref counts, true);
-        if (counts && _skipped) return false;
+        if (counts && _skipped)
+            return false;
         _skipped |= !counts;
         return true;
     }

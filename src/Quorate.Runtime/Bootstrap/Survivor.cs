@@ -70,7 +70,8 @@ internal sealed class Survivor : IDisposable
             var configuration = store.LatestConfiguration(0) ?? formed.Configuration;
             return new Survivor(untouched, store, formed, machine, eventLog)
             {
-                Storage = options, Configuration = configuration,
+                Storage = options,
+                Configuration = configuration,
                 Groups = reader is null ? null : new SurvivingGroups(store, machine, reader, eventLog),
             };
         }
@@ -83,8 +84,10 @@ internal sealed class Survivor : IDisposable
     }
 
     private static bool Refuse(LostJournal lost) =>
-        throw new StorageRefusal($"{lost.Damage[0]}: there is no way to tell what the damaged part contained, so a cluster cannot be "
-            + "recovered from this directory. Restore that file from a backup, or try the directory of another member");
+        throw new StorageRefusal(
+            $"{lost.Damage[0]}: there is no way to tell what the damaged part contained, so a cluster cannot be "
+                + "recovered from this directory. Restore that file from a backup, or try the directory of another member"
+        );
 
     /// <summary>
     /// Identifies the member and storage level of a directory. Throws <see cref="StorageRefusal"/> if no cluster can be recovered from it.
@@ -95,19 +98,28 @@ internal sealed class Survivor : IDisposable
         var mapped = level == StorageLevel.Disk ? null : IdentityFile.Inspect(disk, dataDirectory, StorageLevel.Mapped);
         if (disked is not null && mapped is not null)
             throw new StorageRefusal(
-                $"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or --storage mapped");
+                $"{dataDirectory} holds data of both storage levels, disk and mapped: specify --storage disk or --storage mapped"
+            );
         if ((disked ?? mapped) is not { } identity)
             throw new StorageRefusal($"{dataDirectory} contains no member data (storage level 'memory' does not write any)");
         if (BootstrapRecord.Decode(identity.BootstrapState.Span) is not { } list || !identity.Formed)
             throw new StorageRefusal(
-                $"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to recover");
+                $"member {identity.Self.Value} in {dataDirectory} never belonged to a cluster: there is nothing to recover"
+            );
         if (mapped is not null && identity.BootId != disk.BootId)
-            throw new StorageRefusal($"{dataDirectory} uses storage level 'mapped', and the machine has restarted since the data was "
-                + "written: an unknown amount of unsynced data is lost");
+            throw new StorageRefusal(
+                $"{dataDirectory} uses storage level 'mapped', and the machine has restarted since the data was "
+                    + "written: an unknown amount of unsynced data is lost"
+            );
         if (ValidateProtocol(list.Protocol) is { } reason)
             throw new StorageRefusal($"member {identity.Self.Value} in {dataDirectory}: {reason}");
-        return new StorageOptions { DataDirectory = dataDirectory, Self = identity.Self, Level = identity.Level,
-            EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes };
+        return new StorageOptions
+        {
+            DataDirectory = dataDirectory,
+            Self = identity.Self,
+            Level = identity.Level,
+            EntriesAreVotes = GroupProtocol.Find(list.Protocol, new AgreementOptions())!.EntriesAreVotes,
+        };
     }
 
     public void Dispose()
@@ -117,13 +129,14 @@ internal sealed class Survivor : IDisposable
     }
 
     /// <summary>Refuses the protocols in which a single member cannot know what was decided.</summary>
-    private static string? ValidateProtocol(string protocol) => protocol switch
-    {
-        "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
-            + "approve`. If fewer members than a quorum remain, create new keys for all members (`quorate keys new`). "
-            + "Then restore the data from a backup",
-        Registers.RegisterMember.Protocol => "with the protocol caspaxos, a member knows only its own votes, not which values were "
-            + "decided. Restart the other members, or start with empty directories and write the registers again",
-        _ => null,
-    };
+    private static string? ValidateProtocol(string protocol) =>
+        protocol switch
+        {
+            "pbft" => "with the protocol pbft, the data of a single member is not trusted. Replace lost members with `quorate members "
+                + "approve`. If fewer members than a quorum remain, create new keys for all members (`quorate keys new`). "
+                + "Then restore the data from a backup",
+            Registers.RegisterMember.Protocol => "with the protocol caspaxos, a member knows only its own votes, not which values were "
+                + "decided. Restart the other members, or start with empty directories and write the registers again",
+            _ => null,
+        };
 }

@@ -28,7 +28,8 @@ internal sealed partial class CertifiedHost
         _approvals.Add(asked);
         Ask(ProposalKind.Configuration, approval.Wanted, default, (outcome, reason) =>
         {
-            if (ChangeOutcome.ErrorOf(outcome, reason) is { } why && _approvals.Remove(asked)) answer(false, why);
+            if (ChangeOutcome.ErrorOf(outcome, reason) is { } why && _approvals.Remove(asked))
+                answer(false, why);
         });
     }
 
@@ -39,10 +40,12 @@ internal sealed partial class CertifiedHost
     private void Invite(ReplicaId self, ulong seed)
     {
         var log = _store.Journal.Partition(Partition);
-        if (_group.Later.Count == 0 || log.Recover(self, seed) is not { Records.Count: 0, RecordsLost: false }) return;
+        if (_group.Later.Count == 0 || log.Recover(self, seed) is not { Records.Count: 0, RecordsLost: false })
+            return;
         var outbox = new Outbox();
         outbox.PersistRecord(1, new StableRecord([.. _group.Later], null, null, []).ToPayload());
-        foreach (ref readonly var action in outbox.Actions) log.Gather(action, outbox.EntriesOf(action));
+        foreach (ref readonly var action in outbox.Actions)
+            log.Gather(action, outbox.EntriesOf(action));
     }
 
     /// <summary>
@@ -53,33 +56,46 @@ internal sealed partial class CertifiedHost
     {
         var all = new List<Electorate>(_state.Membership.Electorates);
         var former = _core.State.Handovers.SelectMany(static h => h.Membership.Electorates).Concat(_group.Later).ToList();
-        while (former.Find(e => e.Number + 1 == all[0].Number) is { } before) all.Insert(0, before);
+        while (former.Find(e => e.Number + 1 == all[0].Number) is { } before)
+            all.Insert(0, before);
         return new(_group.Formed.Protocol, _group.Formed.Members, all is [{ Number: 0 }] ? [] : all, _group.Rules);
     }
 
     private static string? ValidateChange(ClusterConfiguration present, ConfiguredMember? with, ReplicaId without)
     {
-        if (with is null) return present.Find(without) is null ? $"member {without.Value} is not in the configuration" : KeyedGroup.RefusalOf(present.Members.Length - 1);
-        if (present.Find(with.Id) is { } former && (former.Directory == with.Directory || former.Key == with.Key)) return $"member {with.Id.Value} has this directory or this key already: whoever is replaced comes back with both new";
+        if (with is null)
+            return present.Find(without) is null
+                ? $"member {without.Value} is not in the configuration"
+                : KeyedGroup.RefusalOf(present.Members.Length - 1);
+        if (present.Find(with.Id) is { } former && (former.Directory == with.Directory || former.Key == with.Key))
+            return $"member {with.Id.Value} has this directory or this key already: whoever is replaced comes back with both new";
         foreach (var m in present.Members)
-            if (m.Id != with.Id && (m.Directory == with.Directory || m.Key == with.Key || m.Address == with.Address)) return $"directory, key or address is that of member {m.Id.Value}";
+            if (m.Id != with.Id && (m.Directory == with.Directory || m.Key == with.Key || m.Address == with.Address))
+                return $"directory, key or address is that of member {m.Id.Value}";
         return KeyedGroup.RefusalOf(present.With(with).Members.Length);
     }
 
     /// <summary>Answers the operator if the applied approval is this member's.</summary>
     private void OnApproval(ulong origin, Approval approval, ApprovalOutcome outcome)
     {
-        if (origin != _self.Directory) return;
-        int at = _approvals.FindIndex(a => a.Approval.Number == approval.Number && a.Approval.Wanted.Encode().AsSpan().SequenceEqual(approval.Wanted.Encode()));
-        if (at < 0) return; // of an earlier run
+        if (origin != _self.Directory)
+            return;
+        int at = _approvals.FindIndex(a =>
+            a.Approval.Number == approval.Number && a.Approval.Wanted.Encode().AsSpan().SequenceEqual(approval.Wanted.Encode())
+        );
+        if (at < 0)
+            return; // of an earlier run
         var answer = _approvals[at].Answer;
         _approvals.RemoveAt(at);
         var latest = _state.Membership.Latest;
-        answer(outcome != ApprovalOutcome.Void, outcome switch
-        {
-            ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
-            ApprovalOutcome.Scheduled => $"approved by enough members: effective after position {latest.Above}",
-            _ => "another change is under way, or came first; look at the members and say it again",
-        });
+        answer(
+            outcome != ApprovalOutcome.Void,
+            outcome switch
+            {
+                ApprovalOutcome.Counted => $"approved; the change needs matching approvals from {latest.WeakQuorum} members",
+                ApprovalOutcome.Scheduled => $"approved by enough members: effective after position {latest.Above}",
+                _ => "another change is under way, or came first; look at the members and say it again",
+            }
+        );
     }
 }

@@ -34,18 +34,21 @@ internal sealed partial class CertifiedHost
 
     internal void Forget(DirectConnection connection)
     {
-        foreach (ulong client in _askers.Where(a => a.Value.Connection == connection).Select(a => a.Key).ToArray()) _askers.Remove(client);
+        foreach (ulong client in _askers.Where(a => a.Value.Connection == connection).Select(a => a.Key).ToArray())
+            _askers.Remove(client);
     }
 
     private void OnAsked(VerifyRequestsWork work)
     {
         work.From.Verified(work.Count);
-        if (work.ValidRequests.Count < work.Count) work.From.Disconnect(); // each invalid signature costs a verification (AA §4.1)
+        if (work.ValidRequests.Count < work.Count)
+            work.From.Disconnect(); // each invalid signature costs a verification (AA §4.1)
         var fresh = new List<Envelope>();
         foreach (var request in work.ValidRequests)
         {
             var envelope = request.Envelope;
-            if (ClientOperation.Read(envelope.Body) is not { Operation.Length: > 0 } asked) continue;
+            if (ClientOperation.Read(envelope.Body) is not { Operation.Length: > 0 } asked)
+                continue;
             var known = _state.Clients.Find(envelope.Origin);
             if (known is null || asked.Sequence > known.Sequence)
             {
@@ -56,26 +59,34 @@ internal sealed partial class CertifiedHost
                     continue;
                 }
                 fresh.Add(envelope);
-                bool isFirst = !_askers.TryGetValue(envelope.Origin, out var first) || first.Connection == work.From || first.Sequence < asked.Sequence;
+                bool isFirst =
+                    !_askers.TryGetValue(envelope.Origin, out var first)
+                    || first.Connection == work.From
+                    || first.Sequence < asked.Sequence;
                 Mutants.Swap(Mutant.PbftAnswersWhoAskedLast, ref isFirst, true);
-                if (isFirst) _askers[envelope.Origin] = new Asker(work.From, asked.Sequence, request.InFull);
+                if (isFirst)
+                    _askers[envelope.Origin] = new Asker(work.From, asked.Sequence, request.InFull);
             }
             else if (asked.Sequence == known.Sequence) // a retry is not ordered again (C99 §4.1)
                 Answer(work.From, request.InFull, envelope.Origin, known.Sequence, _state.Clients.Again(known, asked));
         }
-        if (fresh.Count > 0 && Status.MayPropose > 0) Receive(Sender.Host, new Request([.. fresh]));
+        if (fresh.Count > 0 && Status.MayPropose > 0)
+            Receive(Sender.Host, new Request([.. fresh]));
     }
 
     private void Answer(ulong client, long sequence, byte[] result)
     {
-        if (_askers.TryGetValue(client, out var asker)) Answer(asker.Connection, asker.InFull, client, sequence, result);
+        if (_askers.TryGetValue(client, out var asker))
+            Answer(asker.Connection, asker.InFull, client, sequence, result);
     }
 
     private void Answer(DirectConnection to, bool inFull, ulong client, long sequence, byte[] result)
     {
-        if (_core.AnswersIn(_state.Membership, _sessions.AppliedIndex) is not { } configuration) return;
+        if (_core.AnswersIn(_state.Membership, _sessions.AppliedIndex) is not { } configuration)
+            return;
 #if MUTANTS
-        if (Mutants.IsByzantine) result = ByzantineSender.Corrupt(result);
+        if (Mutants.IsByzantine)
+            result = ByzantineSender.Corrupt(result);
 #endif
         to.Send(new Reply(sequence, Digest.Of(result), inFull || SendsFullResult(sequence, result) ? result : null, client, configuration));
     }
@@ -95,7 +106,8 @@ internal sealed partial class CertifiedHost
         if (_core.ReadsIn(_state.Membership, applied) is not { } configuration || _state.Clients.Read(read.Query.Span) is not { } result)
             return new Reply(read.Number, default, null, read.Client, _state.Membership.ElectorateAt(applied)?.Number ?? 0);
 #if MUTANTS
-        if (Mutants.IsByzantine) result = ByzantineSender.Corrupt(result);
+        if (Mutants.IsByzantine)
+            result = ByzantineSender.Corrupt(result);
 #endif
         bytes += result.Length;
         return new Reply(read.Number, Digest.Of(result), SendsFullResult(read.Number, result) ? result : null, read.Client, configuration);

@@ -14,24 +14,27 @@ internal sealed partial class CertifiedHost
     private readonly Queue<HostMessage> _notifications = new(); // passed to the core at the next poll
     private SnapshotWriter? _writer;
     private Ticket _writingBehind; // makes the log durable up to the snapshot
-    private Stored _writing, _stored;
+    private Stored _writing,
+        _stored;
     private bool _finished;
 
     /// <summary>A snapshot file and the offsets of its parts.</summary>
     private readonly record struct Stored(SnapshotIdentity Identity, Digest[] Parts, List<(long At, int Length)> Extents, BodyHandle Body);
 
-    private protected override bool SnapshotWantsTurn => _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
+    private protected override bool SnapshotWantsTurn =>
+        _writer is { } w && !_state.IsWritten && w.Unwritten < Limits.SnapshotUnwrittenBytes;
 
     public override bool SnapshotUnderWay => _writer is not null || _incoming is not null;
 
-    public override void AskSnapshot(Action<string> answer) => answer(
-        "snapshots cannot be requested in this group: all members take them at the same positions, when the log has grown enough");
+    public override void AskSnapshot(Action<string> answer) =>
+        answer("snapshots cannot be requested in this group: all members take them at the same positions, when the log has grown enough");
 
     // ---- Writing
 
     private void BeginSnapshot()
     {
-        if (_finished || _incoming is { IsWritten: true }) return; // a snapshot is being stored; wait for the next position
+        if (_finished || _incoming is { IsWritten: true })
+            return; // a snapshot is being stored; wait for the next position
         GiveUpWriting();
         _writing = new Stored(_state.Snapshot, _state.SnapshotParts, [], default);
         _writingBehind = LastTicket;
@@ -41,7 +44,8 @@ internal sealed partial class CertifiedHost
 
     private void GiveUpWriting()
     {
-        if (_writer is null || _finished) return;
+        if (_writer is null || _finished)
+            return;
         _writer.Abandon();
         _writer = null;
         _state.Unfreeze();
@@ -49,14 +53,16 @@ internal sealed partial class CertifiedHost
 
     private protected override void PollSnapshot()
     {
-        if (_writer is null || _finished) return;
-        for (int bytes = 0; bytes < SliceBytes && SnapshotWantsTurn;)
+        if (_writer is null || _finished)
+            return;
+        for (int bytes = 0; bytes < SliceBytes && SnapshotWantsTurn; )
         {
             var part = _state.NextPart();
             Append(_writer, part, _writing.Extents);
             bytes += part.Length;
         }
-        if (_core.Certified.Index > _writing.Identity.Index) GiveUpWriting(); // a newer snapshot is certified
+        if (_core.Certified.Index > _writing.Identity.Index)
+            GiveUpWriting(); // a newer snapshot is certified
         else if (_state.IsWritten && _core.Certified == _writing.Identity && _writingBehind <= Durable)
         {
             _finished = true;
@@ -75,17 +81,24 @@ internal sealed partial class CertifiedHost
         while (_store.Snapshots.TryTakeEvent(Partition, out var e))
         {
             bool stored = e.Kind == SnapshotEventKind.Stored;
-            _eventLog.Log(stored ? LogEvent.Snapshot : LogEvent.SnapshotFailed, stored ? 1 : 2, stored ? $"snapshot at slot {e.Identity.Index} stored" : $"a snapshot failed: {e.Reason}");
+            _eventLog.Log(
+                stored ? LogEvent.Snapshot : LogEvent.SnapshotFailed,
+                stored ? 1 : 2,
+                stored ? $"snapshot at slot {e.Identity.Index} stored" : $"a snapshot failed: {e.Reason}"
+            );
             if (_finished && e.Identity == _writing.Identity)
             {
                 (_writer, _finished) = (null, false);
-                if (stored) NotifyStored(_writing with { Body = e.Body });
-                else Receive(Sender.Host, new SnapshotFailed());
+                if (stored)
+                    NotifyStored(_writing with { Body = e.Body });
+                else
+                    Receive(Sender.Host, new SnapshotFailed());
             }
             else if (_incoming is { IsWritten: true } taken && taken.Identity == e.Identity)
             {
                 _incoming = null;
-                if (stored) HandOver(taken, e.Body);
+                if (stored)
+                    HandOver(taken, e.Body);
             }
         }
     }
@@ -115,8 +128,10 @@ internal sealed partial class CertifiedHost
         }
         var configuration = places.Count == CertifiedState.PartCount ? _state.EndRestore(body.Snapshot) : null;
         if (configuration is null)
-            throw new InvariantException("SnapshotRestores",
-                $"the snapshot at slot {body.Snapshot.Index} does not reproduce the certified state");
+            throw new InvariantException(
+                "SnapshotRestores",
+                $"the snapshot at slot {body.Snapshot.Index} does not reproduce the certified state"
+            );
         _stored = new Stored(body.Snapshot, _state.SnapshotParts, places, body);
         _notifications.Enqueue(new SnapshotParts(body.Snapshot.Index, _state.SnapshotParts));
         return configuration;
@@ -127,11 +142,16 @@ internal sealed partial class CertifiedHost
     private protected override bool SendBody(ReplicaId to, BodyMessage message)
     {
         // the requester tries another member
-        if (message is not StatePart part || part.Body.Snapshot != _stored.Identity || (uint)part.Part >= _stored.Extents.Count
-            || !_mesh.IsUp(to))
+        if (
+            message is not StatePart part
+            || part.Body.Snapshot != _stored.Identity
+            || (uint)part.Part >= _stored.Extents.Count
+            || !_mesh.IsUp(to)
+        )
             return false;
         var (at, length) = _stored.Extents[part.Part];
-        if (_store.Snapshots.BeginRead(_stored.Body, at, length) is not { } read) return false;
+        if (_store.Snapshots.BeginRead(_stored.Body, at, length) is not { } read)
+            return false;
         var header = new ByteWriter(64);
         s_messages.Encode(message, header);
         _mesh.QueueBulk(to, new PartSource(header.Written.ToArray(), read));
@@ -145,8 +165,10 @@ internal sealed partial class CertifiedHost
 
         public int Read(long offset, Span<byte> into)
         {
-            if (!read.Done) return 0;
-            if (read.Gone) return -1;
+            if (!read.Done)
+                return 0;
+            if (read.Gone)
+                return -1;
             int count = (int)Math.Min(into.Length, read.Bytes.Length - offset);
             read.Bytes.AsSpan((int)offset, count).CopyTo(into);
             return count;

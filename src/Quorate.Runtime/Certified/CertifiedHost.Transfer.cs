@@ -29,36 +29,57 @@ internal sealed partial class CertifiedHost
             NotifyAllHeld(list, _stored.Body);
             return;
         }
-        if (_stored.Identity.Index >= list.Slot || _finished || _incoming is { IsWritten: true } || list.Parts.Length != CertifiedState.PartCount) return; // the core gives it up, and asks for a newer one
-        if (_incoming?.Identity != identity) _incoming = new Incoming(identity, list.Parts, new byte[]?[list.Parts.Length]);
+        if (
+            _stored.Identity.Index >= list.Slot
+            || _finished
+            || _incoming is { IsWritten: true }
+            || list.Parts.Length != CertifiedState.PartCount
+        )
+            return; // the core gives it up, and asks for a newer one
+        if (_incoming?.Identity != identity)
+            _incoming = new Incoming(identity, list.Parts, new byte[]?[list.Parts.Length]);
         var own = _state.Digests();
         for (int i = 0; i < own.Length; i++)
-            if (own[i] == list.Parts[i]) _incoming.Parts[i] ??= _state.Part(i).ToArray();
+            if (own[i] == list.Parts[i])
+                _incoming.Parts[i] ??= _state.Part(i).ToArray();
         int[] held = [.. Enumerable.Range(0, list.Parts.Length).Where(i => _incoming.Parts[i] is not null)];
-        if (held.Length == list.Parts.Length) WriteIncoming(_incoming, body => NotifyAllHeld(list, body));
-        else Receive(Sender.Host, new PartsHeld(list.Slot, held, 0, held.Sum(i => (long)_incoming.Parts[i]!.Length)));
+        if (held.Length == list.Parts.Length)
+            WriteIncoming(_incoming, body => NotifyAllHeld(list, body));
+        else
+            Receive(Sender.Host, new PartsHeld(list.Slot, held, 0, held.Sum(i => (long)_incoming.Parts[i]!.Length)));
     }
 
-    private void NotifyAllHeld(StateList list, BodyHandle body) => Receive(Sender.Host, new PartsHeld(list.Slot, [.. Enumerable.Range(0, list.Parts.Length)], body.Token, body.Bytes));
+    private void NotifyAllHeld(StateList list, BodyHandle body) =>
+        Receive(Sender.Host, new PartsHeld(list.Slot, [.. Enumerable.Range(0, list.Parts.Length)], body.Token, body.Bytes));
 
     public override void OnBulkBegin(Instant now, in Sender from, ReadOnlySpan<byte> header, long length)
     {
-        bool wanted = _codec.Decode(header, _chunks, default) is StatePart part && _incoming is { IsWritten: false } file && file.Identity.Index == part.Slot && length <= Limits.MaxStatePartBytes;
-        _arriving[from.Id.Value] = wanted ? new Arriving(from, (StatePart)_codec.Decode(header, _chunks, default)!, new ByteWriter()) : null;
+        bool wanted =
+            _codec.Decode(header, _chunks, default) is StatePart part
+            && _incoming is { IsWritten: false } file
+            && file.Identity.Index == part.Slot
+            && length <= Limits.MaxStatePartBytes;
+        _arriving[from.Id.Value] = wanted
+            ? new Arriving(from, (StatePart)_codec.Decode(header, _chunks, default)!, new ByteWriter())
+            : null;
     }
 
     public override void OnBulkBytes(in Sender from, ReadOnlySpan<byte> bytes)
     {
-        if (_arriving[from.Id.Value] is not { } arriving) return;
-        if (arriving.Bytes.Length + bytes.Length > Limits.MaxStatePartBytes) _arriving[from.Id.Value] = null;
-        else arriving.Bytes.Bytes(bytes);
+        if (_arriving[from.Id.Value] is not { } arriving)
+            return;
+        if (arriving.Bytes.Length + bytes.Length > Limits.MaxStatePartBytes)
+            _arriving[from.Id.Value] = null;
+        else
+            arriving.Bytes.Bytes(bytes);
     }
 
     public override void OnBulkEnd(in Sender from, bool whole)
     {
         var arriving = _arriving[from.Id.Value];
         _arriving[from.Id.Value] = null;
-        if (whole && arriving is not null && Begun) TakePart(arriving.From, arriving.Part, arriving.Bytes.Written.ToArray());
+        if (whole && arriving is not null && Begun)
+            TakePart(arriving.From, arriving.Part, arriving.Bytes.Written.ToArray());
     }
 
     public override long BulkBacklog(ReplicaId from) => 0;
@@ -66,11 +87,13 @@ internal sealed partial class CertifiedHost
     private void TakePart(Sender from, StatePart m, byte[] bytes)
     {
         // a duplicate after the transfer ended; the core must not count it as held
-        if (_incoming is not { } file || file.Identity.Index != m.Slot) return;
+        if (_incoming is not { } file || file.Identity.Index != m.Slot)
+            return;
         var digest = _state.DigestOf(m.Part, bytes);
         if ((uint)m.Part < file.List.Length && file.List[m.Part] == digest)
         {
-            if (file.IsWritten) return;
+            if (file.IsWritten)
+                return;
             file.Parts[m.Part] = bytes;
             if (!file.Parts.Contains(null))
             {
@@ -91,14 +114,16 @@ internal sealed partial class CertifiedHost
         GiveUpWriting();
         (file.IsWritten, file.WhenStored) = (true, whenStored);
         var writer = _store.Snapshots.BeginWrite(Partition, file.Identity);
-        foreach (byte[]? part in file.Parts) Append(writer, part, file.Extents);
+        foreach (byte[]? part in file.Parts)
+            Append(writer, part, file.Extents);
         writer.Finish(file.Parts.Length);
     }
 
     private void HandOver(Incoming taken, BodyHandle body)
     {
         taken.WhenStored!(body);
-        if (_sessions.AppliedIndex < taken.Identity.Index || _core.State.Stored.Index >= taken.Identity.Index) return;
+        if (_sessions.AppliedIndex < taken.Identity.Index || _core.State.Stored.Index >= taken.Identity.Index)
+            return;
         // The core has reached that slot by itself meanwhile, so the snapshot counts as its own.
         NotifyStored(new Stored(taken.Identity, taken.List, taken.Extents, body));
     }

@@ -24,10 +24,10 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private readonly KeyedGroup _group;
     private readonly Queue<ProtocolMessage> _messagesToSelf = new(); // already signed, or needing no signature
     private readonly int[] _unverified = new int[256]; // by member: messages awaiting verification
-    private readonly int[] _undecided = new int[256];          // by member: the decisions in those messages
+    private readonly int[] _undecided = new int[256]; // by member: the decisions in those messages
     private readonly (long Since, long Bytes)[] _forwarded = new (long, long)[256];
     private readonly ByteWriter _commands = new(1024); // commands for the next envelope
-    private readonly Queue<long> _sealed = new();      // when each unapplied envelope of this member was sealed
+    private readonly Queue<long> _sealed = new(); // when each unapplied envelope of this member was sealed
     private readonly ConditionalWeakTable<ProtocolMessage, SignWork> _signing = []; // kept while the message is referenced
 
     /// <summary>The maximum number of this member's envelopes in flight, and the time after which one no longer counts.</summary>
@@ -39,41 +39,68 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// </summary>
     private const int MaxUnverified = 4096;
 
-    public CertifiedHost(PbftCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, SessionHost sessions,
-        IEventLog eventLog, ISignatures signatures, KeyedGroup group) : base(core, codec, network, mesh, store, sessions, eventLog)
+    public CertifiedHost(
+        PbftCore core,
+        IProtocolCodec codec,
+        INetwork network,
+        PeerFrames mesh,
+        MemberStore store,
+        SessionHost sessions,
+        IEventLog eventLog,
+        ISignatures signatures,
+        KeyedGroup group
+    )
+        : base(core, codec, network, mesh, store, sessions, eventLog)
     {
         (_core, _sessions, _signatures, _domain, _group) = (core, sessions, signatures, group.Domain(0), group);
         _self = new Sender(sessions.Self, store.Identity.Directory);
         store.Journal.Partition(Partition).AppendsMayWait = true; // a quorum already holds each decision before it is logged
-        _state = new CertifiedState(sessions, core.Options) { Approved = OnApproval, Ordered = OnOrdered, Answered = Answer };
+        _state = new CertifiedState(sessions, core.Options)
+        {
+            Approved = OnApproval,
+            Ordered = OnOrdered,
+            Answered = Answer,
+        };
     }
 
     public override long NextWake =>
-        _messagesToSelf.Count + _notifications.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0 : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros) : base.NextWake;
+        _messagesToSelf.Count + _notifications.Count > 0 || (_commands.Length > 0 && _sealed.Count < MaxSealed) ? 0
+        : _commands.Length > 0 ? Math.Min(base.NextWake, _sealed.Peek() + LostMicros)
+        : base.NextWake;
 
     /// <summary>Always true, because signature work may complete in any turn.</summary>
     public override bool HasPendingWork => true;
 
     /// <summary>Passes only the initial configuration, because the core keeps its own record of the voters.</summary>
     private protected override Recovered FilterRecovered(Recovered recovered) =>
-        recovered with { Configurations = [recovered.Configurations[0]] };
+        recovered with
+        {
+            Configurations = [recovered.Configurations[0]],
+        };
 
     public override void Start(Instant now, ReplicaId self, ulong seed, ClusterConfiguration formed)
     {
         _state.Begin(formed);
         Invite(self, seed);
         base.Start(now, self, seed, formed);
-        if (Links is not null) _sessions.Direct = connection => new DirectConnection(this, connection);
-        foreach (var e in _core.State.Electorates) RegisterKeys(e.Configuration);
+        if (Links is not null)
+            _sessions.Direct = connection => new DirectConnection(this, connection);
+        foreach (var e in _core.State.Electorates)
+            RegisterKeys(e.Configuration);
         int voters = (Begun ? _core.Configuration : _group.Latest).VoterCount; // a held core has no configuration yet
-        _eventLog.Log(LogEvent.Started, 1, $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
-            + "trusts the member that it is connected to");
+        _eventLog.Log(
+            LogEvent.Started,
+            1,
+            $"up to {Byzantine.Faults(voters)} of {voters} members may be Byzantine; a ZooKeeper client "
+                + "trusts the member that it is connected to"
+        );
     }
 
     /// <summary>Registers the keys of a configuration's members for verification.</summary>
     private void RegisterKeys(ClusterConfiguration configuration)
     {
-        foreach (var m in configuration.Members) _signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
+        foreach (var m in configuration.Members)
+            _signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
     }
 
     /// <summary>
@@ -82,7 +109,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// </summary>
     public override bool BeginTurn(Instant now)
     {
-        if (!Begun || !_core.IsLate(now)) return false;
+        if (!Begun || !_core.IsLate(now))
+            return false;
         Notify(now, new LateBeat());
         ProcessOutbox();
         return true;
@@ -97,7 +125,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
         }
         base.Poll(now);
         // Finish inline signature work and messages to this member within the same turn.
-        for (int i = 0; i < MaxRounds && Begun && TakeFinished(now); i++) base.Poll(now);
+        for (int i = 0; i < MaxRounds && Begun && TakeFinished(now); i++)
+            base.Poll(now);
     }
 
     private const int MaxRounds = 16;
@@ -109,10 +138,13 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     private protected override void OnPeerMessage(in Sender from, ProtocolMessage message)
     {
-        if (message is Status status) Receive(from, new Heard(status)); // liveness must not wait for signature verification
-        if (!_core.Needs(message) || (message is Request request && !MayForward(from, request))) return;
+        if (message is Status status)
+            Receive(from, new Heard(status)); // liveness must not wait for signature verification
+        if (!_core.Needs(message) || (message is Request request && !MayForward(from, request)))
+            return;
         ref int waiting = ref _unverified[from.Id.Value];
-        if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions))) return;
+        if (waiting >= MaxUnverified || (message is Decisions decisions && !MayCatchUp(from, decisions)))
+            return;
         waiting++;
         _signatures.Submit(new VerifyMessageWork(from, message, _domain));
     }
@@ -124,7 +156,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private bool MayCatchUp(in Sender from, Decisions message)
     {
         ref int waiting = ref _undecided[from.Id.Value];
-        if (waiting > 0 && waiting + message.Entries.Length > _core.Options.Window) return false;
+        if (waiting > 0 && waiting + message.Entries.Length > _core.Options.Window)
+            return false;
         waiting += message.Entries.Length;
         return true;
     }
@@ -137,10 +170,13 @@ internal sealed partial class CertifiedHost : ReplicaHost
     {
         long bytes = 0;
         foreach (var e in request.Envelopes)
-            if (e.Origin != from.Directory) bytes += e.Length;
-        if (bytes == 0) return true;
+            if (e.Origin != from.Directory)
+                bytes += e.Length;
+        if (bytes == 0)
+            return true;
         ref var brought = ref _forwarded[from.Id.Value];
-        if (_now.Micros - brought.Since > _core.Options.TimeoutMicros / 4) brought = (_now.Micros, 0);
+        if (_now.Micros - brought.Since > _core.Options.TimeoutMicros / 4)
+            brought = (_now.Micros, 0);
         brought.Bytes += bytes;
         return brought.Bytes <= Math.Max(bytes, 4L * _core.Options.MaxBatchBytes);
     }
@@ -152,7 +188,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
         if (Mutants.IsByzantine && to != _self.Id)
         {
             bool any = false;
-            foreach (var outgoing in _byzantineSender.Outgoing(message)) any |= SendSigned(to, outgoing);
+            foreach (var outgoing in _byzantineSender.Outgoing(message))
+                any |= SendSigned(to, outgoing);
             return any;
         }
 #endif
@@ -171,7 +208,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
             }
             message = work.Signed!;
         }
-        if (to != _self.Id) return SendNowOrLater(to, message);
+        if (to != _self.Id)
+            return SendNowOrLater(to, message);
         _messagesToSelf.Enqueue(message);
         return false;
     }
@@ -184,7 +222,8 @@ internal sealed partial class CertifiedHost : ReplicaHost
     private bool SendLarge()
     {
         bool sent = false;
-        while (_large.Count > 0 && _large.TryTake(_mesh.IsBusy, out var to, out var message)) sent |= base.Send(to, message);
+        while (_large.Count > 0 && _large.TryTake(_mesh.IsBusy, out var to, out var message))
+            sent |= base.Send(to, message);
         return sent;
     }
 
@@ -197,12 +236,14 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// <summary>Signs a message while the disk syncs. It is not sent before its ticket is durable.</summary>
     private protected override void MakeReady(ProtocolMessage message)
     {
-        if (!SignatureClaims.IsSealed(message)) Signing(message);
+        if (!SignatureClaims.IsSealed(message))
+            Signing(message);
     }
 
     private SignWork Signing(ProtocolMessage message)
     {
-        if (_signing.TryGetValue(message, out var work)) return work;
+        if (_signing.TryGetValue(message, out var work))
+            return work;
         work = new SignWork(message, _domain);
         _signing.Add(message, work);
         _signatures.Submit(work);
@@ -223,12 +264,17 @@ internal sealed partial class CertifiedHost : ReplicaHost
                 proposals[kept++] = p;
                 continue;
             }
-            if (_commands.Length > 0 && Envelope.HeadBytes + _commands.Length + p.Payload.Length + GroupProtocol.EnvelopeBytes > _core.Options.MaxEnvelopeBytes) SealCommands();
+            if (
+                _commands.Length > 0
+                && Envelope.HeadBytes + _commands.Length + p.Payload.Length + GroupProtocol.EnvelopeBytes > _core.Options.MaxEnvelopeBytes
+            )
+                SealCommands();
             _commands.Sized(p.Payload.Span);
         }
         proposals.RemoveRange(kept, proposals.Count - kept);
         SealWhenDue();
-        if (kept > 0) base.ProposeThese(proposals);
+        if (kept > 0)
+            base.ProposeThese(proposals);
     }
 
     /// <summary>
@@ -237,8 +283,10 @@ internal sealed partial class CertifiedHost : ReplicaHost
     /// </summary>
     private void SealWhenDue()
     {
-        while (_sealed.TryPeek(out long since) && _now.Micros - since >= LostMicros) _sealed.Dequeue();
-        if (_commands.Length > 0 && _sealed.Count < MaxSealed) SealCommands();
+        while (_sealed.TryPeek(out long since) && _now.Micros - since >= LostMicros)
+            _sealed.Dequeue();
+        if (_commands.Length > 0 && _sealed.Count < MaxSealed)
+            SealCommands();
     }
 
     private void SealCommands()
@@ -250,19 +298,24 @@ internal sealed partial class CertifiedHost : ReplicaHost
 
     private void OnOrdered(ulong origin)
     {
-        if (origin == _self.Directory) _sealed.TryDequeue(out _);
+        if (origin == _self.Directory)
+            _sealed.TryDequeue(out _);
     }
 
     /// <summary>Processes completed signature work and pending local messages. Returns false if there were none.</summary>
     private bool TakeFinished(Instant now)
     {
         _now = now;
-        bool sent = SendLarge(), any = _notifications.Count + _messagesToSelf.Count > 0;
-        while (_notifications.TryDequeue(out var news)) Receive(Sender.Host, news);
+        bool sent = SendLarge(),
+            any = _notifications.Count + _messagesToSelf.Count > 0;
+        while (_notifications.TryDequeue(out var news))
+            Receive(Sender.Host, news);
         while (_messagesToSelf.TryDequeue(out var own))
         {
-            if (own is StateList list) LookUp(list);
-            else Receive(_self, own);
+            if (own is StateList list)
+                LookUp(list);
+            else
+                Receive(_self, own);
         }
         while (_signatures.TryComplete(out var work))
         {
@@ -271,26 +324,33 @@ internal sealed partial class CertifiedHost : ReplicaHost
             {
                 case VerifyMessageWork verified:
                     _unverified[verified.From.Id.Value]--;
-                    if (verified.Message is Decisions decisions) _undecided[verified.From.Id.Value] -= decisions.Entries.Length;
-                    if (verified.IsValid) Receive(verified.From, verified.Message);
+                    if (verified.Message is Decisions decisions)
+                        _undecided[verified.From.Id.Value] -= decisions.Entries.Length;
+                    if (verified.IsValid)
+                        Receive(verified.From, verified.Message);
                     break;
                 case SignWork signing:
                     signing.IsTaken = true;
-                    foreach (var to in signing.To) sent |= Dispatch(to, signing.Signed!);
+                    foreach (var to in signing.To)
+                        sent |= Dispatch(to, signing.Signed!);
                     break;
-                case VerifyRequestsWork asked: OnAsked(asked); break;
+                case VerifyRequestsWork asked:
+                    OnAsked(asked);
+                    break;
                 case EnvelopeWork own:
                     Propose([new Proposal(0, ProposalKind.Command, own.Envelope)]);
                     break;
             }
         }
-        if (sent) FlushPeers();
+        if (sent)
+            FlushPeers();
         return any;
     }
 
     private bool Dispatch(ReplicaId to, ProtocolMessage signed)
     {
-        if (to != _self.Id) return SendNowOrLater(to, signed);
+        if (to != _self.Id)
+            return SendNowOrLater(to, signed);
         Receive(_self, signed);
         return false;
     }
@@ -306,8 +366,10 @@ internal sealed partial class CertifiedHost : ReplicaHost
             RegisterKeys(_state.Membership.Latest.Configuration);
             Receive(Sender.Host, new MembershipChanged(_state.Membership));
         }
-        if (entry.Index % _core.Options.CheckpointEvery != 0) return;
-        if (_state.Reach(out var reached)) BeginSnapshot();
+        if (entry.Index % _core.Options.CheckpointEvery != 0)
+            return;
+        if (_state.Reach(out var reached))
+            BeginSnapshot();
         Receive(Sender.Host, new CheckpointReached(reached, _state.Membership));
     }
 }

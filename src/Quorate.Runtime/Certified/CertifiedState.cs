@@ -15,7 +15,9 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     private const int OwnParts = 3;
     public const int PartCount = OwnParts + StateTree.Parts;
 
-    private readonly StateTree _tree = new(sessions.Machine as IBucketedMachine ?? throw new InvariantException("StateCanBeCertified", "the machine has no buckets"));
+    private readonly StateTree _tree = new(
+        sessions.Machine as IBucketedMachine ?? throw new InvariantException("StateCanBeCertified", "the machine has no buckets")
+    );
     private readonly ByteWriter _part = new(4096);
     private readonly byte[]?[] _frozenOwn = new byte[OwnParts][];
     private MembershipTable _table = new(Voters.Initial(ClusterConfiguration.None), options.CheckpointEvery, options.Window);
@@ -42,7 +44,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     /// <summary>Gets the callback that receives a direct client's id, sequence number and reply.</summary>
     public required Action<ulong, long, byte[]> Answered { get; init; }
 
-    public void Begin(ClusterConfiguration formed) => _table = new MembershipTable(Voters.Initial(formed), options.CheckpointEvery, options.Window);
+    public void Begin(ClusterConfiguration formed) =>
+        _table = new MembershipTable(Voters.Initial(formed), options.CheckpointEvery, options.Window);
 
     public void Apply(in EntryView entry)
     {
@@ -59,11 +62,14 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
             }
             else if (envelope.Kind == EnvelopeKind.Direct)
             {
-                if (Clients.Apply(envelope, decision.Batch.StampMillis, out long sequence) is { } result) Answered(envelope.Origin, sequence, result);
+                if (Clients.Apply(envelope, decision.Batch.StampMillis, out long sequence) is { } result)
+                    Answered(envelope.Origin, sequence, result);
             }
-            else if (envelope.Kind == EnvelopeKind.Approval && Approval.Read(envelope.Body.Span) is { } approval) Approved(envelope.Origin, approval, _table.Apply(entry.Index, envelope.Origin, approval));
+            else if (envelope.Kind == EnvelopeKind.Approval && Approval.Read(envelope.Body.Span) is { } approval)
+                Approved(envelope.Origin, approval, _table.Apply(entry.Index, envelope.Origin, approval));
         }
-        if (Membership.Latest is { Number: > 0 } latest && latest.Above == entry.Index) sessions.ApplyConfiguration(latest.Configuration);
+        if (Membership.Latest is { Number: > 0 } latest && latest.Above == entry.Index)
+            sessions.ApplyConfiguration(latest.Configuration);
     }
 
     /// <summary>
@@ -72,14 +78,21 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     /// </summary>
     private void ApplyRequests(Envelope envelope, long stamp)
     {
-        if (Array.Find(sessions.Configuration.Members, m => m.Directory == envelope.Origin) is not { } member) return;
+        if (Array.Find(sessions.Configuration.Members, m => m.Directory == envelope.Origin) is not { } member)
+            return;
         var r = new ByteReader(envelope.Body.Span);
         while (!r.AtEnd && r.Ok)
         {
-            if (!Command.TryRead(r.Sized(), out var command) || command.Kind < CommandKind.Request) return;
+            if (!Command.TryRead(r.Sized(), out var command) || command.Kind < CommandKind.Request)
+                return;
             Mutants.Swap(Mutant.PbftSpeaksForOthers, ref member, sessions.Configuration.Find(new ReplicaId(command.Member)) ?? member);
-            if (command.Member != member.Id.Value) return;
-            if (command.Kind is CommandKind.Request or CommandKind.Vote or CommandKind.Vouch && command.Position.Directory != member.Directory) return;
+            if (command.Member != member.Id.Value)
+                return;
+            if (
+                command.Kind is CommandKind.Request or CommandKind.Vote or CommandKind.Vouch
+                && command.Position.Directory != member.Directory
+            )
+                return;
             command.Stamp = stamp;
             sessions.ApplyOrdered(command);
         }
@@ -96,7 +109,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         var parts = Digests();
         var root = StateList.RootOf(parts);
         bool begins = _bytes >= Math.Max(options.SnapshotBytes, ((IBucketedMachine)sessions.Machine).BucketBytes);
-        if (begins) BeginSnapshot(parts, root);
+        if (begins)
+            BeginSnapshot(parts, root);
         state = new StateAt(sessions.AppliedIndex, root, Snapshot.Index, _snapshotRoot, Membership.Digest);
         return begins;
     }
@@ -104,7 +118,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     public Digest[] Digests()
     {
         var parts = new Digest[PartCount];
-        for (int i = 0; i < OwnParts; i++) parts[i] = Digest.Of(OwnPart(i));
+        for (int i = 0; i < OwnParts; i++)
+            parts[i] = Digest.Of(OwnPart(i));
         _tree.Update().CopyTo(parts.AsSpan(OwnParts));
         return parts;
     }
@@ -118,8 +133,10 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     private ReadOnlySpan<byte> OwnPart(int part)
     {
         _part.Clear();
-        if (part == 1) sessions.Table.WriteTo(_part, sorted: true);
-        else if (part == 2) Clients.Write(_part);
+        if (part == 1)
+            sessions.Table.WriteTo(_part, sorted: true);
+        else if (part == 2)
+            Clients.Write(_part);
         else
         {
             _part.Int64(sessions.AppliedIndex);
@@ -134,7 +151,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     /// <summary>Encodes a part of the current state.</summary>
     public ReadOnlySpan<byte> Part(int part)
     {
-        if (part < OwnParts) return OwnPart(part);
+        if (part < OwnParts)
+            return OwnPart(part);
         _part.Clear();
         _tree.Write(part - OwnParts, _part);
         return _part.Written;
@@ -146,7 +164,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
 
     public void Freeze()
     {
-        for (int i = 0; i < OwnParts; i++) _frozenOwn[i] = OwnPart(i).ToArray();
+        for (int i = 0; i < OwnParts; i++)
+            _frozenOwn[i] = OwnPart(i).ToArray();
         _tree.Freeze();
         _frozenPart = 0;
     }
@@ -163,7 +182,8 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     public ReadOnlySpan<byte> NextPart()
     {
         int part = _frozenPart++;
-        if (part < OwnParts) return _frozenOwn[part];
+        if (part < OwnParts)
+            return _frozenOwn[part];
         _part.Clear();
         _tree.WriteNext(_part);
         return _part.Written;
@@ -174,10 +194,14 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
     /// <summary>Restores one part. Parts must come in order, followed by <see cref="EndRestore"/>.</summary>
     public void Restore(int part, ReadOnlySpan<byte> bytes)
     {
-        if (part == 0) _restored = bytes.ToArray();
-        else if (part == 1) _restoredWell = sessions.Table.ReadFrom(bytes);
-        else if (part == 2) _restoredWell &= Clients.Restore(bytes);
-        else _tree.Restore(bytes);
+        if (part == 0)
+            _restored = bytes.ToArray();
+        else if (part == 1)
+            _restoredWell = sessions.Table.ReadFrom(bytes);
+        else if (part == 2)
+            _restoredWell &= Clients.Restore(bytes);
+        else
+            _tree.Restore(bytes);
     }
 
     private byte[] _restored = [];
@@ -192,14 +216,24 @@ internal sealed class CertifiedState(SessionHost sessions, PbftOptions options)
         long since = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
         var table = MembershipTable.Read(ref r, options.CheckpointEvery, options.Window);
-        if (!_restoredWell || !sessions.Machine.EndRestore() || configuration is null || table is null || index != identity.Index || term != identity.Term) return null;
+        if (
+            !_restoredWell
+            || !sessions.Machine.EndRestore()
+            || configuration is null
+            || table is null
+            || index != identity.Index
+            || term != identity.Term
+        )
+            return null;
         _table = table;
         var parts = new Digest[PartCount];
         parts[0] = Digest.Of(_restored);
-        for (int i = 1; i < OwnParts; i++) parts[i] = Digest.Of(OwnPart(i));
+        for (int i = 1; i < OwnParts; i++)
+            parts[i] = Digest.Of(OwnPart(i));
         _tree.Update().CopyTo(parts.AsSpan(OwnParts));
         var root = StateList.RootOf(parts);
-        if (root.A != identity.Digest) return null;
+        if (root.A != identity.Digest)
+            return null;
         (Snapshot, _snapshotRoot, SnapshotParts, _bytes, _restored) = (identity, root, parts, 0, []);
         return new ConfigurationAt(since, configuration);
     }

@@ -13,8 +13,10 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
     private const int TurnBytes = 512 * 1024;
 
     private readonly ClientLink _link = new();
-    private bool _greeted, _gone;
-    private int _unverified, _looked;
+    private bool _greeted,
+        _gone;
+    private int _unverified,
+        _looked;
 
     public void OnConnected(Connection _) { }
 
@@ -31,11 +33,14 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
                 break;
             }
             int took = _link.Read(bytes[used..], out var body);
-            if (took == 0) break;
-            if (took < 0 || !Take(body, came)) Disconnect();
+            if (took == 0)
+                break;
+            if (took < 0 || !Take(body, came))
+                Disconnect();
             used += took;
         }
-        if (_gone) return bytes.Length;
+        if (_gone)
+            return bytes.Length;
         if (came.Count > 0)
         {
             _unverified += came.Count;
@@ -51,15 +56,19 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
         {
             switch (host.Decode(body))
             {
-                case ClientRequest { Envelope.Kind: EnvelopeKind.Direct } request: came.Add(request); return true;
+                case ClientRequest { Envelope.Kind: EnvelopeKind.Direct } request:
+                    came.Add(request);
+                    return true;
                 case ClientRead read:
                     Send(host.Read(read, out int looked));
                     _looked += looked;
                     return true;
-                default: return false;
+                default:
+                    return false;
             }
         }
-        if (_greeted || _link.OnHello(body, OnCard) is not { } card) return false;
+        if (_greeted || _link.OnHello(body, OnCard) is not { } card)
+            return false;
         _greeted = true;
         host.Links!.BeginVerify(card);
         return true;
@@ -68,7 +77,8 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
     /// <summary>Continues the handshake after the client's link key was verified or rejected.</summary>
     private void OnCard(CardQuery card)
     {
-        if (_gone) return;
+        if (_gone)
+            return;
         if (card.Secret is not { } secret)
         {
             Disconnect();
@@ -82,31 +92,37 @@ internal sealed class DirectConnection(CertifiedHost host, Connection connection
     public void Verified(int count)
     {
         _unverified -= count;
-        if (!_gone) connection.Reading = _unverified < MaxUnverified;
+        if (!_gone)
+            connection.Reading = _unverified < MaxUnverified;
     }
 
     public void Send(Reply reply)
     {
-        if (_gone) return;
+        if (_gone)
+            return;
         int start = ClientLink.Begin(connection.Output);
         CertifiedHost.Encode(reply, connection.Output);
         _link.End(connection.Output, start);
-        if (connection.Unsent > Limits.MaxUnsentBytes) Disconnect();
-        else connection.Flush();
+        if (connection.Unsent > Limits.MaxUnsentBytes)
+            Disconnect();
+        else
+            connection.Flush();
     }
 
     public void OnClosed(Connection _, string reason) => Dispose();
 
     public void Disconnect()
     {
-        if (_gone) return;
+        if (_gone)
+            return;
         Dispose();
         connection.Abort();
     }
 
     public void Dispose()
     {
-        if (_gone) return;
+        if (_gone)
+            return;
         _gone = true;
         _link.Dispose();
         host.Forget(this);

@@ -40,20 +40,32 @@ internal sealed class DirectSessions
     {
         sequence = 0;
         ForgetEnded();
-        if (ClientOperation.Read(envelope.Body) is not { Operation.Length: > 0 } asked || asked.Key.IsNone || asked.Key.Number != envelope.Origin) return null;
+        if (
+            ClientOperation.Read(envelope.Body) is not { Operation.Length: > 0 } asked
+            || asked.Key.IsNone
+            || asked.Key.Number != envelope.Origin
+        )
+            return null;
         sequence = asked.Sequence;
         var known = Find(envelope.Origin);
-        if (known is not null && (known.Key != asked.Key || asked.Sequence <= known.Sequence)) return null;
+        if (known is not null && (known.Key != asked.Key || asked.Sequence <= known.Sequence))
+            return null;
         var kind = (DirectKind)asked.Operation.Span[0];
         var what = asked.Operation.Span[1..];
-        if (known is not { Session: not 0 } && kind == DirectKind.Open) known = Open(asked.Key, what, stamp);
-        if (known is not { Session: not 0 }) return NoSession(_sessions.AppliedIndex);
+        if (known is not { Session: not 0 } && kind == DirectKind.Open)
+            known = Open(asked.Key, what, stamp);
+        if (known is not { Session: not 0 })
+            return NoSession(_sessions.AppliedIndex);
         _sessions.TouchDirect(known.Session, stamp);
         var answer = DirectAnswer.Begin();
         long number = Do(kind, what, stamp, known, answer);
         byte[] result = DirectAnswer.End(answer, session: true, number);
         known = Find(envelope.Origin)!; // it may have closed its session
-        _clients[envelope.Origin] = known with { Sequence = asked.Sequence, Result = kind == DirectKind.Read && result.Length > MaxKeptReadBytes ? [] : result };
+        _clients[envelope.Origin] = known with
+        {
+            Sequence = asked.Sequence,
+            Result = kind == DirectKind.Read && result.Length > MaxKeptReadBytes ? [] : result,
+        };
         return result;
     }
 
@@ -66,7 +78,8 @@ internal sealed class DirectSessions
     /// </summary>
     public byte[] Again(DirectClient known, in ClientOperation asked)
     {
-        if (known.Result.Length > 0) return known.Result;
+        if (known.Result.Length > 0)
+            return known.Result;
         var machine = (IDirectMachine)_sessions.Machine;
         var query = asked.Operation.Span[1..];
         var answer = DirectAnswer.Begin();
@@ -84,7 +97,13 @@ internal sealed class DirectSessions
         long near = r.Int64();
         int timeout = r.Int32();
         long age = _sessions.AppliedIndex - near;
-        if (!r.Ok || !r.AtEnd || age is < 0 or > Limits.PbftOpenWithinSlots || _sessions.OpenDirect(timeout, stamp) is not (not 0 and var session)) return null;
+        if (
+            !r.Ok
+            || !r.AtEnd
+            || age is < 0 or > Limits.PbftOpenWithinSlots
+            || _sessions.OpenDirect(timeout, stamp) is not (not 0 and var session)
+        )
+            return null;
         _bySession.Add(session, key.Number);
         return _clients[key.Number] = new DirectClient(key, session, 0, []);
     }
@@ -94,7 +113,8 @@ internal sealed class DirectSessions
         while (_ended.TryPeek(out var oldest) && _sessions.AppliedIndex - oldest.Slot > Limits.PbftOpenWithinSlots)
         {
             _ended.Dequeue();
-            if (Find(oldest.Origin) is { Session: 0 } client && client.EndedIn == oldest.Slot) _clients.Remove(oldest.Origin);
+            if (Find(oldest.Origin) is { Session: 0 } client && client.EndedIn == oldest.Slot)
+                _clients.Remove(oldest.Origin);
         }
     }
 
@@ -108,9 +128,14 @@ internal sealed class DirectSessions
                 machine.BeginAnonymousRequest(_request);
                 _request.Bytes(what);
                 return _sessions.WriteDirect(client.Key, client.Session, _request.Written, stamp, answer);
-            case DirectKind.Read: machine.Answer(client.Key, what, answer); break;
-            case DirectKind.Close: _sessions.CloseDirect(client.Session); break;
-            default: return client.Session;
+            case DirectKind.Read:
+                machine.Answer(client.Key, what, answer);
+                break;
+            case DirectKind.Close:
+                _sessions.CloseDirect(client.Session);
+                break;
+            default:
+                return client.Session;
         }
         return _sessions.Table.Zxid;
     }
@@ -121,10 +146,12 @@ internal sealed class DirectSessions
     /// </summary>
     public byte[]? Read(ReadOnlySpan<byte> operation)
     {
-        if (operation.IsEmpty || (DirectKind)operation[0] != DirectKind.Read) return null;
+        if (operation.IsEmpty || (DirectKind)operation[0] != DirectKind.Read)
+            return null;
         var machine = (IDirectMachine)_sessions.Machine;
         long number = machine.ChangedBy(operation[1..]);
-        if (number == 0) return null;
+        if (number == 0)
+            return null;
         var answer = DirectAnswer.Begin();
         machine.Answer(default, operation[1..], answer);
         return DirectAnswer.End(answer, session: true, number);
@@ -132,7 +159,8 @@ internal sealed class DirectSessions
 
     private void End(long session)
     {
-        if (!_bySession.Remove(session, out ulong origin)) return;
+        if (!_bySession.Remove(session, out ulong origin))
+            return;
         _clients[origin] = _clients[origin] with { Session = 0, EndedIn = _sessions.AppliedIndex };
         _ended.Enqueue((_sessions.AppliedIndex, origin));
     }
@@ -160,13 +188,16 @@ internal sealed class DirectSessions
         for (int left = r.Count(PublicKey.Bytes + 8 + 8 + 8 + 4); left > 0 && r.Ok; left--)
         {
             var point = r.Bytes(PublicKey.Bytes);
-            if (r.Failed) return false;
+            if (r.Failed)
+                return false;
             var (session, sequence, ended) = (r.Int64(), r.Int64(), r.Int64());
             var client = new DirectClient(PublicKey.Of(point), session, sequence, r.Sized().ToArray(), ended);
             _clients[client.Key.Number] = client;
-            if (session != 0) _bySession[session] = client.Key.Number;
+            if (session != 0)
+                _bySession[session] = client.Key.Number;
         }
-        foreach (var (origin, client) in _clients.Where(static c => c.Value.Session == 0).OrderBy(static c => c.Value.EndedIn)) _ended.Enqueue((client.EndedIn, origin));
+        foreach (var (origin, client) in _clients.Where(static c => c.Value.Session == 0).OrderBy(static c => c.Value.EndedIn))
+            _ended.Enqueue((client.EndedIn, origin));
         return r.Ok && r.AtEnd;
     }
 }

@@ -25,11 +25,14 @@ internal sealed class LargeSends
     /// </summary>
     public bool Takes(ReplicaId to, ProtocolMessage message, bool busy)
     {
-        if ((!busy && _bytes[to.Value] == 0) || BytesOf(message) is var bytes && bytes < LargeBytes) return false;
+        if ((!busy && _bytes[to.Value] == 0) || BytesOf(message) is var bytes && bytes < LargeBytes)
+            return false;
         var name = NameOf(message);
         foreach (var w in _waiting)
-            if (w.To == to && w.Name == name) return true;
-        if (_bytes[to.Value] + bytes > Limits.MaxPeerQueueBytes) return true;
+            if (w.To == to && w.Name == name)
+                return true;
+        if (_bytes[to.Value] + bytes > Limits.MaxPeerQueueBytes)
+            return true;
         _waiting.Add(new Waiting(to, message, name, bytes));
         _bytes[to.Value] += bytes;
         return true;
@@ -40,7 +43,8 @@ internal sealed class LargeSends
     {
         for (int i = 0; i < _waiting.Count; i++)
         {
-            if (isBusy(_waiting[i].To)) continue;
+            if (isBusy(_waiting[i].To))
+                continue;
             (to, message) = (_waiting[i].To, _waiting[i].Message);
             _bytes[to.Value] -= _waiting[i].Bytes;
             _waiting.RemoveAt(i);
@@ -57,19 +61,21 @@ internal sealed class LargeSends
         _bytes[to.Value] = 0;
     }
 
-    private static long BytesOf(ProtocolMessage message) => message switch
-    {
-        Assignment m => m.Batch.Bytes.Length,
-        Body m => m.Batch.Bytes.Length,
-        Request m => m.Envelopes.Sum(static e => (long)e.Length),
-        _ => 0,
-    };
+    private static long BytesOf(ProtocolMessage message) =>
+        message switch
+        {
+            Assignment m => m.Batch.Bytes.Length,
+            Body m => m.Batch.Bytes.Length,
+            Request m => m.Envelopes.Sum(static e => (long)e.Length),
+            _ => 0,
+        };
 
-    private static Name NameOf(ProtocolMessage message) => message switch
-    {
-        Assignment { Order.Statement: var o } => new Name(o.View, o.Slot, o.Digest, -1),
-        Body m => new Name(default, m.Slot, m.Batch.Digest, 0),
-        Request { Envelopes: var e } => new Name(default, 0, e[0].Id.Digest, e.Length),
-        _ => default,
-    };
+    private static Name NameOf(ProtocolMessage message) =>
+        message switch
+        {
+            Assignment { Order.Statement: var o } => new Name(o.View, o.Slot, o.Digest, -1),
+            Body m => new Name(default, m.Slot, m.Batch.Digest, 0),
+            Request { Envelopes: var e } => new Name(default, 0, e[0].Id.Digest, e.Length),
+            _ => default,
+        };
 }

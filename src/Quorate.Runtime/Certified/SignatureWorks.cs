@@ -9,7 +9,14 @@ internal sealed class VerifyMessageWork(Sender from, ProtocolMessage message, Di
     public Sender From { get; } = from;
     public ProtocolMessage Message { get; } = message;
     public bool IsValid { get; private set; }
-    public override bool IsSmall => Message is Signed<Prepare> or Signed<Commit> or Signed<Checkpoint> or Status or Assignment { Batch.Envelopes.Length: <= 2 } or Request { Envelopes.Length: <= 2 };
+    public override bool IsSmall =>
+        Message
+            is Signed<Prepare>
+                or Signed<Commit>
+                or Signed<Checkpoint>
+                or Status
+                or Assignment { Batch.Envelopes.Length: <= 2 }
+                or Request { Envelopes.Length: <= 2 };
 
     public override void Run(IKeys keys)
     {
@@ -17,7 +24,8 @@ internal sealed class VerifyMessageWork(Sender from, ProtocolMessage message, Di
         IsValid = SignatureClaims.Collect(Message, domain, claims) && VerifyAll(claims, keys);
     }
 
-    internal static bool VerifyAll(List<SignatureClaim> claims, IKeys keys) => claims.TrueForAll(c => c.Key.IsNone ? keys.Verify(c) : keys.Verify(c, c.Key));
+    internal static bool VerifyAll(List<SignatureClaim> claims, IKeys keys) =>
+        claims.TrueForAll(c => c.Key.IsNone ? keys.Verify(c) : keys.Verify(c, c.Key));
 }
 
 /// <summary>Verifies a batch of requests from direct clients, each one independently.</summary>
@@ -34,7 +42,8 @@ internal sealed class VerifyRequestsWork(DirectConnection from, List<ClientReque
         foreach (var request in requests)
         {
             claims.Clear();
-            if (SignatureClaims.Collect(request, domain, claims) && VerifyMessageWork.VerifyAll(claims, keys)) ValidRequests.Add(request);
+            if (SignatureClaims.Collect(request, domain, claims) && VerifyMessageWork.VerifyAll(claims, keys))
+                ValidRequests.Add(request);
         }
     }
 }

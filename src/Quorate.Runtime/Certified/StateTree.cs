@@ -33,8 +33,10 @@ internal sealed class StateTree : IBucketWatcher
 
     public void Changing(int bucket)
     {
-        if (bucket / _bucketsOfPart >= _unwritten && !_early.ContainsKey(bucket)) _early.Add(bucket, Rows(bucket).ToArray());
-        if (_isChanged[bucket]) return;
+        if (bucket / _bucketsOfPart >= _unwritten && !_early.ContainsKey(bucket))
+            _early.Add(bucket, Rows(bucket).ToArray());
+        if (_isChanged[bucket])
+            return;
         _isChanged[bucket] = true;
         _changed.Add(bucket);
     }
@@ -42,7 +44,8 @@ internal sealed class StateTree : IBucketWatcher
     /// <summary>Returns the current digests of all parts.</summary>
     public ReadOnlySpan<Digest> Update()
     {
-        if (_changed.Count == 0) return _parts;
+        if (_changed.Count == 0)
+            return _parts;
         _changed.Sort();
         int last = -1;
         foreach (int bucket in _changed)
@@ -51,7 +54,8 @@ internal sealed class StateTree : IBucketWatcher
             var rows = Rows(bucket);
             _buckets[bucket] = rows.IsEmpty ? default : Digest.Of(rows);
             int part = bucket / _bucketsOfPart;
-            if (last >= 0 && part != last) Sum(last);
+            if (last >= 0 && part != last)
+                Sum(last);
             last = part;
         }
         Sum(last);
@@ -75,7 +79,9 @@ internal sealed class StateTree : IBucketWatcher
     /// <summary>Appends the frozen view's next part.</summary>
     public void WriteNext(ByteWriter into)
     {
-        int part = _unwritten++, countAt = Begin(into), count = 0;
+        int part = _unwritten++,
+            countAt = Begin(into),
+            count = 0;
         for (int i = 0; i < _bucketsOfPart; i++)
         {
             int bucket = part * _bucketsOfPart + i;
@@ -87,8 +93,10 @@ internal sealed class StateTree : IBucketWatcher
     /// <summary>Appends a part of the current state.</summary>
     public void Write(int part, ByteWriter into)
     {
-        int countAt = Begin(into), count = 0;
-        for (int i = 0; i < _bucketsOfPart; i++) count += Write(i, Rows(part * _bucketsOfPart + i), into);
+        int countAt = Begin(into),
+            count = 0;
+        for (int i = 0; i < _bucketsOfPart; i++)
+            count += Write(i, Rows(part * _bucketsOfPart + i), into);
         into.PatchInt32(countAt, count);
     }
 
@@ -109,7 +117,8 @@ internal sealed class StateTree : IBucketWatcher
         {
             int bucket = r.UInt16();
             var rows = r.Sized();
-            if (r.Failed || bucket <= last || bucket >= _bucketsOfPart || rows.IsEmpty) return Digest.Of(part);
+            if (r.Failed || bucket <= last || bucket >= _bucketsOfPart || rows.IsEmpty)
+                return Digest.Of(part);
             buckets[last = bucket] = Digest.Of(rows);
         }
         return DigestOf(buckets);
@@ -128,7 +137,8 @@ internal sealed class StateTree : IBucketWatcher
 
     private static int Write(int bucket, ReadOnlySpan<byte> rows, ByteWriter into)
     {
-        if (rows.IsEmpty) return 0;
+        if (rows.IsEmpty)
+            return 0;
         into.UInt16((ushort)bucket);
         into.Sized(rows);
         return 1;
@@ -146,7 +156,8 @@ internal sealed class StateTree : IBucketWatcher
     private static Digest DigestOf(ReadOnlySpan<Digest> buckets)
     {
         var w = new ByteWriter(buckets.Length * Digest.Bytes);
-        foreach (ref readonly var b in buckets) b.Write(w);
+        foreach (ref readonly var b in buckets)
+            b.Write(w);
         return Digest.Of(w.Written);
     }
 }

@@ -23,7 +23,8 @@ internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, s
     private void OnResult(Step step, FenceResult result)
     {
         bool isHeld = result == FenceResult.Admitted && step.Floor!.Value.IsHeldWith(wanted.Fence.Token);
-        if (isHeld || step.Group is null) (wanted.Floor, wanted.Group) = (step.Floor, step.Group);
+        if (isHeld || step.Group is null)
+            (wanted.Floor, wanted.Group) = (step.Floor, step.Group);
         if (isHeld)
         {
             wanted.Complete(FenceResult.Admitted);
@@ -35,8 +36,10 @@ internal sealed class BareNameSearch(FenceLookups lookups, FenceLookup wanted, s
         _groups ??= new Queue<string>(lookups.GroupsWithLocks.OrderBy(group => group != ownGroup));
         if (_groups.TryDequeue(out string? next) && (!_isAnyUnreachable || next == ownGroup) && wanted.IsWanted)
             Ask(next, FenceName.In(next, wanted.Fence.Name));
-        else if (_isAnyUnreachable || next is not null) wanted.Complete(FenceResult.Unreachable);
-        else wanted.Complete(FenceResult.Admitted); // no holder; the data's partition decides whether the token is valid
+        else if (_isAnyUnreachable || next is not null)
+            wanted.Complete(FenceResult.Unreachable);
+        else
+            wanted.Complete(FenceResult.Admitted); // no holder; the data's partition decides whether the token is valid
     }
 
     private sealed class Step(BareNameSearch search, byte[] name) : FenceLookup(search.Wanted.Fence.Kind, name, search.Wanted.Fence.Token)

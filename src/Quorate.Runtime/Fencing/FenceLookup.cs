@@ -21,7 +21,13 @@ internal enum FenceResult : byte
 /// <summary>A request to check a token against the partition of its lock.</summary>
 internal abstract class FenceLookup(PrimitiveKind kind, byte[] name, long token)
 {
-    public FenceMark Fence => new() { Kind = kind, Name = name, Token = token };
+    public FenceMark Fence =>
+        new()
+        {
+            Kind = kind,
+            Name = name,
+            Token = token,
+        };
 
     /// <summary>Gets the time, in monotonic microseconds, after which the lock's partition counts as unreachable.</summary>
     public required long Deadline { get; init; }

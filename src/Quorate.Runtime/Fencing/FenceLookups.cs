@@ -16,19 +16,24 @@ namespace Quorate.Runtime.Fencing;
 /// </summary>
 internal sealed class FenceLookups(Member member, Partition root, GroupHost groups)
 {
-    private const byte Query = 1, Answer = 2;
+    private const byte Query = 1,
+        Answer = 2;
     private const long RetryMicros = 200_000;
 
     private readonly PartitionReads _reads = new();
     private readonly Dictionary<long, FenceLookup> _asked = [];
     private readonly Queue<(long At, long Id)> _retries = new();
     private readonly Queue<FenceLookup> _ready = new();
-    private long _lastId, _catalogVersion;
+    private long _lastId,
+        _catalogVersion;
 
     /// <summary>Whether any group has locks. It is cached, because reading the catalog would reset the rows of a root function.</summary>
     private bool _hasGroups;
 
-    public long NextWake => _ready.Count > 0 ? 0 : _retries.TryPeek(out var first) ? first.At : Instant.Never;
+    public long NextWake =>
+        _ready.Count > 0 ? 0
+        : _retries.TryPeek(out var first) ? first.At
+        : Instant.Never;
 
     private ulong Run => member.Store.Identity.Run;
 
@@ -37,22 +42,27 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         FindGroup(fenceName) is { } group && PartitionIn(group, fenceName) is { } home && groups.Find(home.Number)?.Sessions == sessions;
 
     /// <summary>Gets the names of the groups that can have granted a lock.</summary>
-    public IEnumerable<string> GroupsWithLocks => groups.Catalog.Groups
-        .Where(static group => group is { State: GroupState.Listed, Protocol: not GroupRow.Gossip }).Select(static group => group.Name);
+    public IEnumerable<string> GroupsWithLocks =>
+        groups
+            .Catalog.Groups.Where(static group => group is { State: GroupState.Listed, Protocol: not GroupRow.Gossip })
+            .Select(static group => group.Name);
 
     /// <summary>
     /// Gets the group of the partition that has these sessions: empty for the root, and <see langword="null"/> if it is the root of a
     /// cluster in which no other group has locks.
     /// </summary>
-    public string? GroupOf(Frontends.ISessions sessions) => groups.All.FirstOrDefault(p => p.Sessions == sessions) is { } partition
-        ? groups.FindAssignment(partition.Number)?.Group : _hasGroups ? "" : null;
+    public string? GroupOf(Frontends.ISessions sessions) =>
+        groups.All.FirstOrDefault(p => p.Sessions == sessions) is { } partition ? groups.FindAssignment(partition.Number)?.Group
+        : _hasGroups ? ""
+        : null;
 
     /// <summary>Starts a lookup if its name has no group and may stand for a lock outside the default group.</summary>
     public bool TryBeginBare(FenceLookup lookup, Frontends.ISessions sessions)
     {
         bool isBare = FenceName.IsBare(lookup.Fence.Name);
         Mutants.Swap(Mutant.BareFenceIsDefault, ref isBare, false);
-        if (!isBare || GroupOf(sessions) is not { } own) return false;
+        if (!isBare || GroupOf(sessions) is not { } own)
+            return false;
         new BareNameSearch(this, lookup, own).Begin();
         return true;
     }
@@ -65,13 +75,17 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         if (groups.Catalog.Version is var version && version != _catalogVersion)
             (_catalogVersion, _hasGroups) = (version, GroupsWithLocks.Any());
         _reads.Expire(now);
-        while (_ready.TryDequeue(out var lookup)) Advance(now, lookup);
+        while (_ready.TryDequeue(out var lookup))
+            Advance(now, lookup);
         while (_retries.TryPeek(out var retry) && (retry.At <= now.Micros || !_asked.ContainsKey(retry.Id)))
         {
             _retries.Dequeue();
-            if (!_asked.TryGetValue(retry.Id, out var lookup)) continue;
-            if (lookup.IsWanted && now.Micros < lookup.Deadline) Ask(now, lookup, isRetry: true);
-            else if (_asked.Remove(retry.Id)) lookup.Complete(FenceResult.Unreachable);
+            if (!_asked.TryGetValue(retry.Id, out var lookup))
+                continue;
+            if (lookup.IsWanted && now.Micros < lookup.Deadline)
+                Ask(now, lookup, isRetry: true);
+            else if (_asked.Remove(retry.Id))
+                lookup.Complete(FenceResult.Unreachable);
         }
     }
 
@@ -85,14 +99,17 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         if (type == Answer)
         {
             var floor = FenceFloor.Read(ref r);
-            if (r.Failed || floor.Token <= 0) return false;
-            if (run == Run) OnAnswer(id, floor);
+            if (r.Failed || floor.Token <= 0)
+                return false;
+            if (run == Run)
+                OnAnswer(id, floor);
             return true;
         }
         int partition = r.Int32();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
-        if (r.Failed || type != Query || name.Length > PrimitiveRequest.MaxNameBytes) return false;
+        if (r.Failed || type != Query || name.Length > PrimitiveRequest.MaxNameBytes)
+            return false;
         TryReadFloor(now, partition, kind, name.ToArray(), floor => SendAnswer(from, run, id, floor));
         return true;
     }
@@ -103,8 +120,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         var name = lookup.Fence.Name;
         bool isDefault = FenceName.GroupOf(name).IsEmpty;
         FenceResult? verdict = lookup.Floor is { } floor
-            ? floor.Admits(lookup.Fence.Token) ? FenceResult.Admitted : FenceResult.NeverIssued
-            : isDefault || FindGroup(name) is not null ? null : FenceResult.NoGroup;
+            ? floor.Admits(lookup.Fence.Token)
+                ? FenceResult.Admitted
+                : FenceResult.NeverIssued
+            : isDefault || FindGroup(name) is not null
+                ? null
+                : FenceResult.NoGroup;
 
         // An outdated catalog may lack the group, or name a partition of a deleted group that had the same name.
         bool isFinal = verdict == FenceResult.Admitted || isDefault || lookup.Catalog == CatalogState.Current;
@@ -113,7 +134,8 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
             lookup.Complete(result);
             return;
         }
-        if (verdict is not null) (lookup.Catalog, lookup.Floor) = (CatalogState.Synchronizing, null);
+        if (verdict is not null)
+            (lookup.Catalog, lookup.Floor) = (CatalogState.Synchronizing, null);
         _asked.Add(lookup.Id = ++_lastId, lookup);
         Ask(now, lookup, isRetry: false);
     }
@@ -123,9 +145,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         long id = lookup.Id;
         _retries.Enqueue((now.Micros + RetryMicros, id));
         var fence = lookup.Fence;
-        if (lookup.Catalog == CatalogState.Synchronizing) _reads.TryBegin(now, root, _ => OnAnswer(id, null));
-        else if (FenceName.GroupOf(fence.Name).IsEmpty) AskReplicas(now, lookup, 0, root.Sessions.Configuration, isRetry);
-        else if (FindGroup(fence.Name) is not { } group) OnAnswer(id, null);
+        if (lookup.Catalog == CatalogState.Synchronizing)
+            _reads.TryBegin(now, root, _ => OnAnswer(id, null));
+        else if (FenceName.GroupOf(fence.Name).IsEmpty)
+            AskReplicas(now, lookup, 0, root.Sessions.Configuration, isRetry);
+        else if (FindGroup(fence.Name) is not { } group)
+            OnAnswer(id, null);
         else if (PartitionIn(group, fence.Name) is { } home)
             AskReplicas(now, lookup, home.Number, home.Incoming is { } coming ? home.Present.With(coming) : home.Present, isRetry);
     }
@@ -136,10 +161,12 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
         long id = lookup.Id;
         var kind = lookup.Fence.Kind;
         byte[] name = FenceName.LockOf(lookup.Fence.Name).ToArray();
-        if (TryReadFloor(now, partition, kind, name, floor => OnAnswer(id, floor)) && !isRetry) return;
+        if (TryReadFloor(now, partition, kind, name, floor => OnAnswer(id, floor)) && !isRetry)
+            return;
         foreach (var replica in replicas.Members)
         {
-            if (replica.Id == member.Options.Self || BeginFrame(replica.Id, Query, Run, id) is not { } w) continue;
+            if (replica.Id == member.Options.Self || BeginFrame(replica.Id, Query, Run, id) is not { } w)
+                continue;
             w.Int32(partition);
             w.Byte((byte)kind);
             w.Sized(name);
@@ -156,15 +183,19 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     /// <summary>Records an answer. It may arrive in the turn of another partition, so the lookup continues in <see cref="Poll"/>.</summary>
     private void OnAnswer(long id, FenceFloor? floor)
     {
-        if (!_asked.Remove(id, out var lookup)) return;
-        if (lookup.Catalog == CatalogState.Synchronizing) lookup.Catalog = CatalogState.Current;
-        else lookup.Floor = floor;
+        if (!_asked.Remove(id, out var lookup))
+            return;
+        if (lookup.Catalog == CatalogState.Synchronizing)
+            lookup.Catalog = CatalogState.Current;
+        else
+            lookup.Floor = floor;
         _ready.Enqueue(lookup);
     }
 
     private void SendAnswer(ReplicaId to, ulong run, long id, FenceFloor floor)
     {
-        if (BeginFrame(to, Answer, run, id) is not { } w) return;
+        if (BeginFrame(to, Answer, run, id) is not { } w)
+            return;
         floor.Write(w);
         member.Mesh.End(to);
     }
@@ -183,11 +214,14 @@ internal sealed class FenceLookups(Member member, Partition root, GroupHost grou
     {
         var name = FenceName.GroupOf(fenceName);
         foreach (var group in groups.Catalog.Groups)
-            if (Ascii.EqualsIgnoreCase(name, group.Name) && group.Protocol != GroupRow.Gossip) return group;
+            if (Ascii.EqualsIgnoreCase(name, group.Name) && group.Protocol != GroupRow.Gossip)
+                return group;
         return null;
     }
 
     /// <returns>The partition of the lock, or <see langword="null"/> while the group has no partitions.</returns>
-    private static GroupPartition? PartitionIn(GroupRow group, ReadOnlySpan<byte> fenceName) => group.Partitions.Count == 0 ? null
-        : group.Partitions[GroupRow.PartitionOf(GroupRow.SlotOf(FenceName.LockOf(fenceName)), group.Partitions.Count)];
+    private static GroupPartition? PartitionIn(GroupRow group, ReadOnlySpan<byte> fenceName) =>
+        group.Partitions.Count == 0
+            ? null
+            : group.Partitions[GroupRow.PartitionOf(GroupRow.SlotOf(FenceName.LockOf(fenceName)), group.Partitions.Count)];
 }

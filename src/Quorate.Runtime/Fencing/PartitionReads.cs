@@ -15,21 +15,24 @@ internal sealed class PartitionReads
     public bool TryBegin(Instant now, Partition? partition, Action<SessionHost> read)
     {
         Expire(now);
-        if (partition is not { Failure: null, Sessions: { Serving: true } sessions } || _pending.Count >= MaxPending) return false;
+        if (partition is not { Failure: null, Sessions: { Serving: true } sessions } || _pending.Count >= MaxPending)
+            return false;
         var pending = new Read(sessions, read, now.Micros + TimeoutMicros);
         _pending.Enqueue(pending);
 #if MUTANTS
-        if (Mutants.On(Mutant.FenceFloorUnsynced)) pending.OnSynced(0);
+        if (Mutants.On(Mutant.FenceFloorUnsynced))
+            pending.OnSynced(0);
         else
 #endif
-        sessions.Sync(pending);
+            sessions.Sync(pending);
         return true;
     }
 
     /// <summary>Forgets the oldest reads while they are complete or have timed out.</summary>
     public void Expire(Instant now)
     {
-        while (_pending.TryPeek(out var oldest) && (oldest.IsGone || oldest.Deadline <= now.Micros)) _pending.Dequeue().IsGone = true;
+        while (_pending.TryPeek(out var oldest) && (oldest.IsGone || oldest.Deadline <= now.Micros))
+            _pending.Dequeue().IsGone = true;
     }
 
     private sealed class Read(SessionHost sessions, Action<SessionHost> read, long deadline) : SessionConnection
@@ -39,7 +42,8 @@ internal sealed class PartitionReads
         public override void OnSynced(long token)
         {
             IsGone = true;
-            if (sessions.Serving) read(sessions);
+            if (sessions.Serving)
+                read(sessions);
         }
 
         public override void Disconnect(string reason) => IsGone = true;

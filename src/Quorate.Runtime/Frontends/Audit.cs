@@ -17,7 +17,9 @@ internal readonly record struct AuditedChange(string Who, string From, string Wh
 /// <summary>Records who changed what. It may be called on any thread, and never blocks.</summary>
 internal interface IAudit
 {
-    const string Done = "done", Refused = "refused: ", Unknown = "unknown: the client left before it was decided";
+    const string Done = "done",
+        Refused = "refused: ",
+        Unknown = "unknown: the client left before it was decided";
 
     /// <summary>The name of an HTTP client with the operator's key, and of the application around a member.</summary>
     const string Operator = "operator";
@@ -45,19 +47,22 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
     /// <summary>Audits the outcome of the oldest pending request.</summary>
     public void End(string outcome, long zxid)
     {
-        if (_open.TryDequeue(out var change)) Write(change, outcome, zxid);
+        if (_open.TryDequeue(out var change))
+            Write(change, outcome, zxid);
     }
 
     /// <summary>Takes the oldest one out of the order, because its outcome depends on a further step.</summary>
     /// <param name="number">Identifies it for <see cref="EndPostponed"/>.</param>
     public void Postpone(long number)
     {
-        if (_open.TryDequeue(out var change)) (_postponed ??= [])[number] = change;
+        if (_open.TryDequeue(out var change))
+            (_postponed ??= [])[number] = change;
     }
 
     public void EndPostponed(long number, string outcome, long zxid)
     {
-        if (_postponed is not null && _postponed.Remove(number, out var change)) Write(change, outcome, zxid);
+        if (_postponed is not null && _postponed.Remove(number, out var change))
+            Write(change, outcome, zxid);
     }
 
     /// <summary>Audits a request that was refused before it became pending.</summary>
@@ -67,17 +72,23 @@ internal sealed class AuditedClient(IAudit audit, Connection connection)
     /// <summary>Audits all pending requests as unknown, because the client has disconnected.</summary>
     public void Leave()
     {
-        while (_postponed is { Count: > 0 }) EndPostponed(_postponed.GetKeyAtIndex(0), IAudit.Unknown, 0);
-        while (_open.TryDequeue(out var change)) Write(change, IAudit.Unknown, 0);
+        while (_postponed is { Count: > 0 })
+            EndPostponed(_postponed.GetKeyAtIndex(0), IAudit.Unknown, 0);
+        while (_open.TryDequeue(out var change))
+            Write(change, IAudit.Unknown, 0);
     }
 
     private void Write(Request change, string outcome, long zxid)
     {
-        if (change.What.Length == 0) return;
+        if (change.What.Length == 0)
+            return;
         string from = connection.RemoteAddress;
-        audit.Changed(new AuditedChange(change.Who.Length > 0 ? change.Who : from, from, change.What, change.Name, outcome, zxid)
-        {
-            Group = string.IsNullOrEmpty(Group) ? null : Group, Transaction = change.Transaction,
-        });
+        audit.Changed(
+            new AuditedChange(change.Who.Length > 0 ? change.Who : from, from, change.What, change.Name, outcome, zxid)
+            {
+                Group = string.IsNullOrEmpty(Group) ? null : Group,
+                Transaction = change.Transaction,
+            }
+        );
     }
 }

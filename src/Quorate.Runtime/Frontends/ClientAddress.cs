@@ -19,12 +19,15 @@ internal static class ClientAddress
     public static string Expand(ReadOnlySpan<char> address)
     {
         Span<byte> bytes = stackalloc byte[16];
-        if (!address.Contains(':') || !IPAddress.TryParse(address, out var parsed)) return address.ToString();
-        if (!parsed.TryWriteBytes(bytes, out int count) || count < 16) return address.ToString();
+        if (!address.Contains(':') || !IPAddress.TryParse(address, out var parsed))
+            return address.ToString();
+        if (!parsed.TryWriteBytes(bytes, out int count) || count < 16)
+            return address.ToString();
         var text = new StringBuilder();
         for (int i = 0; i < bytes.Length; i += 2)
         {
-            if (i > 0) text.Append(':');
+            if (i > 0)
+                text.Append(':');
             text.Append(CultureInfo.InvariantCulture, $"{(bytes[i] << 8) | bytes[i + 1]:x}");
         }
         return text.ToString();
@@ -42,10 +45,12 @@ internal static class ClientAddress
     /// <summary>Describes the first bytes of unrecognized input for a log line.</summary>
     public static string DescribeBytes(ReadOnlySpan<byte> bytes)
     {
-        if (bytes is [0x16, 0x03, ..]) return "a TLS handshake, but this port does not use TLS";
+        if (bytes is [0x16, 0x03, ..])
+            return "a TLS handshake, but this port does not use TLS";
         var first = bytes[..Math.Min(bytes.Length, 16)];
         foreach (byte b in first)
-            if (b is < 0x20 and not (0x0a or 0x0d) or > 0x7e) return "bytes " + Convert.ToHexStringLower(first);
+            if (b is < 0x20 and not (0x0a or 0x0d) or > 0x7e)
+                return "bytes " + Convert.ToHexStringLower(first);
         return $"'{Encoding.ASCII.GetString(first).ReplaceLineEndings(" ").Trim()}'";
     }
 }

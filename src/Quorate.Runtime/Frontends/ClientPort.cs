@@ -16,7 +16,8 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
 
     public IConnectionOwner? Accept(Connection connection)
     {
-        if (first.Accept(connection) is not { } owner) return null;
+        if (first.Accept(connection) is not { } owner)
+            return null;
         var newcomer = new UnroutedConnection(this, owner);
         connection.Owner = newcomer;
         return newcomer;
@@ -31,18 +32,21 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
     public void DisconnectAll(string reason)
     {
         first.DisconnectAll(reason);
-        foreach (var (_, frontend) in others) frontend.DisconnectAll(reason);
+        foreach (var (_, frontend) in others)
+            frontend.DisconnectAll(reason);
     }
 
     public void BeginReading()
     {
-        foreach (var (_, frontend) in others) frontend.BeginReading();
+        foreach (var (_, frontend) in others)
+            frontend.BeginReading();
     }
 
     public void Poll(Instant now)
     {
         first.Poll(now);
-        foreach (var (_, frontend) in others) frontend.Poll(now);
+        foreach (var (_, frontend) in others)
+            frontend.Poll(now);
     }
 
     public long NextWake
@@ -50,7 +54,8 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
         get
         {
             long wake = first.NextWake;
-            foreach (var (_, frontend) in others) wake = Math.Min(wake, frontend.NextWake);
+            foreach (var (_, frontend) in others)
+                wake = Math.Min(wake, frontend.NextWake);
             return wake;
         }
     }
@@ -58,7 +63,8 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
     public void WindowOpened()
     {
         first.WindowOpened();
-        foreach (var (_, frontend) in others) frontend.WindowOpened();
+        foreach (var (_, frontend) in others)
+            frontend.WindowOpened();
     }
 
     /// <summary>
@@ -68,15 +74,20 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
     {
         mayBe = false;
         int length = begin.Length;
-        if (length > PrefixBytes) begin = begin[..PrefixBytes];
+        if (length > PrefixBytes)
+            begin = begin[..PrefixBytes];
         foreach (var (word, frontend) in others)
         {
-            if (!word.AsSpan().StartsWith(begin)) continue;
-            if (length >= PrefixBytes + frontend.HeadBytes) return frontend.Accept;
+            if (!word.AsSpan().StartsWith(begin))
+                continue;
+            if (length >= PrefixBytes + frontend.HeadBytes)
+                return frontend.Accept;
             mayBe = true;
         }
-        if (sessions.Direct is not { } direct || !ClientLink.Magic.StartsWith(begin)) return null;
-        if (begin.Length == PrefixBytes) return direct;
+        if (sessions.Direct is not { } direct || !ClientLink.Magic.StartsWith(begin))
+            return null;
+        if (begin.Length == PrefixBytes)
+            return direct;
         mayBe = true;
         return null;
     }
@@ -90,7 +101,8 @@ internal sealed class UnroutedConnection(ClientPort port, IConnectionOwner owner
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         var accept = port.Find(bytes, out bool mayBe);
-        if (mayBe) return 0; // ZooKeeper understands nothing that is shorter, either
+        if (mayBe)
+            return 0; // ZooKeeper understands nothing that is shorter, either
         if (accept is null)
         {
             connection.Owner = owner;

@@ -11,7 +11,8 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     private readonly Dictionary<string, int> _byAddress = [];
     private readonly Queue<(IAdmittedClient Client, long Deadline)> _fresh = new();
     private readonly List<IAdmittedClient> _newest = [];
-    private readonly List<PacedConnection> _awaitingWindow = [], _awaitingProof = [];
+    private readonly List<PacedConnection> _awaitingWindow = [],
+        _awaitingProof = [];
 
     /// <summary>Gets the number of connections that were refused because of the limit per address or the memory budget.</summary>
     public long Rejected { get; private set; }
@@ -33,7 +34,8 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     {
         get
         {
-            if (Turns.HasWork) return 0;
+            if (Turns.HasWork)
+                return 0;
             long wake = _fresh.Count > 0 ? _fresh.Peek().Deadline : Instant.Never;
             return Math.Min(wake, Math.Min(Backlog.NextWake, Disconnects.NextWake));
         }
@@ -49,8 +51,11 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
         if (IsCounted(client) && others >= Limits.MaxClientCnxns)
         {
             Rejected++;
-            eventLog.Log(LogEvent.ConnectionRefused, 2,
-                $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
+            eventLog.Log(
+                LogEvent.ConnectionRefused,
+                2,
+                $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)"
+            );
             return false;
         }
         if (!Memory.TryAddConnection(client.IsSecure && !client.IsChannel, ClientAddress.IsLocal(client.Address)))
@@ -59,19 +64,24 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
             Disconnects.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
             return false;
         }
-        if (IsCounted(client)) _byAddress[client.Address] = others + 1;
+        if (IsCounted(client))
+            _byAddress[client.Address] = others + 1;
         _newest.Add(client);
         return true;
     }
 
     internal void Forget(IAdmittedClient client)
     {
-        if (client is PacedConnection { Awaiting: >= 0 } paced) StopAwaiting(paced);
+        if (client is PacedConnection { Awaiting: >= 0 } paced)
+            StopAwaiting(paced);
         Memory.RemoveConnection(client.IsSecure && !client.IsChannel);
-        if (!IsCounted(client)) return;
+        if (!IsCounted(client))
+            return;
         _byAddress.TryGetValue(client.Address, out int left);
-        if (left > 1) _byAddress[client.Address] = left - 1;
-        else _byAddress.Remove(client.Address);
+        if (left > 1)
+            _byAddress[client.Address] = left - 1;
+        else
+            _byAddress.Remove(client.Address);
     }
 
     private bool IsCounted(IAdmittedClient client) => Limits.MaxClientCnxns > 0 && !client.IsChannel;
@@ -83,14 +93,17 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
         Backlog.Poll(now);
         Turns.Poll();
         Turn++;
-        foreach (var client in _newest) _fresh.Enqueue((client, now.Micros + Limits.HandshakeMillis * Instant.MicrosPerMilli));
+        foreach (var client in _newest)
+            _fresh.Enqueue((client, now.Micros + Limits.HandshakeMillis * Instant.MicrosPerMilli));
         _newest.Clear();
         while (_fresh.Count > 0 && (_fresh.Peek().Deadline <= now.Micros || !_fresh.Peek().Client.IsFresh))
         {
             var (client, deadline) = _fresh.Dequeue();
-            if (client.IsFresh && deadline <= now.Micros) client.EndHandshake();
+            if (client.IsFresh && deadline <= now.Micros)
+                client.EndHandshake();
         }
-        if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes) DropHandshaken();
+        if (_fresh.Count > 1024 + 2 * Memory.Connections / ClientMemory.ConnectionBytes)
+            DropHandshaken();
         Disconnects.Poll(now);
     }
 
@@ -98,13 +111,15 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     private void DropHandshaken()
     {
         for (int left = _fresh.Count; left > 0; left--)
-            if (_fresh.Dequeue() is { Client.IsFresh: true } waiting) _fresh.Enqueue(waiting);
+            if (_fresh.Dequeue() is { Client.IsFresh: true } waiting)
+                _fresh.Enqueue(waiting);
     }
 
     /// <summary>Resumes the clients that wait for capacity in the write window or the log.</summary>
     internal void WindowOpened()
     {
-        if (_awaitingWindow.Count == 0) return;
+        if (_awaitingWindow.Count == 0)
+            return;
         foreach (var client in _awaitingWindow)
         {
             client.Awaiting = -1;

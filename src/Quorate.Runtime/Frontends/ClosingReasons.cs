@@ -11,7 +11,8 @@ internal static class ClosingReasons
     public const string TypedUnavailable = "typed primitives cannot be used yet";
     public const string RequestTooLarge = "its request is larger than jute.maxbuffer allows";
     public const string Undecodable = "its request cannot be decoded";
-    public const string ClientAhead = "it has seen changes that this cluster does not have: "
+    public const string ClientAhead =
+        "it has seen changes that this cluster does not have: "
         + "the cluster was restored from older data, or the client belongs to another cluster";
     public const string DiskFull = "the disk is full: new sessions are refused until space is freed";
     public const string UnknownSession = "its session is unknown: it expired or was closed";

@@ -9,16 +9,19 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class DisconnectLog(IEventLog eventLog)
 {
-    private const int MaxSingleLines = 3, MaxNamedClients = 3;
+    private const int MaxSingleLines = 3,
+        MaxNamedClients = 3;
     private const long SpanMicros = 10_000_000;
 
     private sealed class Group(string reason)
     {
         public readonly string Reason = reason;
-        public readonly List<string> Lines = [], Names = [];
+        public readonly List<string> Lines = [],
+            Names = [];
 
         /// <summary>The numbers of disconnects that are not logged yet, and that were logged in this interval.</summary>
-        public int Count, Logged;
+        public int Count,
+            Logged;
         public int Level;
 
         /// <summary>Whether a summary was logged, so that the next line waits for the end of the interval.</summary>
@@ -37,7 +40,8 @@ internal sealed class DisconnectLog(IEventLog eventLog)
     {
         var group = GroupOf(reason);
         group.Level = Math.Max(group.Level, level);
-        if (group.Count++ >= MaxSingleLines) return;
+        if (group.Count++ >= MaxSingleLines)
+            return;
         string name = session == 0 ? client : string.Create(CultureInfo.InvariantCulture, $"{client} (session 0x{session:x})");
         group.Names.Add(name);
         group.Lines.Add($"client {name} was disconnected: {reason}{detail}");
@@ -50,8 +54,10 @@ internal sealed class DisconnectLog(IEventLog eventLog)
         {
             var group = _groups[i];
             bool over = now.Micros >= group.Until;
-            if (group.Count > 0 && (over || !group.IsQuiet)) Log(group, now);
-            else if (group.Count == 0 && over) _groups.RemoveAt(i);
+            if (group.Count > 0 && (over || !group.IsQuiet))
+                Log(group, now);
+            else if (group.Count == 0 && over)
+                _groups.RemoveAt(i);
         }
     }
 
@@ -62,7 +68,8 @@ internal sealed class DisconnectLog(IEventLog eventLog)
         {
             long wake = Instant.Never;
             foreach (var group in _groups)
-                if (group.Count > 0) wake = Math.Min(wake, group.Until);
+                if (group.Count > 0)
+                    wake = Math.Min(wake, group.Until);
             return wake;
         }
     }
@@ -70,10 +77,13 @@ internal sealed class DisconnectLog(IEventLog eventLog)
     private void Log(Group group, Instant now)
     {
         bool many = group.IsQuiet || group.Logged + group.Count > MaxSingleLines;
-        if (many) eventLog.Log(LogEvent.ConnectionClosed, group.Level, Summary(group));
+        if (many)
+            eventLog.Log(LogEvent.ConnectionClosed, group.Level, Summary(group));
         else
-            foreach (string line in group.Lines) eventLog.Log(LogEvent.ConnectionClosed, group.Level, line);
-        if (many || group.Logged == 0) group.Until = now.Micros + SpanMicros;
+            foreach (string line in group.Lines)
+                eventLog.Log(LogEvent.ConnectionClosed, group.Level, line);
+        if (many || group.Logged == 0)
+            group.Until = now.Micros + SpanMicros;
         group.IsQuiet = many;
         group.Logged += group.Count;
         group.Count = group.Level = 0;
@@ -87,14 +97,16 @@ internal sealed class DisconnectLog(IEventLog eventLog)
         string clients = group.Count == 1 ? "client was" : "clients were";
         text.Append(CultureInfo.InvariantCulture, $"{group.Count:N0} {clients} disconnected: {group.Reason}: ");
         text.AppendJoin(", ", group.Names.Take(MaxNamedClients));
-        if (group.Count > MaxNamedClients) text.Append(CultureInfo.InvariantCulture, $" and {group.Count - MaxNamedClients:N0} more");
+        if (group.Count > MaxNamedClients)
+            text.Append(CultureInfo.InvariantCulture, $" and {group.Count - MaxNamedClients:N0} more");
         return text.ToString();
     }
 
     private Group GroupOf(string reason)
     {
         foreach (var group in _groups)
-            if (group.Reason == reason) return group;
+            if (group.Reason == reason)
+                return group;
         _groups.Add(new Group(reason));
         return _groups[^1];
     }

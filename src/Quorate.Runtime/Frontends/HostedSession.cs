@@ -20,7 +20,8 @@ internal sealed class HostedSession(ISessions sessions, string user) : SessionCo
     /// <summary>Starts the handshake. Returns null while the request window is full.</summary>
     public static HostedSession? TryOpen(ISessions sessions, string user, int timeoutMillis)
     {
-        if (!sessions.WindowOpen) return null;
+        if (!sessions.WindowOpen)
+            return null;
         var session = new HostedSession(sessions, user);
         sessions.Open(session, timeoutMillis);
         return session;
@@ -29,7 +30,8 @@ internal sealed class HostedSession(ISessions sessions, string user) : SessionCo
     /// <summary>Submits the write. Returns false while the request window is full.</summary>
     public bool TryWrite(ReadOnlySpan<byte> request)
     {
-        if (!sessions.WindowOpen) return false;
+        if (!sessions.WindowOpen)
+            return false;
         sessions.Touch(this);
         sessions.Write(this, request);
         return true;
@@ -38,19 +40,24 @@ internal sealed class HostedSession(ISessions sessions, string user) : SessionCo
     /// <summary>Closes the session, or leaves it to expire if that is not possible now. It owns nothing.</summary>
     public void Close()
     {
-        if (IsAttached && sessions.WindowOpen) sessions.CloseSession(this);
-        else sessions.Gone(this);
+        if (IsAttached && sessions.WindowOpen)
+            sessions.CloseSession(this);
+        else
+            sessions.Gone(this);
     }
 
     public override void OnHandshake(in AttachResult result)
     {
-        if (result.Status != AttachStatus.Attached) sessions.Gone(this);
+        if (result.Status != AttachStatus.Attached)
+            sessions.Gone(this);
     }
 
     public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
     {
-        if (result.IsEmpty) sessions.Gone(this);
-        else (Zxid, Result) = (zxid, result.ToArray());
+        if (result.IsEmpty)
+            sessions.Gone(this);
+        else
+            (Zxid, Result) = (zxid, result.ToArray());
     }
 
     public override void BeforeApply() { } // it parks no reads

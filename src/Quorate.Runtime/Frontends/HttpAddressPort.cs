@@ -18,8 +18,11 @@ internal sealed class HttpAddressPort(Member member) : IFrontend
         var options = member.Options;
         // An embedded member learns its address only after it has started.
         string http = member.Loads.Of(options.Self)?.Measured.Http is { Length: > 0 } reported ? reported : options.HttpAddress;
-        connection.Output.Bytes(Encoding.UTF8.GetBytes(
-            string.Create(CultureInfo.InvariantCulture, $"{member.Store.Identity.Directory:x16}\n{http}\n{options.ListedAddress}\n")));
+        connection.Output.Bytes(
+            Encoding.UTF8.GetBytes(
+                string.Create(CultureInfo.InvariantCulture, $"{member.Store.Identity.Directory:x16}\n{http}\n{options.ListedAddress}\n")
+            )
+        );
         connection.Flush();
         return null;
     }

@@ -19,7 +19,8 @@ internal sealed class MultiplexPort : IFrontend
     private readonly PartitionPort _partitions;
     private readonly LinkedList<MultiplexedConnection> _all = new();
     private readonly List<MultiplexedConnection> _active = [];
-    private long _nextCheck, _nextSend = Instant.Never;
+    private long _nextCheck,
+        _nextSend = Instant.Never;
 
     /// <param name="member">The member whose partitions the channels lead to.</param>
     /// <param name="root">The frontend for the typed clients of the root.</param>
@@ -43,7 +44,8 @@ internal sealed class MultiplexPort : IFrontend
     public IConnectionOwner? Accept(Connection connection)
     {
         var client = new MultiplexedConnection(this, connection);
-        if (!Shares.Admit(client)) return null;
+        if (!Shares.Admit(client))
+            return null;
         client.Node = _all.AddLast(client);
         client.Greet();
         return client;
@@ -51,12 +53,14 @@ internal sealed class MultiplexPort : IFrontend
 
     public void BeginReading()
     {
-        for (int i = 0; i < _active.Count; i++) _active[i].DeliverDue();
+        for (int i = 0; i < _active.Count; i++)
+            _active[i].DeliverDue();
     }
 
     public void Poll(Instant now)
     {
-        if (now.Micros >= _nextCheck) CheckAll(now.Micros);
+        if (now.Micros >= _nextCheck)
+            CheckAll(now.Micros);
         long next = Instant.Never;
         int kept = 0;
         for (int i = 0; i < _active.Count; i++)
@@ -65,7 +69,8 @@ internal sealed class MultiplexPort : IFrontend
             client.Responses.Poll(now);
             bool hasSent = client.SendOutput();
             client.IsActive = client.HasWork;
-            if (!client.IsActive) continue;
+            if (!client.IsActive)
+                continue;
             _active[kept++] = client;
             next = Math.Min(next, hasSent || client.HasDue ? 0 : Math.Min(client.Responses.Deadline, now.Micros + RetryMicros));
         }
@@ -80,14 +85,16 @@ internal sealed class MultiplexPort : IFrontend
     public void WindowOpened() { } // each channel waits for the window of its partition
 
     /// <summary>Finds the frontend for the first bytes of a channel, or returns null if channels cannot carry that protocol.</summary>
-    internal IFrontend? Route(ReadOnlySpan<byte> first) => first.StartsWith(TypedFrames.Magic) ? _root
+    internal IFrontend? Route(ReadOnlySpan<byte> first) =>
+        first.StartsWith(TypedFrames.Magic) ? _root
         : first.StartsWith(TypedFrames.PartitionMagic) && first.Length == ClientPort.PrefixBytes + _partitions.HeadBytes ? _partitions
         : null;
 
     internal void Activate(MultiplexedConnection client)
     {
         _nextSend = 0;
-        if (client.IsActive) return;
+        if (client.IsActive)
+            return;
         client.IsActive = true;
         _active.Add(client);
     }
@@ -101,7 +108,7 @@ internal sealed class MultiplexPort : IFrontend
     private void CheckAll(long now)
     {
         _nextCheck = now + CheckMicros;
-        for (var node = _all.First; node is not null;)
+        for (var node = _all.First; node is not null; )
         {
             var next = node.Next;
             node.Value.Check();

@@ -23,12 +23,16 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     private readonly ClientResources _shares;
 
     /// <summary>The input that waits for the next turn, old output that no session accounts for, and the charge for both.</summary>
-    private int _unhandled, _stalled, _charged;
+    private int _unhandled,
+        _stalled,
+        _charged;
 
-    private long _writtenAtCheck, _microsWithoutSession;
+    private long _writtenAtCheck,
+        _microsWithoutSession;
     private bool _hasHadSession;
 
-    public MultiplexedConnection(MultiplexPort port, Connection socket) : base(isMember: true, port.Spare)
+    public MultiplexedConnection(MultiplexPort port, Connection socket)
+        : base(isMember: true, port.Spare)
     {
         (_port, _shares, Socket, Window) = (port, port.Shares, socket, port.WindowBytes);
         Address = ClientAddress.Expand(ClientAddress.HostOf(socket.RemoteAddress));
@@ -59,7 +63,8 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         _unhandled = bytes.Length - used;
         Charge();
         SendOutput();
-        if (HasWork) OnWork();
+        if (HasWork)
+            OnWork();
         return IsClosed ? bytes.Length : used;
     }
 
@@ -80,7 +85,8 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     /// <summary>Moves output to the socket. Returns whether anything was moved.</summary>
     internal bool SendOutput()
     {
-        if (IsClosed) return false;
+        if (IsClosed)
+            return false;
         bool hasSent = Send((int)Math.Clamp(_shares.Backlog.CapacityPerConnection, SliceBytes, MaxSocketBytes));
 
         // Credit and Close frames do not wait for capacity, so a client that never reads must not cause more of them.
@@ -94,20 +100,24 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         Trim();
         long stalled = _writtenAtCheck - Sent;
         foreach (var channel in Channels)
-            if (!channel.IsClosing) stalled -= channel.InSocket; // counted as the unread output of its session
+            if (!channel.IsClosing)
+                stalled -= channel.InSocket; // counted as the unread output of its session
         _stalled = (int)Math.Max(0, stalled);
         _writtenAtCheck = Written;
         Charge();
         _microsWithoutSession = HasSession() ? 0 : _microsWithoutSession + MultiplexPort.CheckMicros;
-        if (_microsWithoutSession > _shares.Limits.HandshakeMillis * Instant.MicrosPerMilli) EndHandshake();
+        if (_microsWithoutSession > _shares.Limits.HandshakeMillis * Instant.MicrosPerMilli)
+            EndHandshake();
     }
 
     internal override bool TryHold(ChannelConnection channel, int bytes)
     {
-        if (channel.IsClosing && bytes > 0) bytes += ClientMemory.ConnectionBytes; // its owner no longer pays for it
+        if (channel.IsClosing && bytes > 0)
+            bytes += ClientMemory.ConnectionBytes; // its owner no longer pays for it
         bool isEarly = bytes > MaxFreshBytes && channel.Owner is IAdmittedClient { IsFresh: true };
         bool isPaused = !channel.Reading && !channel.IsClosing;
-        if (!isEarly && _shares.Memory.HoldInput(ref channel.Charged, bytes, isPaused)) return true;
+        if (!isEarly && _shares.Memory.HoldInput(ref channel.Charged, bytes, isPaused))
+            return true;
         string reason = isEarly ? ClosingReasons.NotQuorate : ClientMemory.InputFull;
         Log(2, reason, isEarly ? ": it sent too much on a channel before its handshake" : "");
         SendClose(channel);
@@ -141,41 +151,58 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         Write(ChannelFrame.Credit, id, 0); // shows that the socket works, even if the partition is silent
         var channel = NewChannel(id);
         channel.Owner = frontend.Accept(channel);
-        if (channel.Owner is null) channel.Abort();
-        else channel.Receive(first[ClientPort.PrefixBytes..]);
+        if (channel.Owner is null)
+            channel.Abort();
+        else
+            channel.Receive(first[ClientPort.PrefixBytes..]);
     }
 
-    protected override void OnInvalidFrame(ChannelFrame kind) => Disconnect(2, ClosingReasons.Undecodable,
-        string.Create(CultureInfo.InvariantCulture, $": a channel frame of kind {(byte)kind} is invalid or exceeds its credit"));
+    protected override void OnInvalidFrame(ChannelFrame kind) =>
+        Disconnect(
+            2,
+            ClosingReasons.Undecodable,
+            string.Create(CultureInfo.InvariantCulture, $": a channel frame of kind {(byte)kind} is invalid or exceeds its credit")
+        );
 
     protected override void Fail(string reason)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         base.Fail(reason);
         _shares.Memory.HoldInput(ref _charged, 0);
         _port.Remove(this);
     }
 
-    private ChannelConnection NewChannel(int id) => Add(new ChannelConnection
-    {
-        Number = Socket.Number, RemoteAddress = Socket.RemoteAddress, IsSecure = Socket.IsSecure, Certificate = Socket.Certificate,
-    }, id);
+    private ChannelConnection NewChannel(int id) =>
+        Add(
+            new ChannelConnection
+            {
+                Number = Socket.Number,
+                RemoteAddress = Socket.RemoteAddress,
+                IsSecure = Socket.IsSecure,
+                Certificate = Socket.Certificate,
+            },
+            id
+        );
 
     private bool HasSession()
     {
         foreach (var channel in Channels)
-            if (channel.Owner is IAdmittedClient { IsFresh: false }) return _hasHadSession = true;
+            if (channel.Owner is IAdmittedClient { IsFresh: false })
+                return _hasHadSession = true;
         return false;
     }
 
     private void Charge()
     {
-        if (!IsClosed && !_shares.Memory.HoldInput(ref _charged, _unhandled + _stalled)) Disconnect(2, ClientMemory.InputFull);
+        if (!IsClosed && !_shares.Memory.HoldInput(ref _charged, _unhandled + _stalled))
+            Disconnect(2, ClientMemory.InputFull);
     }
 
     private void Disconnect(int level, string reason, string detail = "")
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         Log(level, reason, detail);
         Fail(reason);
     }

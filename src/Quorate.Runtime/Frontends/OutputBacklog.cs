@@ -13,14 +13,16 @@ namespace Quorate.Runtime.Frontends;
 internal sealed class OutputBacklog(ServingLimits options)
 {
     /// <summary>Long lists are checked less often. Checking one client costs about a tenth of its share of the interval.</summary>
-    private const int MicrosEach = 1, ManyClients = 1000;
+    private const int MicrosEach = 1,
+        ManyClients = 1000;
 
     /// <summary>One connection may fill this fraction of the free capacity, so that stalled clients leave some for the others.</summary>
     private const int Share = 8;
 
     private readonly List<PacedConnection> _clients = [];
     private readonly long _maxBytes = Math.Min(options.MaxUnsentMemberBytes, options.Memory.Output);
-    private long _nextCheck, _written;
+    private long _nextCheck,
+        _written;
 
     /// <summary>Gets the unread bytes up to which a connection still gets new responses.</summary>
     public long CapacityPerConnection { get; private set; } = options.MaxAheadBytes;
@@ -29,7 +31,10 @@ internal sealed class OutputBacklog(ServingLimits options)
     public long Bytes { get; private set; }
 
     /// <summary>Gets the time at which waiting clients must be checked again.</summary>
-    public long NextWake => IsFlooded ? 0 : _clients.Count > ManyClients ? _nextCheck : Instant.Never;
+    public long NextWake =>
+        IsFlooded ? 0
+        : _clients.Count > ManyClients ? _nextCheck
+        : Instant.Never;
 
     /// <summary>
     /// Gets a value indicating whether this turn has written as much as all clients together may leave unread. One change can be due to
@@ -47,7 +52,8 @@ internal sealed class OutputBacklog(ServingLimits options)
     /// <summary>Starts tracking a client that has output.</summary>
     public void Add(PacedConnection client)
     {
-        if (client.InBacklog) return;
+        if (client.InBacklog)
+            return;
         client.InBacklog = true;
         _clients.Add(client);
     }
@@ -55,7 +61,8 @@ internal sealed class OutputBacklog(ServingLimits options)
     public void Poll(Instant now)
     {
         _written = 0;
-        if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextCheck)) return;
+        if (_clients.Count == 0 || (_clients.Count > ManyClients && now.Micros < _nextCheck))
+            return;
         _nextCheck = now.Micros + ((long)_clients.Count * MicrosEach);
         long total = 0;
         int kept = 0;
@@ -90,9 +97,12 @@ internal sealed class OutputBacklog(ServingLimits options)
         PacedConnection? longest = null;
         foreach (var client in _clients)
         {
-            if (client.LeftBytes == 0) continue;
-            if (longest is null || client.ReadAt < longest.ReadAt) longest = client;
-            else if (client.ReadAt == longest.ReadAt && client.UnreadBytes > longest.UnreadBytes) longest = client;
+            if (client.LeftBytes == 0)
+                continue;
+            if (longest is null || client.ReadAt < longest.ReadAt)
+                longest = client;
+            else if (client.ReadAt == longest.ReadAt && client.UnreadBytes > longest.UnreadBytes)
+                longest = client;
         }
         return longest;
     }

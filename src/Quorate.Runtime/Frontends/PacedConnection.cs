@@ -8,7 +8,9 @@ namespace Quorate.Runtime.Frontends;
 /// responses. While it waits for a resource, its socket is not read; the owner of that resource resumes it.
 /// </summary>
 internal abstract class PacedConnection(ClientResources shares, Connection connection, ISessions sessions)
-    : SessionConnection, IConnectionOwner, IAdmittedClient
+    : SessionConnection,
+        IConnectionOwner,
+        IAdmittedClient
 {
     private protected enum Stage : byte
     {
@@ -64,11 +66,17 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private protected Stage _stage;
     private protected Hold _hold;
     private protected long _sessionId;
-    private protected int _timeout, _turnRequests, _turnBytes, _left;
+    private protected int _timeout,
+        _turnRequests,
+        _turnBytes,
+        _left;
     private protected bool _turnGranted;
     private long _turn = -1;
-    private int _estimatedCost = UnknownCost, _unread;
-    private bool _inTurns, _waitsToSend, _waitsForProof;
+    private int _estimatedCost = UnknownCost,
+        _unread;
+    private bool _inTurns,
+        _waitsToSend,
+        _waitsForProof;
 
     public string Address { get; private protected init; } = "";
 
@@ -135,7 +143,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Closes the connection immediately and logs the reason.</summary>
     internal virtual void Disconnect(int level, string reason, string detail = "")
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         _shares.Disconnects.Add(level, reason, Remote, _sessionId, detail);
         Leave();
         _connection.Abort();
@@ -144,7 +153,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Closes the connection after the pending output is sent. Parked requests get no response.</summary>
     internal void End()
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         Flush();
         Leave();
         _connection.Close();
@@ -153,26 +163,30 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Closes the connection after the pending output is sent, and logs the reason.</summary>
     private protected void Refuse(int level, string reason, string detail = "")
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         _shares.Disconnects.Add(level, reason, Remote, _sessionId, detail);
         End();
     }
 
     private protected void Leave()
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         bool known = _stage is Stage.Handshaking or Stage.Open or Stage.Ending;
         _stage = Stage.Gone;
         OnLeft();
         _shares.Memory.HoldInput(ref _input, 0);
         _shares.Forget(this);
-        if (known) _sessions.Gone(this);
+        if (known)
+            _sessions.Gone(this);
     }
 
     // ---- Scheduling
 
     /// <summary>Bytes of unhandled and parked requests that are charged to the member's client memory, and the unhandled ones.</summary>
-    private int _input, _unhandled;
+    private int _input,
+        _unhandled;
 
     /// <summary>Charges the input that stays unhandled after this turn, and closes the connection if it does not fit.</summary>
     private protected void HoldInput(int bytes)
@@ -185,7 +199,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Gives the waiting connection its turn. Returns its estimated cost.</summary>
     internal int GrantTurn()
     {
-        if (_stage == Stage.Gone) return 0;
+        if (_stage == Stage.Gone)
+            return 0;
         _turnGranted = true;
         Release(Hold.Turn);
         return _estimatedCost;
@@ -200,16 +215,19 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     private protected void ScheduleLongResponse()
     {
-        if (_inTurns) return;
+        if (_inTurns)
+            return;
         _inTurns = true;
         _shares.Turns.EnqueueLongResponse(this);
     }
 
     private protected void BeginTurn()
     {
-        if (_turn == _shares.Turn) return;
+        if (_turn == _shares.Turn)
+            return;
         _turn = _shares.Turn;
-        if (_turnBytes > 0) _estimatedCost = _turnBytes;
+        if (_turnBytes > 0)
+            _estimatedCost = _turnBytes;
         _turnRequests = _turnBytes = 0;
         TrackReadProgress();
     }
@@ -226,13 +244,15 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Determines whether another request may be handled now. If not, the connection is resumed later.</summary>
     private protected virtual bool MayContinue()
     {
-        if (BudgetUsed) _connection.Again();
+        if (BudgetUsed)
+            _connection.Again();
         else if (!HasOutputCapacity)
         {
             Pause(Hold.Output);
             _shares.Backlog.Add(this);
         }
-        else if (_turnGranted || !_shares.Turns.IsOver) return true;
+        else if (_turnGranted || !_shares.Turns.IsOver)
+            return true;
         else if ((_hold & Hold.Turn) == 0)
         {
             Pause(Hold.Turn);
@@ -243,15 +263,18 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     private protected void Pause(Hold reason)
     {
-        if (_hold == Hold.None) _connection.Reading = false;
+        if (_hold == Hold.None)
+            _connection.Reading = false;
         _hold |= reason;
     }
 
     private protected void Release(Hold reason)
     {
-        if ((_hold & reason) == 0 || _stage == Stage.Gone) return;
+        if ((_hold & reason) == 0 || _stage == Stage.Gone)
+            return;
         _hold &= ~reason;
-        if (_hold != Hold.None) return;
+        if (_hold != Hold.None)
+            return;
         _connection.Reading = true;
         _connection.Again();
     }
@@ -264,15 +287,18 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
             Pause(Hold.Proof);
             WaitForProof();
         }
-        else if (_sessions.IsApplying) _connection.Again();
-        else return false;
+        else if (_sessions.IsApplying)
+            _connection.Again();
+        else
+            return false;
         HoldInput(inputBytes);
         return true;
     }
 
     private void WaitForProof()
     {
-        if (_waitsForProof) return;
+        if (_waitsForProof)
+            return;
         _waitsForProof = true;
         _shares.AwaitProof(this);
     }
@@ -280,17 +306,20 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Resumes the connection. Returns false if the member still does not know whether it may serve.</summary>
     internal bool ResumeAfterProof()
     {
-        if (_sessions.IsSilent) return _stage == Stage.Gone;
+        if (_sessions.IsSilent)
+            return _stage == Stage.Gone;
         _waitsForProof = false;
         Release(Hold.Proof);
-        if (_waitsToSend) Send();
+        if (_waitsToSend)
+            Send();
         return true;
     }
 
     /// <summary>Leaves the next write unread until the write window has capacity (sessions.md §7.2).</summary>
     private protected void WaitForWindow()
     {
-        if ((_hold & Hold.Window) != 0) return;
+        if ((_hold & Hold.Window) != 0)
+            return;
         Pause(Hold.Window);
         _shares.AwaitWindow(this);
     }
@@ -319,14 +348,18 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// </summary>
     internal void CheckOutput(long now)
     {
-        if (_stage == Stage.Gone) return;
-        if (_turn != _shares.Turn) TrackReadProgress();
+        if (_stage == Stage.Gone)
+            return;
+        if (_turn != _shares.Turn)
+            TrackReadProgress();
         long events = _left + BehindBytes;
         if (_left > 0 && now - ReadAt > StallTimeoutMicros)
         {
             long seconds = (now - ReadAt) / 1_000_000;
-            string detail = string.Create(CultureInfo.InvariantCulture,
-                $": nothing was read for {seconds} s, and {_left:N0} bytes are pending");
+            string detail = string.Create(
+                CultureInfo.InvariantCulture,
+                $": nothing was read for {seconds} s, and {_left:N0} bytes are pending"
+            );
             Disconnect(2, ClosingReasons.NotReading, detail);
         }
         else if (events > _shares.Limits.MaxUnsentBytes)
@@ -335,7 +368,8 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         }
         else if (HasRead)
         {
-            if (IsBehind) CatchUp();
+            if (IsBehind)
+                CatchUp();
             Release(Hold.Output);
         }
     }
@@ -355,28 +389,36 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
         if (unread < _unread || _unread == 0)
         {
             ReadAt = _shares.Now;
-            if (_hold != Hold.None && _unread > 0 && _stage == Stage.Open) _sessions.Touch(this);
+            if (_hold != Hold.None && _unread > 0 && _stage == Stage.Open)
+                _sessions.Touch(this);
         }
         _left = _unread = unread;
     }
 
     private protected void Flush()
     {
-        if (_input > 0 && _unhandled + ParkedBytes < _input) HoldInput(_unhandled); // parked requests were answered
-        if (_stage == Stage.Gone || _connection.Output.Length == 0) return;
-        if (_unread == 0) ReadAt = _shares.Now;
+        if (_input > 0 && _unhandled + ParkedBytes < _input)
+            HoldInput(_unhandled); // parked requests were answered
+        if (_stage == Stage.Gone || _connection.Output.Length == 0)
+            return;
+        if (_unread == 0)
+            ReadAt = _shares.Now;
         _unread = _connection.Unsent;
         _shares.Backlog.Add(this);
-        if (_waitsToSend) return;
+        if (_waitsToSend)
+            return;
         _waitsToSend = _sessions.IsSilent || !_shares.Turns.MaySend(this);
-        if (!_waitsToSend) _connection.Flush();
-        else if (_sessions.IsSilent) WaitForProof();
+        if (!_waitsToSend)
+            _connection.Flush();
+        else if (_sessions.IsSilent)
+            WaitForProof();
     }
 
     /// <summary>Sends output that was deferred to this turn.</summary>
     internal void Send()
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         if (_sessions.IsSilent)
         {
             WaitForProof();

@@ -34,12 +34,20 @@ internal sealed class PartitionPort(Member member) : IFrontend
             if (member.Groups?.Find(number) is not { } partition)
             {
                 if (member.Groups?.IsOver(number) == true)
-                    Reject(connection, HandshakeResult.Deleted,
-                        $"partition {number} no longer exists: its group was deleted, or its data was lost");
-                else Reject(connection, HandshakeResult.NotServing, member.Groups?.FindClosed(number) is null
-                    ? $"this member does not hold partition {number}"
-                    : $"partition {number} is closed at this member; see the member's log for the reason",
-                    ReplicasOf(number, connection.IsSecure));
+                    Reject(
+                        connection,
+                        HandshakeResult.Deleted,
+                        $"partition {number} no longer exists: its group was deleted, or its data was lost"
+                    );
+                else
+                    Reject(
+                        connection,
+                        HandshakeResult.NotServing,
+                        member.Groups?.FindClosed(number) is null
+                            ? $"this member does not hold partition {number}"
+                            : $"partition {number} is closed at this member; see the member's log for the reason",
+                        ReplicasOf(number, connection.IsSecure)
+                    );
                 return bytes.Length;
             }
             if (partition.Guarded(connection, static (p, c) => p.Frontend.Accept(c), null) is not { } owner)
@@ -58,7 +66,8 @@ internal sealed class PartitionPort(Member member) : IFrontend
         {
             var row = member.Groups?.Catalog.Groups.SelectMany(static g => g.Partitions).FirstOrDefault(p => p.Number == number);
             Mutants.Swap(Mutant.ReferralOmitted, ref row, null);
-            if (row is null) return "";
+            if (row is null)
+                return "";
             var replicas = row.Present.Members.UnionBy(row.Wanted.Members, static m => m.Id);
             return ClientEndpoints.Of(member, replicas.Where(m => m.Id != member.Options.Self), secure);
         }
@@ -70,7 +79,8 @@ internal sealed class PartitionPort(Member member) : IFrontend
             w.Byte((byte)result);
             w.Text(reason);
             ClusterIds.Write(w, member.ClusterId);
-            if (replicas.Length > 0) w.Text(replicas);
+            if (replicas.Length > 0)
+                w.Text(replicas);
             TypedFrames.End(w, start);
             connection.Flush();
             connection.Close();

@@ -31,15 +31,19 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
     /// <summary>Sends the deferred responses if no more are awaited. Call it at the end of each turn while there are any.</summary>
     public void Poll(Instant now)
     {
-        if (!HasDeferred) return;
+        if (!HasDeferred)
+            return;
         if (Deadline == Instant.Never)
         {
             Deadline = now.Micros + MaxDelayMicros;
-            foreach (var writer in _writers) writer.AwaitPending();
+            foreach (var writer in _writers)
+                writer.AwaitPending();
         }
-        if (_awaited > 0 && now.Micros < Deadline) return;
+        if (_awaited > 0 && now.Micros < Deadline)
+            return;
         (HasDeferred, Deadline, _awaited) = (false, Instant.Never, 0);
-        for (int i = _writers.Count - 1; i >= 0; i--) _writers[i].Release(i);
+        for (int i = _writers.Count - 1; i >= 0; i--)
+            _writers[i].Release(i);
     }
 
     /// <summary>Counts the writes in progress of all of a member's batches.</summary>
@@ -51,8 +55,10 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
     /// <summary>One session's part of a batch. Its writes are answered in the order in which they began.</summary>
     internal abstract class Writer(ResponseBatch batch)
     {
-        private int _pending, _awaited;
-        private bool _isListed, _hasDeferred;
+        private int _pending,
+            _awaited;
+        private bool _isListed,
+            _hasDeferred;
 
         /// <summary>Whether the partition has missed a deadline. It is not awaited until it has answered all of its writes.</summary>
         private bool _isLate;
@@ -61,24 +67,28 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
         {
             _pending++;
             batch._load.Writes++;
-            if (!_isListed) batch._writers.Add(this);
+            if (!_isListed)
+                batch._writers.Add(this);
             _isListed = true;
         }
 
         /// <summary>Counts the end of a write. Returns false if the caller must flush the session's output itself.</summary>
         public bool TryDefer(int outputBytes)
         {
-            if (_pending == 0) return false; // the session has closed, or the write began before it joined the batch
+            if (_pending == 0)
+                return false; // the session has closed, or the write began before it joined the batch
             bool defers = (batch.HasDeferred || batch._load.Writes >= BusyWrites) && outputBytes <= MaxDeferredBytes;
             Complete(1);
-            if (defers) _hasDeferred = batch.HasDeferred = true;
+            if (defers)
+                _hasDeferred = batch.HasDeferred = true;
             return defers;
         }
 
         public void Close()
         {
             Complete(_pending);
-            if (_isListed) batch._writers.Remove(this);
+            if (_isListed)
+                batch._writers.Remove(this);
             _isListed = false;
         }
 
@@ -94,8 +104,10 @@ internal sealed class ResponseBatch(ResponseBatch.Load load)
             bool hadDeferred = _hasDeferred;
             _isLate |= _awaited > 0;
             (_awaited, _hasDeferred, _isListed) = (0, false, _pending > 0);
-            if (!_isListed) batch._writers.RemoveAt(index);
-            if (hadDeferred) Flush();
+            if (!_isListed)
+                batch._writers.RemoveAt(index);
+            if (hadDeferred)
+                Flush();
         }
 
         protected abstract void Flush();

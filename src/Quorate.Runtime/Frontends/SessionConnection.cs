@@ -69,7 +69,8 @@ internal abstract class SessionConnection
     internal long TouchedIn;
 
     /// <summary>The time of the client's latest request, and of an earlier one at least ServeWithoutLeader before it.</summary>
-    internal long TouchedAt, TouchedBefore;
+    internal long TouchedAt,
+        TouchedBefore;
 
     /// <summary>Its keep-alive waits to be reported.</summary>
     internal bool InTouched;

@@ -14,7 +14,9 @@ internal sealed class TurnBudget(ServingLimits options)
     /// </summary>
     public const int MaxSends = 1024;
 
-    private readonly Queue<PacedConnection> _waiting = new(), _long = new(), _unsent = new();
+    private readonly Queue<PacedConnection> _waiting = new(),
+        _long = new(),
+        _unsent = new();
     private long _spent;
     private int _sends;
 
@@ -45,10 +47,13 @@ internal sealed class TurnBudget(ServingLimits options)
     public void Poll()
     {
         long left = options.TurnBytes / 2;
-        for (int n = _long.Count; n > 0 && left > 0; n--) left -= _long.Dequeue().TakeLongTurn();
-        for (; _unsent.Count > 0 && _sends < MaxSends; _sends++) _unsent.Dequeue().Send();
+        for (int n = _long.Count; n > 0 && left > 0; n--)
+            left -= _long.Dequeue().TakeLongTurn();
+        for (; _unsent.Count > 0 && _sends < MaxSends; _sends++)
+            _unsent.Dequeue().Send();
         _sends = 0;
         _spent = 0;
-        while (_waiting.Count > 0 && _spent < options.TurnBytes) _spent += _waiting.Dequeue().GrantTurn();
+        while (_waiting.Count > 0 && _spent < options.TurnBytes)
+            _spent += _waiting.Dequeue().GrantTurn();
     }
 }

@@ -14,8 +14,10 @@ internal sealed class AssignmentReports(Member member, InternalClient client)
 
     public void Add(GroupOperation operation, int partition, ulong directory, uint epoch)
     {
-        if (client.IsPending(_commands.GetValueOrDefault(partition))) return;
-        if (operation != _operation || operation == GroupOperation.Stray || member.Rules.InUse < RulesLevel.V6) Flush();
+        if (client.IsPending(_commands.GetValueOrDefault(partition)))
+            return;
+        if (operation != _operation || operation == GroupOperation.Stray || member.Rules.InUse < RulesLevel.V6)
+            Flush();
         _operation = operation;
         _batch.Add((partition, directory, epoch));
     }
@@ -23,10 +25,13 @@ internal sealed class AssignmentReports(Member member, InternalClient client)
     /// <summary>Queues the reports that were added since the last call.</summary>
     public void Flush()
     {
-        if (!client.IsBusy) _commands.Clear();
-        if (_batch.Count == 0) return;
+        if (!client.IsBusy)
+            _commands.Clear();
+        if (_batch.Count == 0)
+            return;
         long command = client.Enqueue(_operation, Write);
-        foreach (var report in _batch) _commands[report.Partition] = command;
+        foreach (var report in _batch)
+            _commands[report.Partition] = command;
         _batch.Clear();
     }
 
@@ -37,7 +42,8 @@ internal sealed class AssignmentReports(Member member, InternalClient client)
             w.Int32(partition);
             w.Byte(member.Options.Self.Value);
             w.UInt64(directory);
-            if (_operation == GroupOperation.Over) w.UInt32(epoch);
+            if (_operation == GroupOperation.Over)
+                w.UInt32(epoch);
         }
     }
 }

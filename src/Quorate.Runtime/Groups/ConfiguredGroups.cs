@@ -27,13 +27,16 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             var group = wanted[i];
             if (catalog.Groups.FirstOrDefault(g => g.Name.Equals(group.Name, StringComparison.OrdinalIgnoreCase)) is { } present)
             {
-                if (_compared[i] || present.State == GroupState.Leaving) continue;
+                if (_compared[i] || present.State == GroupState.Leaving)
+                    continue;
                 _compared[i] = true;
-                if (Difference(group, present) is { } other) eventLog.Log(LogEvent.Setting, 2, other);
+                if (Difference(group, present) is { } other)
+                    eventLog.Log(LogEvent.Setting, 2, other);
             }
             else if (now.Micros - _askedAt[i] >= RetryMicros || _askedAt[i] == 0)
             {
-                if (!MayCreate(group, whyNot(group))) return false;
+                if (!MayCreate(group, whyNot(group)))
+                    return false;
                 _askedAt[i] = now.Micros;
                 Create(group);
                 return true;
@@ -81,8 +84,10 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             differs.Add(isByKey ? "partitioning by name instead of by key" : "partitioning by key instead of by name");
         if (wanted.Labels.Count > 0 && !wanted.Labels.SequenceEqual(present.Labels))
             differs.Add(
-                $"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of {Labels.Text(wanted.Labels)}");
-        return differs.Count == 0 ? null
+                $"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of {Labels.Text(wanted.Labels)}"
+            );
+        return differs.Count == 0
+            ? null
             : $"groups: the group \"{present.Name}\" exists with {string.Join(", with ", differs)}. The group differs from the "
                 + "settings and is left unchanged";
     }

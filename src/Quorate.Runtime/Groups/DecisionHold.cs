@@ -12,10 +12,13 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class DecisionHold(Member member)
 {
-    private const int Released = 0, Acknowledged = -1, MaxHolds = 256;
+    private const int Released = 0,
+        Acknowledged = -1,
+        MaxHolds = 256;
 
     private readonly List<Hold> _holds = [];
-    private long _lastId, _lastDecision = -1;
+    private long _lastId,
+        _lastDecision = -1;
 
     private sealed record Hold(ReplicaId Owner, long Id, long Until)
     {
@@ -33,7 +36,8 @@ internal sealed class DecisionHold(Member member)
     /// <summary>Determines whether a decision may be the next request of this member's stream, and if so records its number.</summary>
     public bool TryPass()
     {
-        if (IsActive) return false;
+        if (IsActive)
+            return false;
         _lastDecision = member.Sessions.UnappliedRequests.Next;
         return true;
     }
@@ -43,7 +47,8 @@ internal sealed class DecisionHold(Member member)
     {
         var hold = Add(Self, ++_lastId, millis);
         foreach (var peer in Peers())
-            if (TrySend(peer, hold.Id, millis)) hold.Awaited.Add(peer);
+            if (TrySend(peer, hold.Id, millis))
+                hold.Awaited.Add(peer);
         return hold.Id;
     }
 
@@ -52,9 +57,11 @@ internal sealed class DecisionHold(Member member)
 
     public void Release(long id)
     {
-        if (Find(Self, id) is not { } hold) return;
+        if (Find(Self, id) is not { } hold)
+            return;
         _holds.Remove(hold);
-        foreach (var peer in Peers()) TrySend(peer, id, Released);
+        foreach (var peer in Peers())
+            TrySend(peer, id, Released);
     }
 
     /// <returns><see langword="false"/> if the frame is malformed.</returns>
@@ -62,10 +69,14 @@ internal sealed class DecisionHold(Member member)
     {
         var r = new ByteReader(body);
         (long id, int millis) = (r.Int64(), r.Int32());
-        if (r.Failed || millis < Acknowledged) return false;
-        if (millis == Acknowledged) Find(Self, id)?.Awaited.Remove(from);
-        else if (millis == Released) _holds.RemoveAll(hold => hold.Owner == from && hold.Id == id);
-        else if (_holds.Count < MaxHolds) Add(from, id, millis);
+        if (r.Failed || millis < Acknowledged)
+            return false;
+        if (millis == Acknowledged)
+            Find(Self, id)?.Awaited.Remove(from);
+        else if (millis == Released)
+            _holds.RemoveAll(hold => hold.Owner == from && hold.Id == id);
+        else if (_holds.Count < MaxHolds)
+            Add(from, id, millis);
         return true;
     }
 
@@ -74,7 +85,8 @@ internal sealed class DecisionHold(Member member)
         for (int i = _holds.Count - 1; i >= 0; i--)
         {
             var hold = _holds[i];
-            if (hold.Until <= now.Micros) _holds.RemoveAt(i);
+            if (hold.Until <= now.Micros)
+                _holds.RemoveAt(i);
             else if (member.Sessions.UnappliedRequests.First > _lastDecision && hold.Awaited.Remove(Self) && hold.Owner != Self)
                 TrySend(hold.Owner, hold.Id, Acknowledged);
         }
@@ -90,12 +102,15 @@ internal sealed class DecisionHold(Member member)
 
     private Hold? Find(ReplicaId owner, long id) => _holds.Find(hold => hold.Owner == owner && hold.Id == id);
 
-    private IEnumerable<ReplicaId> Peers() => member.Sessions.Configuration.Members.Select(static m => m.Id)
-        .Where(id => id != Self && member.Rules.HasAnnounced(id, RulesLevel.V7));
+    private IEnumerable<ReplicaId> Peers() =>
+        member
+            .Sessions.Configuration.Members.Select(static m => m.Id)
+            .Where(id => id != Self && member.Rules.HasAnnounced(id, RulesLevel.V7));
 
     private bool TrySend(ReplicaId to, long id, int millis)
     {
-        if (member.Mesh.Begin(to, FrameKind.DecisionHold) is not { } frame) return false;
+        if (member.Mesh.Begin(to, FrameKind.DecisionHold) is not { } frame)
+            return false;
         frame.Int64(id);
         frame.Int32(millis);
         member.Mesh.End(to);

@@ -6,7 +6,8 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class EndedReplicas(GroupStores stores, Func<int, bool> isWritten)
 {
-    private readonly SortedSet<int> _kept = [], _clearing = [];
+    private readonly SortedSet<int> _kept = [],
+        _clearing = [];
 
     public void Add(int partition) => _kept.Add(partition);
 
@@ -22,7 +23,8 @@ internal sealed class EndedReplicas(GroupStores stores, Func<int, bool> isWritte
             _clearing.Add(partition);
         }
         foreach (int partition in _clearing.ToArray())
-            if (stores.StoreOf(partition).TryClear(partition, out _)) _clearing.Remove(partition);
+            if (stores.StoreOf(partition).TryClear(partition, out _))
+                _clearing.Remove(partition);
         return _clearing.Count > 0;
     }
 }

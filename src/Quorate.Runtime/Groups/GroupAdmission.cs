@@ -17,13 +17,14 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     /// The groups as the leader foresees them when it checks the command again, because simultaneous commands may not fit together.
     /// </param>
     /// <returns>The refusal, or <see langword="null"/> if the command may go to the catalog.</returns>
-    public string? Validate(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) => operation switch
-    {
-        GroupOperation.Create when foreseen is not null && IsConfigured(arguments) => null,
-        GroupOperation.Create => ValidateCreate(ref arguments, foreseen ?? catalog.Groups),
-        GroupOperation.SetReplicas => ValidateResize(arguments.Text(), arguments.Int32(), foreseen ?? catalog.Groups),
-        _ => null,
-    };
+    public string? Validate(GroupOperation operation, ByteReader arguments, IReadOnlyList<GroupRow>? foreseen = null) =>
+        operation switch
+        {
+            GroupOperation.Create when foreseen is not null && IsConfigured(arguments) => null,
+            GroupOperation.Create => ValidateCreate(ref arguments, foreseen ?? catalog.Groups),
+            GroupOperation.SetReplicas => ValidateResize(arguments.Text(), arguments.Int32(), foreseen ?? catalog.Groups),
+            _ => null,
+        };
 
     /// <summary>Checks that every replica of a member can move away, or may go without a successor.</summary>
     /// <param name="starting">The members whose drains are not in the catalog yet.</param>
@@ -34,11 +35,12 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         foreach (var group in catalog.Groups)
         {
             // A partition that its other members forgot starts again without this member, and nothing has to move (partitions.md §4.6).
-            if (group.IsVolatile && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0) continue;
+            if (group.IsVolatile && !planner.IsReachable(id) && losses.TroubleOf(group).Length > 0)
+                continue;
             if (group.Partitions.FirstOrDefault(p => p.Names(id) && IsStopped(group, p)) is { } stopped)
             {
-                return $"partition {stopped.Number} of group {group.Name} cannot move, because too few of its members are reachable. " +
-                    "Start them, or delete the group";
+                return $"partition {stopped.Number} of group {group.Name} cannot move, because too few of its members are reachable. "
+                    + "Start them, or delete the group";
             }
             groups.Add(group with { Drained = [.. group.Drained.Union(starting.Append(id.Value))] });
         }
@@ -47,7 +49,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
 
     private bool IsStopped(GroupRow group, GroupPartition p)
     {
-        if (group.IsVolatile || p.StateIn(group) != GroupState.Listed) return false;
+        if (group.IsVolatile || p.StateIn(group) != GroupState.Listed)
+            return false;
         int needed = group.Protocol == GroupRow.PrimaryBackup ? 1 : p.Present.Members.Length / 2 + 1;
         return p.Present.Members.Count(m => planner.IsReachable(m.Id)) < needed;
     }
@@ -62,10 +65,14 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     /// <summary>Deleted groups free their capacity, so it counts as usable.</summary>
     private string? ValidateCreate(ref ByteReader r, IReadOnlyList<GroupRow> groups)
     {
-        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 } wanted) return null;
-        if (wanted.PartitionCount > GroupRow.MaxPartitionsAt(member.Rules.Level)) return null;
-        if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip) return null;
-        if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
+        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 } wanted)
+            return null;
+        if (wanted.PartitionCount > GroupRow.MaxPartitionsAt(member.Rules.Level))
+            return null;
+        if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip)
+            return null;
+        if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase)))
+            return null;
         if (wanted.IsByKey && member.Rules.Validate(RulesLevel.V4) is { } outdated)
             return $"cannot partition group \"{wanted.Name}\" by key: {outdated}";
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
@@ -73,7 +80,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         if (CatalogSize.Validate(wanted, staying, member.Sessions.Configuration) is { } full)
             return $"cannot create group \"{wanted.Name}\": {full}";
         var plan = PlanOf(wanted, staying);
-        if (plan.Missing.Length == 0) return ValidateMemory(wanted.Name, plan, staying);
+        if (plan.Missing.Length == 0)
+            return ValidateMemory(wanted.Name, plan, staying);
         string drained = wanted.Drained.Count > 0 ? $". Member {wanted.Drained[0]} is being drained, and does not count" : "";
         return $"cannot create group \"{wanted.Name}\": {plan.Missing}{drained}";
     }
@@ -82,7 +90,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     private PlacementPlan PlanOf(GroupRow wanted, IReadOnlyList<GroupRow> others)
     {
         var members = planner.Undrained(wanted).Members;
-        if (!members.All(m => planner.IsReachable(m.Id))) wanted = wanted with { Labels = [] };
+        if (!members.All(m => planner.IsReachable(m.Id)))
+            wanted = wanted with { Labels = [] };
         var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
         return Placement.Of(wanted, started, static _ => true, others, catalog.Next, Members.Sites, level: member.Rules.Level);
     }
@@ -93,7 +102,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         var all = groups.ToList();
         for (int i = 0; i < all.Count; i++)
         {
-            if (all[i] is not { State: GroupState.Wanted, Partitions.Count: 0 } wanted) continue;
+            if (all[i] is not { State: GroupState.Wanted, Partitions.Count: 0 } wanted)
+                continue;
             all[i] = wanted with { Partitions = [.. PlanOf(wanted, all).Partitions.Select(static (p, n) => new GroupPartition(n, p, []))] };
         }
         return all;
@@ -104,9 +114,12 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     {
         int max = member.PartitionLimits.MaxPartitions;
         var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
-        int held = plan.Partitions.SelectMany(static p => p.Members).DistinctBy(static m => m.Id)
+        int held = plan
+            .Partitions.SelectMany(static p => p.Members)
+            .DistinctBy(static m => m.Id)
             .Max(m => all.Count(p => p.Find(m.Id) is not null));
-        if (held <= max) return null;
+        if (held <= max)
+            return null;
         return $"cannot create group \"{name}\": a member would hold {held} partitions, and a memory budget of "
             + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {max}. Use fewer partitions, add members, or raise memoryBudget";
     }
@@ -114,8 +127,11 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     private string? ValidateResize(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
         string? reason = member.Rules.Validate(RulesLevel.V1);
-        if (reason is null && replicas is > 0 and <= GroupRow.MaxReplicas
-            && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
+        if (
+            reason is null
+            && replicas is > 0 and <= GroupRow.MaxReplicas
+            && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group
+        )
             reason = new MovePlanner(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
         if (replicas is >= 0 and <= GroupRow.MaxReplicas && groups.FirstOrDefault(g => g.Name == name) is { } present)
             reason ??= CatalogSize.ValidateResize(present, replicas, groups, member.Sessions.Configuration);

@@ -24,15 +24,18 @@ internal sealed partial class GroupHost
     private const long ClearMicros = 50_000;
 
     private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
-    private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
-    private long _seenCatalog = -1, _seenSaved = -1, _reconcileAt = Instant.Never;
+    private readonly HashSet<string> _unknown = []; // groups of storage levels that this release does not know
+    private long _seenCatalog = -1,
+        _seenSaved = -1,
+        _reconcileAt = Instant.Never;
     private readonly AssignmentReports _reports;
     private readonly EndedReplicas _ended;
 
     private void Reconcile(Instant now)
     {
         bool isRootNews = _rootServed != _member.Sessions.Serving;
-        if (!isRootNews && _catalog.Version == _seenCatalog && _stores.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
+        if (!isRootNews && _catalog.Version == _seenCatalog && _stores.SavedAssignments == _seenSaved && now.Micros < _reconcileAt)
+            return;
         _rootServed = _member.Sessions.Serving;
         (_seenCatalog, _seenSaved, _reconcileAt) = (_catalog.Version, _stores.SavedAssignments, Instant.Never);
         bool usesGroups = _catalog.Version != 0;
@@ -40,12 +43,15 @@ internal sealed partial class GroupHost
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
         foreach (var group in _catalog.Groups)
         {
-            foreach (var p in group.Partitions) Reconcile(now, group, p);
+            foreach (var p in group.Partitions)
+                Reconcile(now, group, p);
             _reports.Flush();
         }
         foreach (var assignment in _stores.Assignments.ToArray())
-            if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "the partition was deleted");
-        if (_ended.Poll()) _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
+            if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition))
+                End(assignment, "the partition was deleted");
+        if (_ended.Poll())
+            _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
         FindUnlisted();
     }
 
@@ -53,7 +59,8 @@ internal sealed partial class GroupHost
     {
         var (self, assignment) = (_member.Options.Self, _stores.FindAssignment(p.Number));
         bool isNamed = p.Names(self);
-        if (assignment is null && !isNamed) return;
+        if (assignment is null && !isNamed)
+            return;
         if (!GroupStores.Knows(group.Storage))
         {
             LogUnknownStorage(group);
@@ -64,20 +71,25 @@ internal sealed partial class GroupHost
             _reconcileAt = Math.Min(_reconcileAt, now.Micros + RetryMicros);
             return;
         }
-        ulong first = _stores.DirectoryOf(group), held = first + (assignment?.Incarnation ?? 0), directory = p.DirectoryOf(self, held);
-        bool hasReportedOver = p.HasReportedOver(self), isFounder = p.Formed.Names(self, directory);
+        ulong first = _stores.DirectoryOf(group),
+            held = first + (assignment?.Incarnation ?? 0),
+            directory = p.DirectoryOf(self, held);
+        bool hasReportedOver = p.HasReportedOver(self),
+            isFounder = p.Formed.Names(self, directory);
         bool hasLeft = assignment is not null && directory != held;
         bool joins = !isFounder && (p.Present.Find(self) is not null || (p.Incoming?.Id == self && p.Incoming.Directory == directory));
         switch (p.StateIn(group))
         {
-            case GroupState.Offered when isFounder && assignment is null: Write(store, AssignmentOf(group, p, AssignmentState.Offered));
+            case GroupState.Offered when isFounder && assignment is null:
+                Write(store, AssignmentOf(group, p, AssignmentState.Offered));
                 break;
-            case GroupState.Offered when isFounder && !hasReportedOver && assignment is { State: AssignmentState.Offered }
-                && IsWritten(p.Number):
+            case GroupState.Offered
+                when isFounder && !hasReportedOver && assignment is { State: AssignmentState.Offered } && IsWritten(p.Number):
                 Report(now, GroupOperation.Ready, p.Number, directory);
                 break;
             case GroupState.Listed when hasLeft || (assignment is null && joins):
-                if (assignment is { State: not AssignmentState.Over }) End(assignment, "this member's replica has moved to another member");
+                if (assignment is { State: not AssignmentState.Over })
+                    End(assignment, "this member's replica has moved to another member");
                 else if (joins)
                     Join(now, store, AssignmentOf(group, p, AssignmentState.Begun) with { Incarnation = (uint)(directory - first) });
                 break;
@@ -88,11 +100,13 @@ internal sealed partial class GroupHost
             case GroupState.Listed when assignment is { State: AssignmentState.Begun } && !isNamed:
                 Report(now, GroupOperation.Stray, p.Number, directory);
                 break;
-            case GroupState.Listed when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number)
-                && !isFounder:
+            case GroupState.Listed
+                when assignment is { State: AssignmentState.Begun } && IsWritten(p.Number) && IsUnknown(p.Number) && !isFounder:
                 Begin(now, assignment, store);
                 break;
-            case GroupState.Leaving when assignment is { State: not AssignmentState.Over }: End(assignment, RemovalReasonOf(group)); break;
+            case GroupState.Leaving when assignment is { State: not AssignmentState.Over }:
+                End(assignment, RemovalReasonOf(group));
+                break;
             case GroupState.Leaving when isNamed && !hasReportedOver && (assignment is null || IsWritten(p.Number)):
                 Report(now, GroupOperation.Over, p.Number, directory, assignment?.Epoch ?? 0);
                 break;
@@ -102,21 +116,29 @@ internal sealed partial class GroupHost
     /// <summary>Writes the assignment of a joining replica, after the records of an earlier replica have been cleared.</summary>
     private void Join(Instant now, MemberStore store, ReplicaAssignment assignment)
     {
-        if (store.Assignments.Find(assignment.Partition) is null) Write(store, assignment);
+        if (store.Assignments.Find(assignment.Partition) is null)
+            Write(store, assignment);
         else if (!_ended.Contains(assignment.Partition) && store.TryClear(assignment.Partition, out ulong firstBatch))
             Write(store, assignment with { FirstBatch = firstBatch });
-        else _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
+        else
+            _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
     }
 
     private bool IsUnknown(int partition) => Find(partition) is null && FindClosed(partition) is null;
-    private static string RemovalReasonOf(GroupRow group) => group.State == GroupState.Leaving ? "the partition was deleted"
-        : "too many members lost the partition's data when they restarted, so the partition restarts empty";
+
+    private static string RemovalReasonOf(GroupRow group) =>
+        group.State == GroupState.Leaving
+            ? "the partition was deleted"
+            : "too many members lost the partition's data when they restarted, so the partition restarts empty";
 
     private bool HasEnded(int partition)
     {
         bool isGone = _catalog.IsGone(partition);
-        Mutants.Swap(Mutant.MissingGroupEnds, ref isGone,
-            isGone || !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition)));
+        Mutants.Swap(
+            Mutant.MissingGroupEnds,
+            ref isGone,
+            isGone || !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition))
+        );
         return isGone;
     }
 
@@ -132,8 +154,12 @@ internal sealed partial class GroupHost
 
     private void LogUnknownStorage(GroupRow group)
     {
-        if (_unknown.Add(group.Name)) _io.Notes.Log(LogEvent.MemberOutdated, 3,
-            $"group {group.Name} needs the storage level {group.Storage}, which this release does not support: upgrade this member");
+        if (_unknown.Add(group.Name))
+            _io.Notes.Log(
+                LogEvent.MemberOutdated,
+                3,
+                $"group {group.Name} needs the storage level {group.Storage}, which this release does not support: upgrade this member"
+            );
     }
 
     private bool IsWritten(int partition)

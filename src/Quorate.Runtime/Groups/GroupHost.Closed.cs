@@ -27,17 +27,21 @@ internal sealed partial class GroupHost
     /// <summary>Returns why a member's replica is closed, or <see langword="null"/> if it is open or the member is unreachable.</summary>
     public string? CloseReasonOf(ReplicaId at, int partition)
     {
-        if (at == _member.Options.Self) return FindClosed(partition)?.Brief;
-        if (!_member.Mesh.IsUp(at) || _member.Facts.Of(at) is not { Closed.Length: > 0 } fact) return null;
+        if (at == _member.Options.Self)
+            return FindClosed(partition)?.Brief;
+        if (!_member.Mesh.IsUp(at) || _member.Facts.Of(at) is not { Closed.Length: > 0 } fact)
+            return null;
         return fact.Closed.Where(c => c.Partition == partition).Select(static c => c.Why).FirstOrDefault();
     }
 
     private void CloseBroken()
     {
         bool hasBroken = false;
-        foreach (var active in _open.Active) hasBroken |= active.Failure is not null;
+        foreach (var active in _open.Active)
+            hasBroken |= active.Failure is not null;
         for (int i = All.Count - 1; hasBroken && i >= 0; i--)
-            if (All[i] is { Bulkhead: { Failure: not null } bulkhead } partition) Close(partition, bulkhead);
+            if (All[i] is { Bulkhead: { Failure: not null } bulkhead } partition)
+                Close(partition, bulkhead);
     }
 
     private void Close(Partition partition, Bulkhead bulkhead)
@@ -54,10 +58,14 @@ internal sealed partial class GroupHost
     {
         _closed[assignment.Partition] = new ClosedPartition(assignment.Partition, reason, epoch);
         string next = bulkhead is null ? "" : ". Restart this member to reopen the partition from its stored data";
-        _io.Notes.Log(LogEvent.PartitionClosed, 3,
+        _io.Notes.Log(
+            LogEvent.PartitionClosed,
+            3,
             $"group {assignment.Group}, partition {assignment.Partition}: {reason}. The partition is closed at this member; other "
-                + $"partitions keep serving{next}");
-        if (bulkhead is not null) _io.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.FailureDetails);
+                + $"partitions keep serving{next}"
+        );
+        if (bulkhead is not null)
+            _io.Notes.Log(LogEvent.PartitionClosed, 0, bulkhead.FailureDetails);
         AnnounceClosed();
     }
 
@@ -67,7 +75,8 @@ internal sealed partial class GroupHost
     private void CloseUnread(ReplicaAssignment assignment, string reason, Bulkhead? bulkhead)
     {
         string own = $"partition {assignment.Partition}: ";
-        if (reason.StartsWith(own, StringComparison.Ordinal)) reason = reason[own.Length..]; // the log line adds this prefix itself
+        if (reason.StartsWith(own, StringComparison.Ordinal))
+            reason = reason[own.Length..]; // the log line adds this prefix itself
         var log = _stores.StoreOf(assignment.Partition).Journal.Find(assignment.Partition);
         ulong above = assignment.Epoch + (log?.Promise.Term ?? 0) + (ulong)(log?.Map.Last ?? 0) + 1;
         Close(assignment, reason, (uint)Math.Min(above, uint.MaxValue / 2), bulkhead);

@@ -18,7 +18,8 @@ internal sealed partial class GroupHost
         get
         {
             int above = 0;
-            foreach (var (_, partition, _) in AllUnlisted) above = Math.Max(above, partition + 1);
+            foreach (var (_, partition, _) in AllUnlisted)
+                above = Math.Max(above, partition + 1);
             Mutants.Swap(Mutant.LostNumbersGivenAgain, ref above, 0);
             return above;
         }
@@ -38,23 +39,30 @@ internal sealed partial class GroupHost
     {
         get
         {
-            foreach (var (partition, group) in _unlisted) yield return (_member.Options.Self, partition, group);
+            foreach (var (partition, group) in _unlisted)
+                yield return (_member.Options.Self, partition, group);
             foreach (var m in _member.Sessions.Configuration.Members)
-                foreach (var (partition, group) in _member.Facts.Of(m.Id)?.Unlisted ?? []) yield return (m.Id, partition, group);
+            foreach (var (partition, group) in _member.Facts.Of(m.Id)?.Unlisted ?? [])
+                yield return (m.Id, partition, group);
         }
     }
 
     /// <summary>Updates the unlisted partitions, but only while the root serves, because its state may otherwise be outdated.</summary>
     private void FindUnlisted()
     {
-        if (!_member.Sessions.Serving) return;
+        if (!_member.Sessions.Serving)
+            return;
         HashSet<int> listed = [.. _catalog.Groups.SelectMany(static g => g.Partitions).Select(static p => p.Number)];
         var unlisted = _stores.Assignments.Where(s => IsUnlisted(s, listed)).Select(static s => (s.Partition, s.Group)).ToArray();
-        if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
+        if (unlisted.AsSpan().SequenceEqual(_unlisted))
+            return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
-            _io.Notes.Log(LogEvent.Configuration, 2,
+            _io.Notes.Log(
+                LogEvent.Configuration,
+                2,
                 $"group {group}, partition {partition}: the partition is no longer in the group catalog. Its data is kept at this member, "
-                + "but only clients that already know the partition can reach it");
+                    + "but only clients that already know the partition can reach it"
+            );
         _unlisted = unlisted;
         _member.Facts.AnnounceUnlisted(unlisted);
     }

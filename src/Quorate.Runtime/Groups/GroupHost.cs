@@ -79,7 +79,8 @@ internal sealed partial class GroupHost
     public IEnumerable<ReplicaAssignment> Assignments => _stores.Assignments;
 
     /// <summary>Determines whether a partition has ended, so that clients can stop looking for it.</summary>
-    public bool IsOver(int partition) => _catalog.IsGone(partition)
+    public bool IsOver(int partition) =>
+        _catalog.IsGone(partition)
         || _catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == partition && p.StateIn(g) == GroupState.Leaving));
 
     /// <summary>Requests that replicas be moved until all members hold about the same number.</summary>
@@ -91,7 +92,8 @@ internal sealed partial class GroupHost
     public void Start(Instant now)
     {
         foreach (var assignment in _stores.Assignments)
-            if (assignment.State == AssignmentState.Begun) Begin(now, assignment, _stores.StoreOf(assignment.Partition));
+            if (assignment.State == AssignmentState.Begun)
+                Begin(now, assignment, _stores.StoreOf(assignment.Partition));
     }
 
     /// <summary>Checks each partition's permission to serve before any request is read (sessions.md §6.2).</summary>
@@ -103,9 +105,11 @@ internal sealed partial class GroupHost
             return;
         }
         CountWindows();
-        if (now.Micros < _servesUntil) return;
+        if (now.Micros < _servesUntil)
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.PartitionsReadUnproven)) return;
+        if (Mutants.On(Mutant.PartitionsReadUnproven))
+            return;
 #endif
         _servesUntil = Instant.Never;
         for (int i = 0; i < All.Count; i++)
@@ -121,24 +125,28 @@ internal sealed partial class GroupHost
     private void CountWindows()
     {
         bool isNew = _member.Sessions.Share is null;
-        if (!isNew && _window.Used == 0) return; // adding a request updates the count
+        if (!isNew && _window.Used == 0)
+            return; // adding a request updates the count
         _member.Sessions.Share = _window;
         _window.Used = _window.Stalled = 0;
         CountWindow(_member.Sessions);
-        foreach (var partition in _open.Active) CountWindow(partition.Sessions);
+        foreach (var partition in _open.Active)
+            CountWindow(partition.Sessions);
     }
 
     private void CountWindow(SessionHost sessions)
     {
         _window.Used += sessions.WindowBytes;
-        if (!sessions.Serving) _window.Stalled += sessions.WindowBytes;
+        if (!sessions.Serving)
+            _window.Stalled += sessions.WindowBytes;
     }
 
     public void Poll(Instant now)
     {
         _now = now;
         _stores.Poll(now);
-        if (_member.Options.CheckInvariants) _open.CheckInvariants();
+        if (_member.Options.CheckInvariants)
+            _open.CheckInvariants();
         _open.ActivateDue(now);
         CloseBroken(); // partitions that failed while input was read
         Reconcile(now);
@@ -147,7 +155,8 @@ internal sealed partial class GroupHost
         if (_member.StaleDirectories.MayBegin)
         {
             foreach (var partition in _open.Active)
-                if (partition.Host is { Held: true }) partition.Guarded(now, static (p, now) => p.Release(now));
+                if (partition.Host is { Held: true })
+                    partition.Guarded(now, static (p, now) => p.Release(now));
         }
         _links.Poll();
         for (int round = 0; round < 4 && PollDue(now); round++)
@@ -155,7 +164,8 @@ internal sealed partial class GroupHost
             // Without a disk wait, a batch becomes durable at once and may let a partition continue.
         }
         foreach (var partition in _open.Active)
-            if (partition.FrontendIsDue(now)) partition.Guarded(now, static (p, now) => p.Frontend.Poll(now));
+            if (partition.FrontendIsDue(now))
+                partition.Guarded(now, static (p, now) => p.Frontend.Poll(now));
         Gossip?.Poll(now);
         Losses.Poll(now, All);
         _planner.Poll(now, All);
@@ -169,10 +179,12 @@ internal sealed partial class GroupHost
     /// <summary>Announces that the directory's format includes groups. The first group waits for this.</summary>
     private void AnnounceDirectoryFormat()
     {
-        if (IsBound) return;
+        if (IsBound)
+            return;
         bool isBound = _member.Store.Identity.KnowsGroups;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref isBound, true);
-        if (!isBound) return;
+        if (!isBound)
+            return;
         IsBound = true;
         _member.Facts.Announce(MemberFeatures.DirectoryOfGroups);
     }
@@ -191,11 +203,13 @@ internal sealed partial class GroupHost
     /// <summary>Polls the partitions that are due, and then flushes and writes once for all. Returns false if none was due.</summary>
     private bool PollDue(Instant now)
     {
-        int count = 0, writing = 0;
+        int count = 0,
+            writing = 0;
         long pause = PauseMicros;
         foreach (var partition in _open.Active)
         {
-            if (!partition.IsDue(now, pause)) continue;
+            if (!partition.IsDue(now, pause))
+                continue;
             count++;
             partition.Guarded(now, static (p, now) =>
             {
@@ -203,11 +217,14 @@ internal sealed partial class GroupHost
                 p.Poll(now);
             });
             _servesUntil = Math.Min(_servesUntil, partition.Sessions.ServesUntil);
-            if (partition.Host!.IsWriting) writing++;
-            if (partition.Host.HasDelayed) _links.Join(partition);
+            if (partition.Host!.IsWriting)
+                writing++;
+            if (partition.Host.HasDelayed)
+                _links.Join(partition);
         }
         _busy += writing - _busy / BusyParts;
-        if (count == 0) return false;
+        if (count == 0)
+            return false;
         _io.Network.FlushPeers();
         _member.Store.Poll(now);
         _stores.Poll(now);
@@ -220,7 +237,8 @@ internal sealed partial class GroupHost
         {
             long wake = Math.Min(Math.Min(_client.NextWake, _planner.NextWake), Math.Min(Primaries.NextWake, _reconcileAt));
             wake = Math.Min(wake, Math.Min(_stores.NextWake, _transactions.NextWake));
-            if (Gossip is not null) wake = Math.Min(wake, Gossip.NextWake);
+            if (Gossip is not null)
+                wake = Math.Min(wake, Gossip.NextWake);
             return Math.Min(wake, _open.NextWake(PauseMicros));
         }
     }
@@ -233,7 +251,8 @@ internal sealed partial class GroupHost
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
-        foreach (var partition in All) partition.Guarded((now, peer), static (p, link) => p.OnLinkDown(link.now, link.peer));
+        foreach (var partition in All)
+            partition.Guarded((now, peer), static (p, link) => p.OnLinkDown(link.now, link.peer));
         Primaries.OnLinkDown(peer);
         Losses.OnLinkDown(peer);
     }
@@ -244,11 +263,14 @@ internal sealed partial class GroupHost
         var r = new ByteReader(body);
         int number = r.Int32();
         var kind = PeerFrames.ReadKind(ref r, out uint incarnation);
-        if (r.Failed) return false;
-        if (Find(number) is not { } partition) return true;
+        if (r.Failed)
+            return false;
+        if (Find(number) is not { } partition)
+            return true;
         Mutants.Swap(Mutant.IncarnationVotesAsFormer, ref incarnation, 0u);
         uint known = partition.Linked.IncarnationOf(from.Id);
-        if (incarnation < known) return true; // from a replica that has ended, and does not know it yet
+        if (incarnation < known)
+            return true; // from a replica that has ended, and does not know it yet
         if (incarnation > known)
             partition.Guarded((now, from.Id, incarnation), static (p, a) => p.OnIncarnation(a.now, a.Id, a.incarnation));
         var frame = new PeerFrame(now, from, kind, r.Bytes(r.Remaining));
@@ -258,7 +280,8 @@ internal sealed partial class GroupHost
     public void Retire(Instant now)
     {
         Gossip?.Retire();
-        foreach (var partition in All) partition.Guarded(now, static (p, now) => p.Host!.Notify(now, new Retire()));
+        foreach (var partition in All)
+            partition.Guarded(now, static (p, now) => p.Host!.Notify(now, new Retire()));
     }
 
     /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>
@@ -267,7 +290,8 @@ internal sealed partial class GroupHost
     public void Stop()
     {
         Gossip?.Stop();
-        foreach (var partition in All) DisconnectClients(partition);
+        foreach (var partition in All)
+            DisconnectClients(partition);
         _stores.Close();
     }
 
@@ -288,16 +312,26 @@ internal sealed partial class GroupHost
     {
         var options = _member.Options;
         var notes = new PartitionEventLog(_io.Notes, $"group {assignment.Group}, partition {assignment.Partition}");
-        if (GroupProtocol.FindForGroup(assignment.Protocol, options.Agreement with
-            {
-                ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * HeartbeatMicros),
-                HeartbeatMicros = HeartbeatMicros / 2, // one per grid interval, even if the previous one was late
-                IsDurable = options.Agreement.IsDurable && _stores.IsComplete(store, assignment.Partition), Rotation = assignment.Partition,
-                InflightBytes = _member.PartitionLimits.InflightBytes,
-            }) is not { } protocol)
+        if (
+            GroupProtocol.FindForGroup(
+                assignment.Protocol,
+                options.Agreement with
+                {
+                    ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * HeartbeatMicros),
+                    HeartbeatMicros = HeartbeatMicros / 2, // one per grid interval, even if the previous one was late
+                    IsDurable = options.Agreement.IsDurable && _stores.IsComplete(store, assignment.Partition),
+                    Rotation = assignment.Partition,
+                    InflightBytes = _member.PartitionLimits.InflightBytes,
+                }
+            )
+            is not { } protocol
+        )
         {
-            CloseUnread(assignment, $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one",
-                null);
+            CloseUnread(
+                assignment,
+                $"it needs the protocol {assignment.Protocol}, which this release does not know: install a newer one",
+                null
+            );
             return;
         }
         var bulkhead = new Bulkhead(assignment.Partition, store, _member.Mesh, _io.Frontends);
@@ -315,21 +349,31 @@ internal sealed partial class GroupHost
         }
     }
 
-    private void Begin(Instant now, ReplicaAssignment assignment, MemberStore store, GroupProtocol protocol, PartitionEventLog notes,
-        Bulkhead bulkhead)
+    private void Begin(
+        Instant now,
+        ReplicaAssignment assignment,
+        MemberStore store,
+        GroupProtocol protocol,
+        PartitionEventLog notes,
+        Bulkhead bulkhead
+    )
     {
         var (options, mesh, linked) = (_member.Options, _member.Mesh, _stores.LinkedOf(store).ForPartition());
         var frames = new PeerFrames(mesh, assignment.Partition, assignment.Incarnation);
         var machine = _io.Frontends.CreatePartitionMachine();
         var settings = options.Sessions with
         {
-            CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, HeartbeatMicros = HeartbeatMicros,
+            CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants,
+            HeartbeatMicros = HeartbeatMicros,
             TotalWindowBytes = options.Windows.TotalBytes,
         };
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
         {
-            Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead, Signal = bulkhead.Signal,
+            Share = _window,
+            Time = _member.Sessions.Time,
+            Bulkhead = bulkhead,
+            Signal = bulkhead.Signal,
         };
         store.Journal.Partition(assignment.Partition).Signal = bulkhead.Signal;
         sessions.Table.SetFirstEpoch(assignment.Epoch);
@@ -340,24 +384,30 @@ internal sealed partial class GroupHost
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);
         var host = new ReplicaHost(protocol.MakeCore(), protocol.MakeCodec(), _io.Network, frames, store, sessions, notes)
         {
-            CheckInvariants = options.CheckInvariants, Held = isHeld, SharesTurn = true,
+            CheckInvariants = options.CheckInvariants,
+            Held = isHeld,
+            SharesTurn = true,
             Asks = query => Primaries.Ask(_now, assignment.Partition, query),
         };
         host.Sends.MayRead = _links.MayRead;
         var membership = new Membership.Membership(sessions, notes, options.Windows, store, "")
         {
-            IsRoot = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
+            IsRoot = false,
+            IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
         };
-        foreach (var link in linked.ActiveLinks) membership.OnLinkUp(link.Peer, link.Directory);
+        foreach (var link in linked.ActiveLinks)
+            membership.OnLinkUp(link.Peer, link.Directory);
         var partition = new Partition(assignment.Partition, sessions, frontend, membership, linked)
         {
-            GridMicros = HeartbeatMicros, Bulkhead = bulkhead,
+            GridMicros = HeartbeatMicros,
+            Bulkhead = bulkhead,
             MayIdle = assignment.Protocol != GroupRow.PrimaryBackup, // its backups time out sooner
         };
         Span<byte> seed = stackalloc byte[8];
         _io.Seed.Fill(seed);
         partition.Begin(now, host, BitConverter.ToUInt64(seed), assignment.Formed);
         _open.Add(partition);
-        foreach (var each in All) each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(All.Count);
+        foreach (var each in All)
+            each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(All.Count);
     }
 }

@@ -10,8 +10,14 @@ namespace Quorate.Runtime.Groups;
 /// nothing. Every member also uses this class to maintain the partitions that it leads.
 /// </summary>
 internal sealed class GroupPlanner(
-    Member member, ICatalog catalog, InternalClient client, GroupStores stores, PartitionLossDetector losses, PrimaryCoordinator primaries,
-        IEventLog eventLog)
+    Member member,
+    ICatalog catalog,
+    InternalClient client,
+    GroupStores stores,
+    PartitionLossDetector losses,
+    PrimaryCoordinator primaries,
+    IEventLog eventLog
+)
 {
     private const long CheckIntervalMicros = 250_000;
 
@@ -32,7 +38,9 @@ internal sealed class GroupPlanner(
     private readonly LeaderBalancer _balancer = new(member);
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
-    private long _next, _movesPlanned, _planMovesAt;
+    private long _next,
+        _movesPlanned,
+        _planMovesAt;
     private bool _skipsPause;
 
     public required StuckDeletions StuckDeletions { get; init; }
@@ -50,8 +58,10 @@ internal sealed class GroupPlanner(
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
-        if (_skipsPause && !client.IsBusy) (_skipsPause, _next) = (false, now.Micros);
-        if (!IsIdle && now.Micros >= _next) Check(now, here);
+        if (_skipsPause && !client.IsBusy)
+            (_skipsPause, _next) = (false, now.Micros);
+        if (!IsIdle && now.Micros >= _next)
+            Check(now, here);
     }
 
     private void Check(Instant now, IReadOnlyList<Partition> here)
@@ -65,12 +75,14 @@ internal sealed class GroupPlanner(
             return;
         }
         foreach (var m in member.Sessions.Configuration.Members)
-            if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
+            if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0)
+                _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
         if (client.IsBusy || _configured.Poll(now, ValidateSupport))
             return;
         foreach (var group in catalog.Groups)
-            if (Plan(now, group)) return; // plan the next change from the updated state
+            if (Plan(now, group))
+                return; // plan the next change from the updated state
         PlanMoves(now);
     }
 
@@ -78,8 +90,9 @@ internal sealed class GroupPlanner(
     private void NoteLostPartitions(Instant now)
     {
         foreach (var group in catalog.Groups)
-            foreach (var p in group.Partitions)
-                if (group.State == GroupState.Listed && p.State == GroupState.Leaving) _ = HasWaitedAfterLoss(now, group, p);
+        foreach (var p in group.Partitions)
+            if (group.State == GroupState.Listed && p.State == GroupState.Leaving)
+                _ = HasWaitedAfterLoss(now, group, p);
     }
 
     private bool HasWaitedAfterLoss(Instant now, GroupRow group, GroupPartition p) =>
@@ -88,28 +101,38 @@ internal sealed class GroupPlanner(
     /// <summary>Maintains the partitions that this member leads. Every member runs it.</summary>
     private void CheckLedPartitions(Instant now, IReadOnlyList<Partition> here)
     {
-        member.Membership.OtherPartitionsRecovering =
-            here.Any(static p => !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory));
+        member.Membership.OtherPartitionsRecovering = here.Any(static p =>
+            !p.Sessions.Configuration.IsVoter(p.Sessions.Self, p.Sessions.Directory)
+        );
         foreach (var group in catalog.Groups)
         {
-            if (group.State != GroupState.Listed) continue;
+            if (group.State != GroupState.Listed)
+                continue;
             foreach (var row in group.Partitions)
-                member.Groups!.Find(row.Number)?.Guarded((Planner: this, now, group, row), static (p, look) =>
-                {
-                    look.Planner._balancer.Check(look.now, p, look.row);
-                    look.Planner.ReportEpoch(p, look.group, look.row);
-                    if (look.group.Protocol == GroupRow.PrimaryBackup) look.Planner._mover.HandOver(look.now, p, look.row);
-                    else look.Planner._mover.Poll(look.now, p, look.row);
-                });
+                member
+                    .Groups!.Find(row.Number)
+                    ?.Guarded((Planner: this, now, group, row), static (p, look) =>
+                    {
+                        look.Planner._balancer.Check(look.now, p, look.row);
+                        look.Planner.ReportEpoch(p, look.group, look.row);
+                        if (look.group.Protocol == GroupRow.PrimaryBackup)
+                            look.Planner._mover.HandOver(look.now, p, look.row);
+                        else
+                            look.Planner._mover.Poll(look.now, p, look.row);
+                    });
         }
     }
 
     /// <summary>Describes the members for <see cref="MovePlanner"/>.</summary>
-    public MemberAvailability Members(Func<ReplicaId, long> awayFor) => new(member.Sessions.Configuration, awayFor)
-    {
-        ReplaceAfter = ReplaceAfterMicros, CancelAfter = CancelAfterMicros, For = stores.MembersFor, Sites = new Sites(LabelsOf),
-        Level = member.Rules.Level,
-    };
+    public MemberAvailability Members(Func<ReplicaId, long> awayFor) =>
+        new(member.Sessions.Configuration, awayFor)
+        {
+            ReplaceAfter = ReplaceAfterMicros,
+            CancelAfter = CancelAfterMicros,
+            For = stores.MembersFor,
+            Sites = new Sites(LabelsOf),
+            Level = member.Rules.Level,
+        };
 
     /// <summary>Gets the members that may get partitions of a new group: all that are not being drained.</summary>
     public ClusterConfiguration Undrained(GroupRow group) =>
@@ -119,7 +142,8 @@ internal sealed class GroupPlanner(
 
     private void PlanMoves(Instant now)
     {
-        if (catalog.Version == _movesPlanned && now.Micros < _planMovesAt) return;
+        if (catalog.Version == _movesPlanned && now.Micros < _planMovesAt)
+            return;
         (_movesPlanned, _planMovesAt) = (catalog.Version, now.Micros + IdleMicros);
         var planner = new MovePlanner(catalog.Groups, Members(id => AwayFor(now, id)));
         if (planner.Next() is { } move)
@@ -135,9 +159,11 @@ internal sealed class GroupPlanner(
         }
         foreach (var group in catalog.Groups)
         {
-            if (group.State is not (GroupState.Listed or GroupState.Leaving)) continue;
+            if (group.State is not (GroupState.Listed or GroupState.Leaving))
+                continue;
             string trouble = TroubleOf(now, group, planner);
-            if (trouble == group.Trouble) continue;
+            if (trouble == group.Trouble)
+                continue;
             client.Enqueue(GroupOperation.Explain, w =>
             {
                 w.Text(group.Name);
@@ -146,8 +172,10 @@ internal sealed class GroupPlanner(
             });
             return;
         }
-        if (planner.IsEven && catalog.Groups.Any(static g => g.Balances)) client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
-        else ForgetRemovedMembers();
+        if (planner.IsEven && catalog.Groups.Any(static g => g.Balances))
+            client.Enqueue(GroupOperation.Balance, static w => w.Bool(false));
+        else
+            ForgetRemovedMembers();
     }
 
     /// <summary>Describes stalled partitions, blocked moves and closed replicas. The text is replicated in the catalog.</summary>
@@ -155,30 +183,40 @@ internal sealed class GroupPlanner(
     {
         if (group.State == GroupState.Leaving)
         {
-            if (group.IsForced) return "";
+            if (group.IsForced)
+                return "";
             string awaited = StalledPartitions.Of(group, id => !IsReachable(id), static (_, _) => false);
-            if (awaited.Length > 0) return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
+            if (awaited.Length > 0)
+                return $"{awaited}. Only if that cannot be: quorate groups delete {group.Name} --force";
             int[] stuck =
-                [.. group.Partitions.Where(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p)).Select(static p => p.Number)];
-            return stuck.Length == 0 ? ""
-                : $"{ListFormat.Partitions(stuck)} cannot end, because too many replicas are unreachable or have " +
-                $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
+            [
+                .. group.Partitions.Where(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p)).Select(static p => p.Number),
+            ];
+            return stuck.Length == 0
+                ? ""
+                : $"{ListFormat.Partitions(stuck)} cannot end, because too many replicas are unreachable or have "
+                    + $"lost their data. If they do not return, free the name with: quorate groups delete {group.Name} --force";
         }
         string waits = losses.TroubleOf(group); // the most specific description for a volatile partition
-        if (waits.Length == 0) waits = primaries.TroubleOf(now, group);
+        if (waits.Length == 0)
+            waits = primaries.TroubleOf(now, group);
         if (waits.Length == 0)
             waits = StalledPartitions.OfLostQuorums(group, group.Partitions.Select(p => member.Health.Survey.Of(group, p)));
-        if (waits.Length == 0) waits = StalledPartitions.Of(group, id => !IsReachable(id), IsClosed);
+        if (waits.Length == 0)
+            waits = StalledPartitions.Of(group, id => !IsReachable(id), IsClosed);
         return string.Join("; ", new[] { waits, planner.TroubleOf(group), ClosedOf(group) }.Where(static reason => reason.Length > 0));
         bool IsClosed(ReplicaId id, int partition) => member.Groups!.CloseReasonOf(id, partition) is not null;
     }
 
     private string ClosedOf(GroupRow group)
     {
-        var closed = group.Partitions.SelectMany(static p => p.Present.Members.Select(m => (p.Number, Member: m.Id)))
+        var closed = group
+            .Partitions.SelectMany(static p => p.Present.Members.Select(m => (p.Number, Member: m.Id)))
             .Select(r => (r.Number, r.Member, Why: member.Groups!.CloseReasonOf(r.Member, r.Number)))
-            .Where(static r => r.Why is not null).ToList();
-        if (closed.Count == 0) return "";
+            .Where(static r => r.Why is not null)
+            .ToList();
+        if (closed.Count == 0)
+            return "";
         string more = closed.Count == 1 ? "" : $" (and {closed.Count - 1} more replicas)";
         return $"partition {closed[0].Number} is closed at member {closed[0].Member.Value}{more}: {closed[0].Why}";
     }
@@ -187,28 +225,31 @@ internal sealed class GroupPlanner(
     private void ForgetRemovedMembers()
     {
         foreach (var group in catalog.Groups)
-            foreach (byte drained in group.Drained)
+        foreach (byte drained in group.Drained)
+        {
+            if (member.Sessions.Configuration.Find(new ReplicaId(drained)) is not null)
+                continue;
+            client.Enqueue(GroupOperation.Drain, w =>
             {
-                if (member.Sessions.Configuration.Find(new ReplicaId(drained)) is not null) continue;
-                client.Enqueue(GroupOperation.Drain, w =>
-                {
-                    w.Byte(drained);
-                    w.Bool(false);
-                });
-                return;
-            }
+                w.Byte(drained);
+                w.Bool(false);
+            });
+            return;
+        }
     }
 
     /// <summary>Takes the next step for a group. Returns true if a command was queued.</summary>
-    private bool Plan(Instant now, GroupRow group) => group.State switch
-    {
-        GroupState.Wanted => Offer(now, group),
-        GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(now, group),
-        GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
-        GroupState.Leaving => HasEnded(group) ? HasWaitedAfterDeletion(now, group) && Forget(group)
-            : group.Partitions.Any(p => ReportForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
-        _ => false,
-    };
+    private bool Plan(Instant now, GroupRow group) =>
+        group.State switch
+        {
+            GroupState.Wanted => Offer(now, group),
+            GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(now, group),
+            GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
+            GroupState.Leaving => HasEnded(group)
+                ? HasWaitedAfterDeletion(now, group) && Forget(group)
+                : group.Partitions.Any(p => ReportForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
+            _ => false,
+        };
 
     /// <summary>Determines whether an offer must be replaced. Each confirmation by a member restarts the wait.</summary>
     private bool IsStuck(Instant now, string what, GroupRow group, IReadOnlyList<GroupPartition> offered)
@@ -233,16 +274,23 @@ internal sealed class GroupPlanner(
         foreach (var p in group.Partitions) // the waits of all partitions run at the same time
         {
             string which = $"{group.Name}/{p.Number}";
-            if (HasEnded(group, p) || StuckDeletions.CanEnd(group, p)) _since.Remove(which);
-            else if (LastsFor(now, which, "stuck", SettleMicros)) stuck ??= p;
+            if (HasEnded(group, p) || StuckDeletions.CanEnd(group, p))
+                _since.Remove(which);
+            else if (LastsFor(now, which, "stuck", SettleMicros))
+                stuck ??= p;
         }
         _since.Remove(group.Name); // the wait for the clients starts when the last partition has ended
-        if (stuck is null) return false;
-        client.Enqueue(GroupOperation.Abandon, w =>
-        {
-            w.Int32(stuck.Number);
-            w.Int64(group.Version);
-        }, PlanNextPartition);
+        if (stuck is null)
+            return false;
+        client.Enqueue(
+            GroupOperation.Abandon,
+            w =>
+            {
+                w.Int32(stuck.Number);
+                w.Int64(group.Version);
+            },
+            PlanNextPartition
+        );
         return true;
     }
 
@@ -254,9 +302,11 @@ internal sealed class GroupPlanner(
     /// </summary>
     private bool ReportForRemoved(GroupRow group, GroupPartition p)
     {
-        if (!group.IsVolatile || HasEnded(group, p)) return false;
+        if (!group.IsVolatile || HasEnded(group, p))
+            return false;
         var removed = PartitionLossDetector.MembersOf(p).FirstOrDefault(id => !p.HasReportedOver(id) && losses.IsGivenUp(group, id));
-        if (removed.IsNone) return false;
+        if (removed.IsNone)
+            return false;
         client.Enqueue(GroupOperation.Over, w =>
         {
             w.Int32(p.Number);
@@ -271,39 +321,60 @@ internal sealed class GroupPlanner(
         group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, p) : p.HasEnded;
 
     /// <summary>Gets the longest time for which a client can hold a lock after the last response of a quorum.</summary>
-    private long LongestHold => member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli
-        + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
+    private long LongestHold =>
+        member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
     /// <summary>The wait belongs to the partition numbers, which are never reused. An earlier group may have had the same name.</summary>
-    private bool HasWaitedAfterDeletion(Instant now, GroupRow group) => LastsFor(
-        now, group.Name, $"left {group.Epoch} {string.Join(' ', group.Partitions.Select(static p => p.Number))}", HoldAfterDeletion);
+    private bool HasWaitedAfterDeletion(Instant now, GroupRow group) =>
+        LastsFor(
+            now,
+            group.Name,
+            $"left {group.Epoch} {string.Join(' ', group.Partitions.Select(static p => p.Number))}",
+            HoldAfterDeletion
+        );
 
     private bool LastsFor(Instant now, string what, string state, long micros)
     {
-        if (!_since.TryGetValue(what, out var known) || known.State != state) _since[what] = known = (state, now.Micros);
+        if (!_since.TryGetValue(what, out var known) || known.State != state)
+            _since[what] = known = (state, now.Micros);
         return now.Micros - known.Since >= micros;
     }
 
     private bool Offer(Instant now, GroupRow group)
     {
-        string? reason = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name)
+        string? reason = ValidateMembersReady()
+            ?? member.Groups!.ValidateName(group.Name)
             ?? CatalogSize.Validate(group, catalog.Groups.Where(static g => g.State != GroupState.Wanted), member.Sessions.Configuration);
-        if (reason is null && catalog.Next == 1 && !AreAllBound()) return false;
+        if (reason is null && catalog.Next == 1 && !AreAllBound())
+            return false;
         var members = Undrained(group);
-        bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
-            && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
-        var (plan, trouble) = reason is not null ? new PlacementPlan([], reason)
-            : Placement.Of(group, members, IsReachable, catalog.Groups, catalog.Next, new Sites(LabelsOf), mayStartSmall,
-                member.Rules.Level);
-        if (plan.Length == 0 && trouble == group.Trouble) return false;
+        bool mayStartSmall =
+            member.Rules.Level >= RulesLevel.V1 && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
+        var (plan, trouble) = reason is not null
+            ? new PlacementPlan([], reason)
+            : Placement.Of(
+                group,
+                members,
+                IsReachable,
+                catalog.Groups,
+                catalog.Next,
+                new Sites(LabelsOf),
+                mayStartSmall,
+                member.Rules.Level
+            );
+        if (plan.Length == 0 && trouble == group.Trouble)
+            return false;
         client.Enqueue(GroupOperation.Offer, w =>
         {
             w.Text(group.Name);
             w.Int64(group.Version);
             w.Int32(plan.Length);
-            foreach (var configuration in plan) w.Sized(configuration.Encode());
-            if (plan.Length == 0) w.Text(trouble);
-            else w.Int32(member.Groups!.AboveUnlisted);
+            foreach (var configuration in plan)
+                w.Sized(configuration.Encode());
+            if (plan.Length == 0)
+                w.Text(trouble);
+            else
+                w.Int32(member.Groups!.AboveUnlisted);
         });
         return true;
     }
@@ -314,26 +385,41 @@ internal sealed class GroupPlanner(
     /// </summary>
     private bool Renew(Instant now, GroupRow group, GroupPartition p)
     {
-        if (p.State == GroupState.Listed) return false;
-        if (p.State == GroupState.Leaving && ReportForRemoved(group, p)) return true;
+        if (p.State == GroupState.Listed)
+            return false;
+        if (p.State == GroupState.Leaving && ReportForRemoved(group, p))
+            return true;
         string which = $"{group.Name}/{p.Number}";
         bool isDue = p.State == GroupState.Offered ? IsStuck(now, which, group, [p]) : HasWaitedAfterLoss(now, group, p);
-        if (!isDue) return false;
+        if (!isDue)
+            return false;
         int stay = member.Sessions.Configuration.Members.Count(m => !group.Drained.Contains(m.Id.Value)); // members may have been removed
         int replicas = Math.Clamp(stay, 1, p.Wanted.Members.Length);
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
         var others = catalog.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
-        var plan = Placement.Of(wanted, stores.MembersFor(group), id => IsReachable(id) && !group.Drained.Contains(id.Value), [.. others],
-            catalog.Next, new Sites(LabelsOf), level: member.Rules.Level);
+        var plan = Placement.Of(
+            wanted,
+            stores.MembersFor(group),
+            id => IsReachable(id) && !group.Drained.Contains(id.Value),
+            [.. others],
+            catalog.Next,
+            new Sites(LabelsOf),
+            level: member.Rules.Level
+        );
         losses.Lacks[p.Number] = plan.Missing;
-        if (plan.Partitions.Length == 0) return false;
-        client.Enqueue(GroupOperation.Renew, w =>
-        {
-            w.Int32(p.Number);
-            w.Int64(group.Version);
-            w.Sized(plan.Partitions[0].Encode());
-            w.Int32(member.Groups!.AboveUnlisted);
-        }, PlanNextPartition);
+        if (plan.Partitions.Length == 0)
+            return false;
+        client.Enqueue(
+            GroupOperation.Renew,
+            w =>
+            {
+                w.Int32(p.Number);
+                w.Int64(group.Version);
+                w.Sized(plan.Partitions[0].Encode());
+                w.Int32(member.Groups!.AboveUnlisted);
+            },
+            PlanNextPartition
+        );
         return true;
     }
 
@@ -377,14 +463,17 @@ internal sealed class GroupPlanner(
     {
         foreach (var m in member.Sessions.Configuration.Members)
         {
-            if (m.Id == member.Options.Self || member.Facts.Has(m.Id, MemberFeatures.Labels)) continue;
-            return member.Facts.IsLinked(m.Id) ? $"member {m.Id.Value} runs a release without labels: upgrade it"
+            if (m.Id == member.Options.Self || member.Facts.Has(m.Id, MemberFeatures.Labels))
+                continue;
+            return member.Facts.IsLinked(m.Id)
+                ? $"member {m.Id.Value} runs a release without labels: upgrade it"
                 : $"member {m.Id.Value} is away, and may run a release without labels: start it, or remove it from the cluster";
         }
         return null;
     }
 
-    private string? ValidateSupport(ConfiguredGroup group) => ValidateMembersReady()
+    private string? ValidateSupport(ConfiguredGroup group) =>
+        ValidateMembersReady()
         ?? (group.Labels.Count > 0 ? ValidateLabelSupport() : null)
         ?? (group.Partitions > GroupRow.MaxPartitionsAt(RulesLevel.V5) ? member.Rules.Validate(RulesLevel.V6) : null)
         ?? (group.IsByKey == true ? member.Rules.Validate(RulesLevel.V4) : null);
@@ -395,8 +484,10 @@ internal sealed class GroupPlanner(
     /// </summary>
     private string? ValidateMembersReady()
     {
-        if (ValidateGroupSupport() is { } outdated) return outdated;
-        if (catalog.Next > 1) return null;
+        if (ValidateGroupSupport() is { } outdated)
+            return outdated;
+        if (catalog.Next > 1)
+            return null;
         foreach (var m in member.Sessions.Configuration.Members)
             if (m.Id != member.Options.Self && !(member.Mesh.IsUp(m.Id) && member.Facts.Has(m.Id, MemberFeatures.Groups)))
                 return $"member {m.Id.Value} is away, and the first group needs all members: start it, or remove it from the cluster";
@@ -404,8 +495,10 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>Determines whether all members have raised their directory format for groups.</summary>
-    private bool AreAllBound() => member.Sessions.Configuration.Members.All(m =>
-        m.Id == member.Options.Self ? member.Groups!.IsBound : member.Facts.Has(m.Id, MemberFeatures.DirectoryOfGroups));
+    private bool AreAllBound() =>
+        member.Sessions.Configuration.Members.All(m =>
+            m.Id == member.Options.Self ? member.Groups!.IsBound : member.Facts.Has(m.Id, MemberFeatures.DirectoryOfGroups)
+        );
 
     private bool Forget(GroupRow group)
     {
@@ -424,7 +517,8 @@ internal sealed class GroupPlanner(
     private void ReportEpoch(Partition partition, GroupRow group, GroupPartition row)
     {
         uint epoch = partition.Sessions.Table.Epoch;
-        if (!partition.Sessions.Leading || client.IsBusy || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(row)) return;
+        if (!partition.Sessions.Leading || client.IsBusy || epoch + group.EpochsAhead / 2 <= group.LastEpochOf(row))
+            return;
         client.Enqueue(GroupOperation.Epoch, w =>
         {
             w.Int32(row.Number);

@@ -16,7 +16,8 @@ namespace Quorate.Runtime.Groups;
 internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io)
 {
     private MemberStore? _memory = member.Options.MemorySeeds.Length > 0 ? OpenMemory(member, io) : null; // otherwise opened on first use
-    private bool _isClosed, _isRefused;
+    private bool _isClosed,
+        _isRefused;
 
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
 
@@ -39,24 +40,32 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
         member.Store.Assignments.Find(partition) ?? Mapped?.Assignments.Find(partition) ?? _memory?.Assignments.Find(partition);
 
     /// <summary>Gets the store that holds an assigned partition.</summary>
-    public MemberStore StoreOf(int partition) => Mapped?.Assignments.Find(partition) is not null ? Mapped
-        : _memory?.Assignments.Find(partition) is not null ? _memory : member.Store;
+    public MemberStore StoreOf(int partition) =>
+        Mapped?.Assignments.Find(partition) is not null ? Mapped
+        : _memory?.Assignments.Find(partition) is not null ? _memory
+        : member.Store;
 
     /// <summary>
     /// Gets or opens the store of a group. If that fails, logs the error and returns <see langword="null"/>; the caller may retry.
     /// </summary>
     public MemberStore? FindStore(GroupRow group)
     {
-        if (group.Storage == GroupRow.Memory) return _memory ??= OpenMemory(member, io);
-        if (group.Storage != GroupRow.Mapped) return member.Store;
+        if (group.Storage == GroupRow.Memory)
+            return _memory ??= OpenMemory(member, io);
+        if (group.Storage != GroupRow.Mapped)
+            return member.Store;
         try
         {
             return member.Store.OpenMapped();
         }
         catch (Exception no) when (no is DiskException or StorageRefusal)
         {
-            if (!_isRefused) io.Notes.Log(LogEvent.DiskFailed, 3,
-                $"group {group.Name}: cannot open the store for storage level 'mapped': {no.Message}. Retrying");
+            if (!_isRefused)
+                io.Notes.Log(
+                    LogEvent.DiskFailed,
+                    3,
+                    $"group {group.Name}: cannot open the store for storage level 'mapped': {no.Message}. Retrying"
+                );
             _isRefused = true;
             return null;
         }
@@ -75,7 +84,10 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     public bool IsVolatile(MemberStore store) => store != member.Store;
 
     /// <summary>Gets the directory ids of the peers at a store's level.</summary>
-    public PeerRuns LinkedOf(MemberStore store) => store == member.Store ? linked : store == _memory ? linked.InMemory! : linked.Mapped!;
+    public PeerRuns LinkedOf(MemberStore store) =>
+        store == member.Store ? linked
+        : store == _memory ? linked.InMemory!
+        : linked.Mapped!;
 
     public ulong DirectoryOf(GroupRow group) => linked.AtLevelOf(group).NameOf(Own.Directory, Own.Run);
 
@@ -83,11 +95,19 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     public ClusterConfiguration MembersFor(GroupRow group)
     {
         var (root, at) = (member.Sessions.Configuration, linked.AtLevelOf(group));
-        if (at == linked) return root;
-        return new ClusterConfiguration(root.Members.Select(m => m with
-        {
-            Directory = m.Id == Own.Self ? DirectoryOf(group) : at.DirectoryOf(m.Id) is not 0 and var known ? known : m.Directory,
-        }));
+        if (at == linked)
+            return root;
+        return new ClusterConfiguration(
+            root.Members.Select(m =>
+                m with
+                {
+                    Directory =
+                        m.Id == Own.Self ? DirectoryOf(group)
+                        : at.DirectoryOf(m.Id) is not 0 and var known ? known
+                        : m.Directory,
+                }
+            )
+        );
     }
 
     public long NextWake => _isClosed ? Instant.Never : _memory?.NextWake ?? Instant.Never;
@@ -95,13 +115,15 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     /// <summary>Polls the in-memory store. The mapped store is polled with the member's own store.</summary>
     public void Poll(Instant now)
     {
-        if (!_isClosed) _memory?.Poll(now);
+        if (!_isClosed)
+            _memory?.Poll(now);
     }
 
     /// <summary>Closes the in-memory store. Its assignments can still be looked up.</summary>
     public void Close()
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         _isClosed = true;
         _memory?.Dispose();
     }
@@ -111,7 +133,9 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
         var own = member.Store.Identity;
         var options = member.Store.Journal.Options with
         {
-            Level = StorageLevel.Memory, DerivedIdentity = (DirectoryIds.InMemory(own.Directory, own.Run), own.Run), Prepared = false,
+            Level = StorageLevel.Memory,
+            DerivedIdentity = (DirectoryIds.InMemory(own.Directory, own.Run), own.Run),
+            Prepared = false,
             HasUnreplicatedRecords = false,
         };
         var store = MemberStore.Open(member.Disk, options, io.Seed, io.Notes);

@@ -28,9 +28,13 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
     /// <summary>How often the client checks whether this member accepts writes again.</summary>
     private const long PollMicros = 25_000;
 
-    private readonly Queue<PendingCommand> _unsent = new(), _inFlight = new();
+    private readonly Queue<PendingCommand> _unsent = new(),
+        _inFlight = new();
     private Link? _link;
-    private long _notBefore, _openedAt = long.MinValue, _usedAt, _lastNumber;
+    private long _notBefore,
+        _openedAt = long.MinValue,
+        _usedAt,
+        _lastNumber;
 
     /// <summary>Gets a value indicating whether a command is queued or waits for its answer.</summary>
     public bool IsBusy => _unsent.Count + _inFlight.Count > 0;
@@ -75,9 +79,12 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
         if (HasSendable)
         {
             // Every turn tries, because an answer makes room in the window long before the next poll.
-            if (!sessions.Serving || !sessions.WindowOpen) _notBefore = now.Micros + PollMicros;
-            else if (_link is null) Open(now);
-            else Send(now, _link);
+            if (!sessions.Serving || !sessions.WindowOpen)
+                _notBefore = now.Micros + PollMicros;
+            else if (_link is null)
+                Open(now);
+            else
+                Send(now, _link);
         }
         else if (_link is { IsAttached: true } link && !IsBusy && now.Micros - _usedAt >= IdleMicros && sessions.WindowOpen)
         {
@@ -86,8 +93,14 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
         }
     }
 
-    private long Enqueue(PrimitiveKind kind, string name, byte operation, Action<ByteWriter> arguments, Action<AnswerCode>? heard,
-        Action? lost)
+    private long Enqueue(
+        PrimitiveKind kind,
+        string name,
+        byte operation,
+        Action<ByteWriter> arguments,
+        Action<AnswerCode>? heard,
+        Action? lost
+    )
     {
         var w = new ByteWriter(256);
         w.Byte((byte)kind);
@@ -101,7 +114,8 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
     private void Open(Instant now)
     {
         _notBefore = _openedAt + ReopenMicros;
-        if (now.Micros < _notBefore) return;
+        if (now.Micros < _notBefore)
+            return;
         _openedAt = now.Micros;
         sessions.Open(_link = new Link(this), TimeoutMillis);
     }
@@ -134,9 +148,11 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
 
     private void OnBroken(Link link)
     {
-        if (link != _link) return; // it was being closed, and had nothing in flight
+        if (link != _link)
+            return; // it was being closed, and had nothing in flight
         _link = null;
-        while (_inFlight.TryDequeue(out var command)) command.Lost?.Invoke();
+        while (_inFlight.TryDequeue(out var command))
+            command.Lost?.Invoke();
     }
 
     private void OnClosed(Link link) => sessions.Gone(link);
@@ -151,15 +167,18 @@ internal sealed class InternalClient(ISessions sessions, RulesMonitor rules)
         public override void OnHandshake(in AttachResult result)
         {
             IsAttached = result.Status == AttachStatus.Attached;
-            if (!IsAttached) client.OnBroken(this);
+            if (!IsAttached)
+                client.OnBroken(this);
         }
 
         public override void BeforeApply() { }
 
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
         {
-            if (result.IsEmpty) client.OnClosed(this);
-            else client.OnAnswer(result);
+            if (result.IsEmpty)
+                client.OnClosed(this);
+            else
+                client.OnAnswer(result);
         }
 
         public override void OnSynced(long token) { }

@@ -25,7 +25,8 @@ internal sealed class LeaderBalancer(Member member)
     public void Check(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
-        if (_substituted.Count > 0 && IsReachable(Placement.Preferred(row))) _substituted.Remove(partition.Number);
+        if (_substituted.Count > 0 && IsReachable(Placement.Preferred(row)))
+            _substituted.Remove(partition.Number);
         // A new leader would begin the wait after a recovery again (RecoveryHoldBack).
         if (!sessions.Leading || (sessions.Table.HoldBack is not null && !sessions.LowSpace))
         {
@@ -37,14 +38,17 @@ internal sealed class LeaderBalancer(Member member)
         var successor = isFull ? sessions.BestVoterWithSpace() : Placement.Preferred(row);
         bool standsIn = !isFull && !IsReachable(successor);
         Mutants.Swap(Mutant.NobodyStandsIn, ref standsIn, false);
-        if (standsIn) successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
-        if (!MayTakeOver(successor, partition)) _handOverAt.Remove(partition.Number);
+        if (standsIn)
+            successor = _substituted.Contains(partition.Number) ? ReplicaId.None : Placement.Preferred(row, IsReachable);
+        if (!MayTakeOver(successor, partition))
+            _handOverAt.Remove(partition.Number);
         else if (!_handOverAt.TryGetValue(partition.Number, out long at))
             _handOverAt[partition.Number] = now.Micros + (isFull ? 0 : SettleMicros);
         else if (now.Micros >= at)
         {
             _handOverAt[partition.Number] = now.Micros + 5 * SettleMicros;
-            if (standsIn) _substituted.Add(partition.Number);
+            if (standsIn)
+                _substituted.Add(partition.Number);
             partition.Host!.Ask(ProposalKind.Transfer, null, successor, static (_, _) => { });
         }
     }
@@ -53,10 +57,12 @@ internal sealed class LeaderBalancer(Member member)
 
     private bool MayTakeOver(ReplicaId successor, Partition partition)
     {
-        if (successor.IsNone || successor == member.Options.Self || !member.Mesh.IsUp(successor)) return false;
+        if (successor.IsNone || successor == member.Options.Self || !member.Mesh.IsUp(successor))
+            return false;
         bool isClosed = member.Groups!.CloseReasonOf(successor, partition.Number) is not null;
         Mutants.Swap(Mutant.HandedToWhoIsClosed, ref isClosed, false);
-        return !isClosed && member.Facts.Of(successor) is not { LowSpace: true }
+        return !isClosed
+            && member.Facts.Of(successor) is not { LowSpace: true }
             && partition.Sessions.ReportOf(successor).Applied + MaxBehind >= partition.Sessions.AppliedIndex;
     }
 }

@@ -9,13 +9,15 @@ namespace Quorate.Runtime.Groups;
 /// <param name="maxFetched">The most messages to one peer, of all partitions, whose entries are read ahead from the disk.</param>
 internal sealed class LinkScheduler(int maxFetched)
 {
-    private readonly List<Partition> _waiting = [], _sent = [];
+    private readonly List<Partition> _waiting = [],
+        _sent = [];
     private int _passed; // consecutive rounds in which partitions without clients came last
 
     /// <summary>Queues a partition that has unsent entries after its turn.</summary>
     public void Join(Partition partition)
     {
-        if (!_waiting.Contains(partition)) _waiting.Add(partition);
+        if (!_waiting.Contains(partition))
+            _waiting.Add(partition);
     }
 
     public void Leave(Partition partition) => _waiting.Remove(partition);
@@ -25,7 +27,8 @@ internal sealed class LinkScheduler(int maxFetched)
     {
         int fetched = sends.FetchedFor(to);
         foreach (var partition in _waiting)
-            if (partition.Failure is null && partition.Host!.Sends != sends) fetched += partition.Host.Sends.FetchedFor(to);
+            if (partition.Failure is null && partition.Host!.Sends != sends)
+                fetched += partition.Host.Sends.FetchedFor(to);
         return fetched < maxFetched;
     }
 
@@ -35,16 +38,20 @@ internal sealed class LinkScheduler(int maxFetched)
     public void Poll()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.EntriesByNumber)) return;
+        if (Mutants.On(Mutant.EntriesByNumber))
+            return;
 #endif
         _waiting.RemoveAll(static p => p.Failure is not null || !p.Host!.HasDelayed);
-        if (_waiting.Count < 2) return;
+        if (_waiting.Count < 2)
+            return;
         bool areClientsFirst = _passed < Limits.MaxConsecutivePriorityTurns;
         Send(pressing: areClientsFirst);
         Send(pressing: !areClientsFirst);
-        if (_sent.Count == 0) return;
+        if (_sent.Count == 0)
+            return;
         _passed = areClientsFirst ? _passed + 1 : 0;
-        foreach (var partition in _sent) _waiting.Remove(partition);
+        foreach (var partition in _sent)
+            _waiting.Remove(partition);
         _waiting.AddRange(_sent);
         _sent.Clear();
     }

@@ -22,14 +22,18 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
     {
         var holding = catalog.Groups.Where(g => g.Partitions.Any(p => p.Names(id))).ToList();
         string? unshared = holding.Count == 0 ? ValidateGossipHandover(id) : null;
-        if (holding.Count == 0 && unshared is null) return null;
-        if (member.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal) return refusal;
-        if (unshared is not null) return $"member {id.Value} {InProgress}: {unshared}. Repeat this command until it succeeds";
+        if (holding.Count == 0 && unshared is null)
+            return null;
+        if (member.Membership.Validate(MembershipChange.Remove, id, "") is { } refusal)
+            return refusal;
+        if (unshared is not null)
+            return $"member {id.Value} {InProgress}: {unshared}. Repeat this command until it succeeds";
         string? trouble = holding.Find(static g => g.Trouble.Length > 0)?.Trouble;
         if (!holding.TrueForAll(g => g.Drained.Contains(id.Value)))
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.RefusedRemovalDrains)) Drain(id, true);
+            if (Mutants.On(Mutant.RefusedRemovalDrains))
+                Drain(id, true);
 #endif
             _starting.RemoveAll(drain => !client.IsPending(drain.Command));
             if (admission.ValidateDrain(id, _starting.ConvertAll(static drain => drain.Id)) is { } reason)
@@ -37,19 +41,21 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
             _starting.Add((id.Value, Drain(id, true)));
             trouble = null;
         }
-        return $"member {id.Value} {InProgress}, and still holds {holding.Sum(g => g.Partitions.Count(p => p.Names(id)))} replicas of " +
-            $"groups{(trouble is null ? "" : $" ({trouble})")}. Repeat this command until it succeeds, or cancel the drain with: " +
-            $"quorate members keep {id.Value}";
+        return $"member {id.Value} {InProgress}, and still holds {holding.Sum(g => g.Partitions.Count(p => p.Names(id)))} replicas of "
+            + $"groups{(trouble is null ? "" : $" ({trouble})")}. Repeat this command until it succeeds, or cancel the drain with: "
+            + $"quorate members keep {id.Value}";
     }
 
     /// <summary>Explains why a running member may have gossip data that no other has. It cannot hand that over once removed.</summary>
     private string? ValidateGossipHandover(ReplicaId id)
     {
         var survey = member.Health.Survey;
-        if (!survey.IsReachable(id)) return null;
+        if (!survey.IsReachable(id))
+            return null;
         foreach (var group in catalog.Groups)
         {
-            if (group is not { Protocol: GroupRow.Gossip, State: GroupState.Listed }) continue;
+            if (group is not { Protocol: GroupRow.Gossip, State: GroupState.Listed })
+                continue;
             if (!survey.OfGossip(group).Any(r => r.Id != id && r.Condition == ReplicaCondition.Current))
                 return $"no other member has caught up in group {group.Name}";
         }
@@ -59,18 +65,26 @@ internal sealed class MemberDrains(Member member, ICatalog catalog, InternalClie
     /// <summary>Starts or cancels the drain of a member without any check.</summary>
     /// <returns>The number of the command.</returns>
     public long Drain(ReplicaId id, bool drains, Action<AnswerCode>? heard = null, Action? lost = null) =>
-        client.Enqueue(GroupOperation.Drain, w =>
-        {
-            w.Byte(id.Value);
-            w.Bool(drains);
-        }, heard, lost);
+        client.Enqueue(
+            GroupOperation.Drain,
+            w =>
+            {
+                w.Byte(id.Value);
+                w.Bool(drains);
+            },
+            heard,
+            lost
+        );
 
     /// <summary>Cancels the drain of a member. The answer is <see langword="null"/> when that is committed, or if there is none.</summary>
     public void Keep(ReplicaId id, Action<string?> answer)
     {
         const string unknown = "the leader changed before the drain was cancelled: repeat this command" + ChangeOutcome.MayHappen;
-        if (member.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal) answer(refusal);
-        else if (catalog.Groups.Count == 0) answer(null);
-        else Drain(id, false, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));
+        if (member.Membership.Validate(MembershipChange.Keep, id, "") is { } refusal)
+            answer(refusal);
+        else if (catalog.Groups.Count == 0)
+            answer(null);
+        else
+            Drain(id, false, code => answer(code == AnswerCode.Done ? null : unknown), () => answer(unknown));
     }
 }

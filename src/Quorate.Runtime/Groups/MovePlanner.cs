@@ -58,10 +58,14 @@ internal sealed class MovePlanner
         (_groups, _members, _sites) = (groups, members, members.Sites ?? new Sites());
         foreach (var p in groups.SelectMany(static g => g.Partitions))
         {
-            foreach (var m in p.Wanted.Members) _load[m.Id.Value]++;
-            foreach (var m in p.Present.Members) _held[m.Id.Value]++;
-            if (p.Incoming is { } coming) _held[coming.Id.Value]++;
-            if (p.IsMoving) _moving++;
+            foreach (var m in p.Wanted.Members)
+                _load[m.Id.Value]++;
+            foreach (var m in p.Present.Members)
+                _held[m.Id.Value]++;
+            if (p.Incoming is { } coming)
+                _held[coming.Id.Value]++;
+            if (p.IsMoving)
+                _moving++;
         }
     }
 
@@ -79,13 +83,16 @@ internal sealed class MovePlanner
         {
             if (p is { Incoming: { } late, Outgoing: { } going } && IsLate(group, late.Id) && ChooseTarget(group, p, going.Id) is null)
             {
-                return $"member {going.Id.Value} keeps its replica of partition {p.Number}: member {late.Id.Value} was to take it, " +
-                    $"and is {(group.Drained.Contains(late.Id.Value) ? "drained, too. Add a member" : "away. Start it, or add a member")}";
+                return $"member {going.Id.Value} keeps its replica of partition {p.Number}: member {late.Id.Value} was to take it, "
+                    + $"and is {(group.Drained.Contains(late.Id.Value) ? "drained, too. Add a member" : "away. Start it, or add a member")}";
             }
-            if (p.IsMoving || Surplus(group, p) is not null) continue;
+            if (p.IsMoving || Surplus(group, p) is not null)
+                continue;
             foreach (var m in p.Present.Members)
-                if (group.Drained.Contains(m.Id.Value) && ChooseTarget(group, p, m.Id) is null) return DescribeNoTarget(group, p, m.Id);
-            if (IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is null) return DescribeNoTarget(group, p, ReplicaId.None);
+                if (group.Drained.Contains(m.Id.Value) && ChooseTarget(group, p, m.Id) is null)
+                    return DescribeNoTarget(group, p, m.Id);
+            if (IsShort(group, p) && ChooseTarget(group, p, ReplicaId.None) is null)
+                return DescribeNoTarget(group, p, ReplicaId.None);
         }
         return "";
     }
@@ -97,8 +104,10 @@ internal sealed class MovePlanner
         foreach (var (group, partition) in Serving)
         {
             var p = Settled(partition);
-            if (!p.Names(id) || Surplus(group, p) is not null) continue;
-            if (Reserve(group, p, id) is null) return DescribeNoTarget(group, p, id);
+            if (!p.Names(id) || Surplus(group, p) is not null)
+                continue;
+            if (Reserve(group, p, id) is null)
+                return DescribeNoTarget(group, p, id);
         }
         return null;
     }
@@ -109,9 +118,10 @@ internal sealed class MovePlanner
     {
         foreach (var partition in group.Partitions)
         {
-            for (var p = Settled(partition); IsShort(group, p);)
+            for (var p = Settled(partition); IsShort(group, p); )
             {
-                if (Reserve(group, p, ReplicaId.None) is not { } coming) return DescribeNoTarget(group, p, ReplicaId.None);
+                if (Reserve(group, p, ReplicaId.None) is not { } coming)
+                    return DescribeNoTarget(group, p, ReplicaId.None);
                 p = p with { Present = p.Present.With(coming) };
             }
         }
@@ -122,7 +132,8 @@ internal sealed class MovePlanner
 
     private ConfiguredMember? Reserve(GroupRow group, GroupPartition p, ReplicaId going)
     {
-        if (ChooseTarget(group, p, going) is not { } coming) return null;
+        if (ChooseTarget(group, p, going) is not { } coming)
+            return null;
         _held[coming.Id.Value]++;
         _load[coming.Id.Value]++;
         return coming;
@@ -135,7 +146,8 @@ internal sealed class MovePlanner
     {
         foreach (var (group, p) in Serving)
         {
-            if (p.Incoming is not { } coming) continue;
+            if (p.Incoming is not { } coming)
+                continue;
             bool isLost = _members.Of(group).Find(coming.Id) is not { } now || p.DirectoryOf(now.Id, now.Directory) != coming.Directory;
             if (isLost || (IsLate(group, coming.Id) && (p.Outgoing is null || ChooseTarget(group, p, p.Outgoing.Id) is not null)))
                 return new Move(p, null, coming.Id);
@@ -153,15 +165,17 @@ internal sealed class MovePlanner
             return null;
 #endif
         foreach (var (group, p) in Serving)
-            foreach (var m in p.Present.Members)
-                if (!p.IsMoving && MustVacate(group, m.Id) && ChooseTarget(group, p, m.Id) is { } coming) return new Move(p, coming, m.Id);
+        foreach (var m in p.Present.Members)
+            if (!p.IsMoving && MustVacate(group, m.Id) && ChooseTarget(group, p, m.Id) is { } coming)
+                return new Move(p, coming, m.Id);
         return null;
     }
 
     private Move? NextShrink()
     {
         foreach (var (group, p) in Serving)
-            if (!p.IsMoving && Surplus(group, p) is { } going) return new Move(p, null, going.Id);
+            if (!p.IsMoving && Surplus(group, p) is { } going)
+                return new Move(p, null, going.Id);
         return null;
     }
 
@@ -176,8 +190,10 @@ internal sealed class MovePlanner
     /// <summary>Determines whether a partition lacks a replica. A learner of the root does not raise the default count.</summary>
     private bool IsShort(GroupRow group, GroupPartition p)
     {
-        int wanted = group.Replicas > 0 ? group.Replicas
-            : Math.Min(GroupRow.DefaultReplicas, Eligible(group).Count(static m => m.Voter || m.Returning));
+        int wanted =
+            group.Replicas > 0
+                ? group.Replicas
+                : Math.Min(GroupRow.DefaultReplicas, Eligible(group).Count(static m => m.Voter || m.Returning));
         return _members.Level >= RulesLevel.V1 && p.Present.Members.Length < wanted;
     }
 
@@ -188,23 +204,31 @@ internal sealed class MovePlanner
     private ConfiguredMember? Surplus(GroupRow group, GroupPartition p)
     {
         var present = p.Present.Members;
-        if (_members.Level < RulesLevel.V1 || present.Length == 1) return null;
+        if (_members.Level < RulesLevel.V1 || present.Length == 1)
+            return null;
         if (present.Length > (group.Replicas > 0 ? group.Replicas : GroupRow.DefaultReplicas))
         {
             return present.MaxBy(m =>
-                (IsOut(group, p, m), MustVacate(group, m.Id), !_sites.Suits(group, m.Id), Shared(m, p, m.Id), _load[m.Id.Value]));
+                (IsOut(group, p, m), MustVacate(group, m.Id), !_sites.Suits(group, m.Id), Shared(m, p, m.Id), _load[m.Id.Value])
+            );
         }
-        if (group.Replicas > 0 || group.Drained.Count == 0 || present.Length <= Eligible(group).Count()) return null;
+        if (group.Replicas > 0 || group.Drained.Count == 0 || present.Length <= Eligible(group).Count())
+            return null;
         return Array.Find(present, m => group.Drained.Contains(m.Id.Value) && _members.AwayFor(m.Id) > 0);
     }
 
     /// <summary>Determines whether a replica is of no use to its partition now: its member is unreachable, or has lost it.</summary>
-    private bool IsOut(GroupRow group, GroupPartition p, ConfiguredMember m) => !m.Voter || _members.AwayFor(m.Id) > 0
-        || _members.Of(group).Find(m.Id) is not { } now || p.DirectoryOf(m.Id, now.Directory) != m.Directory;
+    private bool IsOut(GroupRow group, GroupPartition p, ConfiguredMember m) =>
+        !m.Voter
+        || _members.AwayFor(m.Id) > 0
+        || _members.Of(group).Find(m.Id) is not { } now
+        || p.DirectoryOf(m.Id, now.Directory) != m.Directory;
 
     /// <summary>Gets the members that may hold the group. The labels of an unreachable member may be unknown, so it counts.</summary>
-    private IEnumerable<ConfiguredMember> Eligible(GroupRow group) => _members.Of(group).Members.Where(m =>
-        !group.Drained.Contains(m.Id.Value) && (_sites.Suits(group, m.Id) || _members.AwayFor(m.Id) > 0));
+    private IEnumerable<ConfiguredMember> Eligible(GroupRow group) =>
+        _members
+            .Of(group)
+            .Members.Where(m => !group.Drained.Contains(m.Id.Value) && (_sites.Suits(group, m.Id) || _members.AwayFor(m.Id) > 0));
 
     private bool MustVacate(GroupRow group, ReplicaId id) =>
         group.Drained.Contains(id.Value) || _members.Root.Find(id) is null || _members.AwayFor(id) >= _members.ReplaceAfter;
@@ -221,19 +245,23 @@ internal sealed class MovePlanner
         var min = (Unsuited: 0, Zone: 0, Rack: 0, Host: 0, Load: 0);
         foreach (var (group, p) in Serving)
         {
-            if (!group.Balances || p.IsMoving) continue;
-            if (!ReferenceEquals(group, last)) (last, members) = (group, Array.FindAll(_members.Of(group).Members, m => CanHold(group, m)));
+            if (!group.Balances || p.IsMoving)
+                continue;
+            if (!ReferenceEquals(group, last))
+                (last, members) = (group, Array.FindAll(_members.Of(group).Members, m => CanHold(group, m)));
             foreach (var m in p.Present.Members)
             {
                 var now = Shared(m, p, m.Id);
                 int suits = _members.AwayFor(m.Id) > 0 || _sites.Suits(group, m.Id) ? 0 : -1; // an unreachable member may have the labels
                 foreach (var coming in members)
                 {
-                    if (!CanJoin(p, coming)) continue;
+                    if (!CanJoin(p, coming))
+                        continue;
                     var then = Shared(coming, p, m.Id);
                     int load = _load[coming.Id.Value] - _load[m.Id.Value] + 1; // one replica more is as even as one less
                     var change = (suits, then.Zone - now.Zone, then.Rack - now.Rack, then.Host - now.Host, load);
-                    if (change.CompareTo(min) < 0) (best, min) = (new Move(p, Joining(p, coming), m.Id), change);
+                    if (change.CompareTo(min) < 0)
+                        (best, min) = (new Move(p, Joining(p, coming), m.Id), change);
                 }
             }
         }
@@ -247,21 +275,29 @@ internal sealed class MovePlanner
         ((int, int, int), int) min = default;
         foreach (var m in _members.Of(group).Members)
         {
-            if (!CanHold(group, m) || !CanJoin(partition, m)) continue;
+            if (!CanHold(group, m) || !CanJoin(partition, m))
+                continue;
             var cost = (Shared(m, partition, going), _load[m.Id.Value]);
-            if (best is null || cost.CompareTo(min) < 0) (best, min) = (m, cost);
+            if (best is null || cost.CompareTo(min) < 0)
+                (best, min) = (m, cost);
         }
         return best is null ? null : Joining(partition, best);
     }
 
     private static ConfiguredMember Joining(GroupPartition p, ConfiguredMember m) =>
-        m with { Directory = p.DirectoryOf(m.Id, m.Directory) };
+        m with
+        {
+            Directory = p.DirectoryOf(m.Id, m.Directory),
+        };
 
     private bool IsBarred(GroupPartition p, ConfiguredMember m) => _members.Level < RulesLevel.V1 && p.HasLeft(m.Id, m.Directory);
 
     private bool CanHold(GroupRow group, ConfiguredMember m) =>
-        m.Directory != 0 && _members.AwayFor(m.Id) == 0 && !group.Drained.Contains(m.Id.Value)
-        && _held[m.Id.Value] < Placement.MaxReplicasAt(_members.Level) && _sites.Suits(group, m.Id);
+        m.Directory != 0
+        && _members.AwayFor(m.Id) == 0
+        && !group.Drained.Contains(m.Id.Value)
+        && _held[m.Id.Value] < Placement.MaxReplicasAt(_members.Level)
+        && _sites.Suits(group, m.Id);
 
     private bool CanJoin(GroupPartition partition, ConfiguredMember m)
     {
@@ -275,7 +311,8 @@ internal sealed class MovePlanner
     {
         var (site, shared) = (_sites.Of(member), (Zone: 0, Rack: 0, Host: 0));
         foreach (var m in partition.Present.Members)
-            if (m.Id != going) site.CountIn(_sites.Of(m), ref shared);
+            if (m.Id != going)
+                site.CountIn(_sites.Of(m), ref shared);
         return shared;
     }
 
@@ -286,16 +323,25 @@ internal sealed class MovePlanner
         string with = group.Labels.Count > 0 ? $" with the label {Labels.Text(group.Labels)}" : "";
         var others = Eligible(group).ToList();
         var free = others.Where(m => !partition.Names(m.Id)).ToList();
-        string head = going.IsNone ? $"partition {partition.Number} cannot get more than {replicas} replicas: "
+        string head = going.IsNone
+            ? $"partition {partition.Number} cannot get more than {replicas} replicas: "
             : $"member {going.Value} keeps its replica of partition {partition.Number}: ";
         if (free.Count == 0)
         {
-            string lower = others.Count == 0 || _members.Level < RulesLevel.V1 ? ""
-                : $", or run: quorate groups set {group.Name} --replicas {others.Count}";
-            return head + (going.IsNone ? $"there is no other member{with}"
-                : $"{replicas} replicas need {replicas} other members{with}, and there are {others.Count}") + $". Add a member{lower}";
+            string lower =
+                others.Count == 0 || _members.Level < RulesLevel.V1
+                    ? ""
+                    : $", or run: quorate groups set {group.Name} --replicas {others.Count}";
+            return head
+                + (
+                    going.IsNone
+                        ? $"there is no other member{with}"
+                        : $"{replicas} replicas need {replicas} other members{with}, and there are {others.Count}"
+                )
+                + $". Add a member{lower}";
         }
-        if (free.Find(m => m.Directory == 0 || _members.AwayFor(m.Id) > 0) is { } away) return head + $"start member {away.Id.Value}";
+        if (free.Find(m => m.Directory == 0 || _members.AwayFor(m.Id) > 0) is { } away)
+            return head + $"start member {away.Id.Value}";
         if (free.Find(m => IsBarred(partition, m)) is { } former)
             return head + $"member {former.Id.Value} gave it up before, and can take it back when all members run release 0.2.0";
         return head + $"all others hold {Placement.MaxReplicasAt(_members.Level)} replicas. Add a member";

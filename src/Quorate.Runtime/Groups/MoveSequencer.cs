@@ -52,38 +52,58 @@ internal sealed class MoveSequencer(ulong term, MoveSequencer? last = null)
     /// <param name="isCommitted">Whether it is committed. No step is taken before that.</param>
     /// <param name="isHere">Tests reachability. A reachable member that is regaining its vote is awaited, to keep enough voters.</param>
     public (MoveStep Step, ConfiguredMember? Member) Next(
-        GroupPartition row, ClusterConfiguration present, long presentAt, bool isCommitted, ReplicaId self, Func<ReplicaId, bool> isHere)
+        GroupPartition row,
+        ClusterConfiguration present,
+        long presentAt,
+        bool isCommitted,
+        ReplicaId self,
+        Func<ReplicaId, bool> isHere
+    )
     {
         Mutants.Swap(Mutant.MovedUncommitted, ref isCommitted, true);
-        if (!isCommitted) return (MoveStep.None, null);
+        if (!isCommitted)
+            return (MoveStep.None, null);
         var next = Next(row, present, self, isHere);
-        if (next.Step == MoveStep.None) return next;
+        if (next.Step == MoveStep.None)
+            return next;
         bool isFresh = IsFresh;
         Mutants.Swap(Mutant.MoverTrustsOldCatalogue, ref isFresh, true);
-        if (!isFresh) return (MoveStep.Ask, null);
-        if (_move != row.Moves) (_move, _before) = (row.Moves, presentAt);
+        if (!isFresh)
+            return (MoveStep.Ask, null);
+        if (_move != row.Moves)
+            (_move, _before) = (row.Moves, presentAt);
         bool isProven = row is not { Incoming: null, Outgoing: not null } || presentAt > _before;
         Mutants.Swap(Mutant.CalledOffByOldProof, ref isProven, true);
         return next.Step == MoveStep.Tell && !isProven ? (MoveStep.Write, null) : next;
     }
 
     private static (MoveStep Step, ConfiguredMember? Member) Next(
-        GroupPartition row, ClusterConfiguration present, ReplicaId self, Func<ReplicaId, bool> isHere)
+        GroupPartition row,
+        ClusterConfiguration present,
+        ReplicaId self,
+        Func<ReplicaId, bool> isHere
+    )
     {
-        if (!row.IsMoving) return (row.IsSettledBy(present) && row.IsChangedBy(present) ? MoveStep.Tell : MoveStep.None, null);
+        if (!row.IsMoving)
+            return (row.IsSettledBy(present) && row.IsChangedBy(present) ? MoveStep.Tell : MoveStep.None, null);
         var wanted = row.Wanted;
         var leaving = Array.Find(present.Members, m => wanted.Find(m.Id) is null);
 #if MUTANTS
-        if (Mutants.On(Mutant.OldLeavesFirst) && leaving is not null && leaving.Id != self) return (MoveStep.Remove, leaving);
+        if (Mutants.On(Mutant.OldLeavesFirst) && leaving is not null && leaving.Id != self)
+            return (MoveStep.Remove, leaving);
 #endif
         foreach (var m in wanted.Members)
         {
-            if (present.Find(m.Id) is not { } known) return (MoveStep.Add, m);
+            if (present.Find(m.Id) is not { } known)
+                return (MoveStep.Add, m);
             bool isOther = known.Directory != m.Directory; // it lost the one that was chosen
-            if (known is { Voter: false, Returning: false }) return (isOther ? MoveStep.None : MoveStep.Promote, known);
-            if (leaving is not null && !known.Voter && isHere(m.Id)) return (MoveStep.None, known);
+            if (known is { Voter: false, Returning: false })
+                return (isOther ? MoveStep.None : MoveStep.Promote, known);
+            if (leaving is not null && !known.Voter && isHere(m.Id))
+                return (MoveStep.None, known);
         }
-        if (leaving is null) return (row.IsSettledBy(present) ? MoveStep.Tell : MoveStep.None, null);
+        if (leaving is null)
+            return (row.IsSettledBy(present) ? MoveStep.Tell : MoveStep.None, null);
         return (leaving.Id == self ? MoveStep.HandOver : MoveStep.Remove, leaving);
     }
 }

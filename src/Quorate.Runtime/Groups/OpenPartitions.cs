@@ -8,7 +8,8 @@ internal sealed class OpenPartitions
 {
     private readonly List<Partition> _all = [];
     private int[] _numbers = [];
-    private long[] _visitAt = [], _wakeAt = [];
+    private long[] _visitAt = [],
+        _wakeAt = [];
 
     public IReadOnlyList<Partition> All => _all;
 
@@ -39,7 +40,8 @@ internal sealed class OpenPartitions
     public void ActivateDue(Instant now)
     {
         foreach (ref long visitAt in _visitAt.AsSpan())
-            if (visitAt <= now.Micros) visitAt = WorkSignal.Raised;
+            if (visitAt <= now.Micros)
+                visitAt = WorkSignal.Raised;
     }
 
     /// <summary>Ends a turn by parking every active partition that only waits for a deadline.</summary>
@@ -49,7 +51,8 @@ internal sealed class OpenPartitions
         {
             Visits++;
             HasUnmeasured |= _all[i].Measured is null;
-            if (_all[i].OnlyWaits) (_visitAt[i], _wakeAt[i]) = _all[i].Deadlines;
+            if (_all[i].OnlyWaits)
+                (_visitAt[i], _wakeAt[i]) = _all[i].Deadlines;
         }
     }
 
@@ -65,8 +68,11 @@ internal sealed class OpenPartitions
     public void CheckInvariants()
     {
         for (int i = 0; i < _all.Count; i++)
-            Invariant.That(_visitAt[i] == WorkSignal.Raised || (_all[i].OnlyWaits && _all[i].Deadlines == (_visitAt[i], _wakeAt[i])),
-                "ParkedPartitionHasNoWork", $"partition {_numbers[i]}");
+            Invariant.That(
+                _visitAt[i] == WorkSignal.Raised || (_all[i].OnlyWaits && _all[i].Deadlines == (_visitAt[i], _wakeAt[i])),
+                "ParkedPartitionHasNoWork",
+                $"partition {_numbers[i]}"
+            );
     }
 
     private int NextActive(int from) => Array.IndexOf(_visitAt, WorkSignal.Raised, from);
@@ -76,7 +82,8 @@ internal sealed class OpenPartitions
         (_numbers, _visitAt, _wakeAt) = ([.. _all.Select(static p => p.Number)], new long[_all.Count], new long[_all.Count]);
         HasUnmeasured = true;
         Array.Fill(_visitAt, WorkSignal.Raised);
-        for (int i = 0; i < _all.Count; i++) _all[i].Sessions.Signal.Attach(_visitAt, i);
+        for (int i = 0; i < _all.Count; i++)
+            _all[i].Sessions.Signal.Attach(_visitAt, i);
     }
 
     public struct ActiveEnumerator(OpenPartitions partitions)

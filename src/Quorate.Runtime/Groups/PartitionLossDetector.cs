@@ -51,19 +51,23 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
 
     public void OnLinkDown(ReplicaId peer)
     {
-        foreach (var known in _reportedAt.Keys.Where(k => k.Member == peer.Value).ToArray()) _reportedAt.Remove(known);
+        foreach (var known in _reportedAt.Keys.Where(k => k.Member == peer.Value).ToArray())
+            _reportedAt.Remove(known);
     }
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
-        if (_skipsPause && !client.IsBusy) (_skipsPause, _next) = (false, now.Micros);
-        if (now.Micros >= _next) Check(now, here); // a separate method, so that its closures are not allocated in every turn
+        if (_skipsPause && !client.IsBusy)
+            (_skipsPause, _next) = (false, now.Micros);
+        if (now.Micros >= _next)
+            Check(now, here); // a separate method, so that its closures are not allocated in every turn
     }
 
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
         _next = now.Micros + CheckIntervalMicros;
-        if (stores.HasVolatile) Report(now, here);
+        if (stores.HasVolatile)
+            Report(now, here);
         if (!member.Sessions.Leading)
         {
             _reportedAt.Clear();
@@ -71,17 +75,20 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
             Lacks.Clear();
             return;
         }
-        foreach (var old in _reportedAt.Where(h => now.Micros - h.Value >= ReportTimeoutMicros).ToArray()) _reportedAt.Remove(old.Key);
+        foreach (var old in _reportedAt.Where(h => now.Micros - h.Value >= ReportTimeoutMicros).ToArray())
+            _reportedAt.Remove(old.Key);
         foreach (var group in catalog.Groups)
             if (IsWatched(group))
-                foreach (var p in group.Partitions) CheckForLoss(now, group, p);
+                foreach (var p in group.Partitions)
+                    CheckForLoss(now, group, p);
     }
 
     /// <summary>Handles a report. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, ReplicaId from, ReadOnlySpan<byte> body)
     {
         var r = new ByteReader(body);
-        for (int left = r.Count(4); left > 0; left--) _reportedAt[(r.Int32(), from.Value)] = now.Micros;
+        for (int left = r.Count(4); left > 0; left--)
+            _reportedAt[(r.Int32(), from.Value)] = now.Micros;
         return r.Ok;
     }
 
@@ -90,7 +97,8 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     /// </summary>
     public string TroubleOf(GroupRow group)
     {
-        if (group.State != GroupState.Listed) return "";
+        if (group.State != GroupState.Listed)
+            return "";
         foreach (var p in group.Partitions)
         {
             string reason = group.Storage switch
@@ -102,13 +110,18 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
             string head = $"partition {p.Number} {reason}. It begins again, empty, ";
             if (p.State == GroupState.Offered || (p.State == GroupState.Leaving && Lacks.GetValueOrDefault(p.Number) is { Length: > 0 }))
                 return head + (Lacks.GetValueOrDefault(p.Number) is { Length: > 0 } lacks ? $"later: {lacks}" : "now");
-            if (p.State == GroupState.Leaving) return head + "when no client can believe any more in what it held there";
-            if (!group.IsVolatile || !MembersOf(p).Any(id => HasReported(p, id))) continue;
-            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && IsReachable(id))) continue;
+            if (p.State == GroupState.Leaving)
+                return head + "when no client can believe any more in what it held there";
+            if (!group.IsVolatile || !MembersOf(p).Any(id => HasReported(p, id)))
+                continue;
+            if (group.Protocol == GroupRow.PrimaryBackup && MembersOf(p).Any(id => !HasReported(p, id) && IsReachable(id)))
+                continue;
             var missing = MembersOf(p).Where(id => !IsReachable(id) && !IsGivenUp(group, id)).ToList();
             string away = string.Join(" or ", missing.Select(static id => $"member {id.Value}"));
-            if (away.Length > 0) return head + $"unless {away} still has it: start {(missing.Count == 1 ? "it" : "them")}, or remove from "
-                + "the cluster who is gone for good";
+            if (away.Length > 0)
+                return head
+                    + $"unless {away} still has it: start {(missing.Count == 1 ? "it" : "them")}, or remove from "
+                    + "the cluster who is gone for good";
         }
         return "";
     }
@@ -119,19 +132,23 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         foreach (var partition in here)
         {
             var store = stores.StoreOf(partition.Number);
-            if (stores.IsVolatile(store) && HasLostQuorum(partition, store)) lost.Add(partition.Number);
+            if (stores.IsVolatile(store) && HasLostQuorum(partition, store))
+                lost.Add(partition.Number);
         }
         foreach (var group in catalog.Groups)
             if (IsWatched(group))
                 lost.AddRange(group.Partitions.Where(HasNothing).Select(static p => p.Number));
         var leader = member.Status.Leader;
-        if (lost.Count == 0 || leader.IsNone) return;
+        if (lost.Count == 0 || leader.IsNone)
+            return;
         if (leader == member.Options.Self)
-            foreach (int partition in lost) _reportedAt[(partition, leader.Value)] = now.Micros;
+            foreach (int partition in lost)
+                _reportedAt[(partition, leader.Value)] = now.Micros;
         else if (member.Mesh.Begin(leader, FrameKind.Losses) is { } w)
         {
             w.Int32(lost.Count);
-            foreach (int partition in lost) w.Int32(partition);
+            foreach (int partition in lost)
+                w.Int32(partition);
             member.Mesh.End(leader);
         }
     }
@@ -140,8 +157,10 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
 
     private bool HasLostQuorum(Partition partition, MemberStore store)
     {
-        if (partition.Host is not { Begun: true } host || partition.Sessions.Serving) return false;
-        if (host.Core is PrimaryBackupCore) return partition.Sessions.AppliedIndex == 0 && host.Unapplied == 0;
+        if (partition.Host is not { Begun: true } host || partition.Sessions.Serving)
+            return false;
+        if (host.Core is PrimaryBackupCore)
+            return partition.Sessions.AppliedIndex == 0 && host.Unapplied == 0;
         var newest = store.LatestConfiguration(partition.Number) ?? partition.Sessions.Configuration;
         var group = catalog.Groups.FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition.Number));
         var notGone = new NotGone(this, group, partition.Linked, partition.Sessions);
@@ -150,29 +169,37 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     }
 
     /// <summary>Returns the configuration that must decide a pending change. Raft has none, because it uses a change at once.</summary>
-    private static ClusterConfiguration? DecidingConfigurationOf(IProtocolCore core) => core switch
-    {
-        MultiPaxosCore { State.Configurations.Count: > 0 } paxos => paxos.State.Configuration,
-        ZabCore zab => zab.State.Outgoing,
-        _ => null,
-    };
+    private static ClusterConfiguration? DecidingConfigurationOf(IProtocolCore core) =>
+        core switch
+        {
+            MultiPaxosCore { State.Configurations.Count: > 0 } paxos => paxos.State.Configuration,
+            ZabCore zab => zab.State.Outgoing,
+            _ => null,
+        };
 
     private void CheckForLoss(Instant now, GroupRow group, GroupPartition p)
     {
         bool isBacked = group.Protocol == GroupRow.PrimaryBackup;
         bool allReport = MembersOf(p).Any(id => HasReported(p, id)) && MembersOf(p).All(id => HasReported(p, id) || IsGivenUp(group, id));
-        if (isBacked) allReport &= MembersOf(p).Any(id => IsGivenUp(group, id)); // a new partition is empty too
+        if (isBacked)
+            allReport &= MembersOf(p).Any(id => IsGivenUp(group, id)); // a new partition is empty too
         bool isLost = p.State == GroupState.Listed && (allReport || (isBacked && IsEmpty(p)));
-        if (!isLost) _lostSince.Remove(p.Number);
-        else if (!_lostSince.TryGetValue(p.Number, out long since)) _lostSince[p.Number] = now.Micros;
+        if (!isLost)
+            _lostSince.Remove(p.Number);
+        else if (!_lostSince.TryGetValue(p.Number, out long since))
+            _lostSince[p.Number] = now.Micros;
         else if (now.Micros - since >= ConfirmMicros && !client.IsBusy)
         {
             long version = catalog.Version;
-            client.Enqueue(GroupOperation.Lost, w =>
-            {
-                w.Int32(p.Number);
-                w.Int64(group.Version);
-            }, _ => _skipsPause = catalog.Version != version);
+            client.Enqueue(
+                GroupOperation.Lost,
+                w =>
+                {
+                    w.Int32(p.Number);
+                    w.Int64(group.Version);
+                },
+                _ => _skipsPause = catalog.Version != version
+            );
         }
     }
 
@@ -192,7 +219,8 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     {
         public long ValueOf(ConfiguredMember voter)
         {
-            if (group is not null && watch.IsGivenUp(group, voter.Id)) return 0;
+            if (group is not null && watch.IsGivenUp(group, voter.Id))
+                return 0;
             ulong known = voter.Id == sessions.Self ? sessions.Directory : linked.DirectoryOf(voter.Id);
             return known == 0 || known == voter.Directory ? 1 : 0;
         }

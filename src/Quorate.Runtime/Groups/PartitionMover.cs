@@ -28,25 +28,36 @@ internal sealed class PartitionMover(Member member, InternalClient client)
     public void Poll(Instant now, Partition partition, GroupPartition row)
     {
         var (sessions, status) = (partition.Sessions, partition.Status);
-        if (!sessions.Leading) return;
+        if (!sessions.Leading)
+            return;
         var present = sessions.Configuration; // applied, and therefore committed
         bool isCommitted = sessions.ConfigurationIndex == status.ConfigurationIndex;
         var leader = LeaderOf(partition);
         leader.Sequencer.IsFresh = leader.BarrierCommand > 0 && client.Answered >= leader.BarrierCommand;
-        var (step, who) =
-            leader.Sequencer.Next(row, present, status.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
+        var (step, who) = leader.Sequencer.Next(row, present, status.ConfigurationIndex, isCommitted, sessions.Self, member.Mesh.IsUp);
         switch (step)
         {
             // Unlike an addition to the root, this needs no address, because the members are already linked.
-            case MoveStep.Add: Propose(partition, present.With(who! with { Voter = false, Returning = false })); break;
-            case MoveStep.Write: Propose(partition, present); break;
-            case MoveStep.Promote: partition.Membership.Change(MembershipChange.Promote, who!.Id, "", static _ => { }); break;
-            case MoveStep.Remove: partition.Membership.Change(MembershipChange.Remove, who!.Id, "", static _ => { }); break;
-            case MoveStep.HandOver: HandOver(now, partition, leader); break;
+            case MoveStep.Add:
+                Propose(partition, present.With(who! with { Voter = false, Returning = false }));
+                break;
+            case MoveStep.Write:
+                Propose(partition, present);
+                break;
+            case MoveStep.Promote:
+                partition.Membership.Change(MembershipChange.Promote, who!.Id, "", static _ => { });
+                break;
+            case MoveStep.Remove:
+                partition.Membership.Change(MembershipChange.Remove, who!.Id, "", static _ => { });
+                break;
+            case MoveStep.HandOver:
+                HandOver(now, partition, leader);
+                break;
             case MoveStep.Ask or MoveStep.Tell when now.Micros >= leader.NextReportAt && !client.IsBusy:
                 leader.NextReportAt = now.Micros + (step == MoveStep.Ask ? RetryMicros / 4 : RetryMicros);
                 long command = Report(row, step == MoveStep.Tell, status.ConfigurationIndex, present);
-                if (step == MoveStep.Ask) leader.BarrierCommand = command;
+                if (step == MoveStep.Ask)
+                    leader.BarrierCommand = command;
                 break;
         }
     }
@@ -58,14 +69,16 @@ internal sealed class PartitionMover(Member member, InternalClient client)
     public void HandOver(Instant now, Partition partition, GroupPartition row)
     {
         var sessions = partition.Sessions;
-        if (!sessions.Leading || row.Outgoing?.Id != sessions.Self) return;
+        if (!sessions.Leading || row.Outgoing?.Id != sessions.Self)
+            return;
         if (row.Incoming is null || sessions.Configuration.IsVoter(row.Incoming.Id, row.Incoming.Directory))
             HandOver(now, partition, LeaderOf(partition));
     }
 
     private static void HandOver(Instant now, Partition partition, Leader leader)
     {
-        if (now.Micros < leader.HandsOverAt) return;
+        if (now.Micros < leader.HandsOverAt)
+            return;
         leader.HandsOverAt = now.Micros + HandOverMicros;
         partition.Host!.Ask(ProposalKind.Transfer, null, ReplicaId.None, static (_, _) => { });
     }
@@ -85,10 +98,10 @@ internal sealed class PartitionMover(Member member, InternalClient client)
     /// <summary>Reports the configuration to the catalog. A barrier command names no move and has no effect.</summary>
     private long Report(GroupPartition row, bool counts, long index, ClusterConfiguration present) =>
         client.Enqueue(GroupOperation.Moved, w =>
-    {
-        w.Int32(row.Number);
-        w.Int32(counts ? row.Moves : -1);
-        w.Int64(index);
-        w.Sized(present.Encode());
-    });
+        {
+            w.Int32(row.Number);
+            w.Int32(counts ? row.Moves : -1);
+            w.Int64(index);
+            w.Sized(present.Encode());
+        });
 }

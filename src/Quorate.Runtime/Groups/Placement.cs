@@ -24,7 +24,8 @@ internal sealed class Placement
 
     private readonly ConfiguredMember[] _members; // by id
     private readonly Site[] _sites; // of each
-    private readonly int[] _load, _leads;
+    private readonly int[] _load,
+        _leads;
     private readonly int[][] _assignments; // of each partition, in order
     private readonly int _first;
 
@@ -41,8 +42,10 @@ internal sealed class Placement
         foreach (var partition in others.SelectMany(g => g.Partitions))
         {
             foreach (var m in partition.Wanted.Members)
-                if (IndexOf(m.Id) is >= 0 and var at) _load[at]++;
-            if (IndexOf(Preferred(partition)) is >= 0 and var leader) _leads[leader]++;
+                if (IndexOf(m.Id) is >= 0 and var at)
+                    _load[at]++;
+            if (IndexOf(Preferred(partition)) is >= 0 and var leader)
+                _leads[leader]++;
         }
     }
 
@@ -53,28 +56,44 @@ internal sealed class Placement
     /// <param name="next">The number that the first partition will have (<see cref="ICatalog.Next"/>).</param>
     /// <param name="sites">The members' locations, or <see langword="null"/> if no member has labels.</param>
     /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="MovePlanner"/> adds the others later.</param>
-    public static PlacementPlan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,
-        int next, Sites? sites = null, bool mayStartSmall = false, RulesLevel level = RulesLevel.Initial)
+    public static PlacementPlan Of(
+        GroupRow wanted,
+        ClusterConfiguration root,
+        Func<ReplicaId, bool> isHere,
+        IReadOnlyList<GroupRow> groups,
+        int next,
+        Sites? sites = null,
+        bool mayStartSmall = false,
+        RulesLevel level = RulesLevel.Initial
+    )
     {
         int capacity = MaxReplicasAt(level);
         sites ??= new Sites();
         var all = root.Members.Where(m => m.Directory != 0).ToArray();
         int replicas = wanted.Replicas > 0 ? wanted.Replicas : Math.Min(GroupRow.DefaultReplicas, all.Length);
-        if (replicas == 0) return new([], "no member has formed its cluster yet");
+        if (replicas == 0)
+            return new([], "no member has formed its cluster yet");
         if (replicas > all.Length)
         {
-            return new([], $"{replicas} replicas need {replicas} members, and the cluster has {all.Length}: add members, or create the " +
-                "group with fewer replicas");
+            return new(
+                [],
+                $"{replicas} replicas need {replicas} members, and the cluster has {all.Length}: add members, or create the "
+                    + "group with fewer replicas"
+            );
         }
         all = [.. all.Where(m => sites.Suits(wanted, m.Id))];
         if (replicas > all.Length)
         {
-            return new([], $"{replicas} replicas need {replicas} members with the label {Labels.Text(wanted.Labels)}, and {all.Length} " +
-                "that are there have it: start more with it, or create the group with fewer replicas");
+            return new(
+                [],
+                $"{replicas} replicas need {replicas} members with the label {Labels.Text(wanted.Labels)}, and {all.Length} "
+                    + "that are there have it: start more with it, or create the group with fewer replicas"
+            );
         }
         var here = all.Where(m => isHere(m.Id)).ToArray();
         Mutants.Swap(Mutant.PlacementChoosesWhoIsAway, ref here, all);
-        if (mayStartSmall && here.Length > replicas / 2) replicas = Math.Min(replicas, here.Length);
+        if (mayStartSmall && here.Length > replicas / 2)
+            replicas = Math.Min(replicas, here.Length);
         if (here.Length < replicas)
         {
             string away = string.Join(", ", all.Where(m => !isHere(m.Id)).Select(m => m.Id.Value));
@@ -84,12 +103,16 @@ internal sealed class Placement
         for (int levels = 3; levels >= 0; levels--) // members that are nearly full may leave no choice of hosts, racks or zones
         {
             var placement = new Placement(here, sites, others, wanted.PartitionCount, next) { Capacity = capacity };
-            if (!placement.Assign(replicas, levels)) continue;
+            if (!placement.Assign(replicas, levels))
+                continue;
             placement.SpreadLeaders();
             return new([.. placement._assignments.Select(placement.Configuration)], "");
         }
-        return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {capacity} " +
-            "replicas. Use fewer partitions, add members, or delete groups that nobody needs");
+        return new(
+            [],
+            $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {capacity} "
+                + "replicas. Use fewer partitions, add members, or delete groups that nobody needs"
+        );
     }
 
     /// <summary>
@@ -101,22 +124,26 @@ internal sealed class Placement
     /// <summary>Returns the preferred leader among the reachable members.</summary>
     public static ReplicaId Preferred(GroupPartition partition, Func<ReplicaId, bool> isThere)
     {
-        int count = 0, turn = partition.Number;
+        int count = 0,
+            turn = partition.Number;
         Mutants.Swap(Mutant.PlacementLeadsFromOne, ref turn, 0);
         foreach (var m in partition.Present.Members)
-            if (MayLead(m)) count++;
-        if (count == 0) return ReplicaId.None;
+            if (MayLead(m))
+                count++;
+        if (count == 0)
+            return ReplicaId.None;
         turn %= count;
         foreach (var m in partition.Present.Members)
-            if (MayLead(m) && turn-- == 0) return m.Id;
+            if (MayLead(m) && turn-- == 0)
+                return m.Id;
         return ReplicaId.None;
         bool MayLead(ConfiguredMember m) => m.Voter && m.Id != partition.Outgoing?.Id && isThere(m.Id);
     }
 
     private int IndexOf(ReplicaId id) => Array.FindIndex(_members, m => m.Id == id);
 
-    private ClusterConfiguration Configuration(int[] assignments) => new(assignments.Select(at => _members[at]).Select(
-        m => new ConfiguredMember(m.Id, m.Directory, Voter: true, m.Address)));
+    private ClusterConfiguration Configuration(int[] assignments) =>
+        new(assignments.Select(at => _members[at]).Select(m => new ConfiguredMember(m.Id, m.Directory, Voter: true, m.Address)));
 
     /// <summary>Assigns the replicas of all partitions. Returns false if the members lack capacity.</summary>
     private bool Assign(int replicas, int levels)
@@ -127,7 +154,8 @@ internal sealed class Placement
             while (assignments.Length < replicas)
             {
                 int next = Next(assignments, levels);
-                if (next < 0) return false;
+                if (next < 0)
+                    return false;
                 assignments = [.. assignments, next];
             }
             Array.Sort(assignments);
@@ -135,7 +163,8 @@ internal sealed class Placement
             foreach (int m in assignments)
             {
                 _load[m]++;
-                foreach (int other in assignments) _together[m, other]++;
+                foreach (int other in assignments)
+                    _together[m, other]++;
             }
             _leads[LeaderOf(p)]++;
         }
@@ -152,12 +181,15 @@ internal sealed class Placement
         (int, int, int, int, int, int) min = default;
         for (int m = 0; m < _members.Length; m++)
         {
-            if (_load[m] >= Capacity || assignments.Contains(m)) continue;
+            if (_load[m] >= Capacity || assignments.Contains(m))
+                continue;
             var (zone, rack, host) = Shared(m, assignments);
             int together = 0;
-            foreach (int other in assignments) together += _together[m, other];
+            foreach (int other in assignments)
+                together += _together[m, other];
             var cost = (levels > 0 ? zone : 0, levels > 1 ? rack : 0, levels > 2 ? host : 0, _load[m], -together, _leads[m]);
-            if (best < 0 || cost.CompareTo(min) < 0) (best, min) = (m, cost);
+            if (best < 0 || cost.CompareTo(min) < 0)
+                (best, min) = (m, cost);
         }
         return best;
     }
@@ -166,7 +198,8 @@ internal sealed class Placement
     private (int Zone, int Rack, int Host) Shared(int member, int[] assignments)
     {
         var shared = (Zone: 0, Rack: 0, Host: 0);
-        foreach (int m in assignments) _sites[member].CountIn(_sites[m], ref shared);
+        foreach (int m in assignments)
+            _sites[member].CountIn(_sites[m], ref shared);
         Mutants.Swap(Mutant.PlacementSharesHost, ref shared.Host, 0);
         Mutants.Swap(Mutant.PlacementSharesZone, ref shared.Zone, 0);
         return shared;
@@ -192,17 +225,20 @@ internal sealed class Placement
             for (int p = 0; p < _assignments.Length; p++)
             {
                 helped |= ChangeAssignment(p);
-                for (int other = 0; other < p; other++) helped |= SwapAssignments(p, other);
+                for (int other = 0; other < p; other++)
+                    helped |= SwapAssignments(p, other);
             }
-        }
-        while (helped);
+        } while (helped);
     }
 
     /// <summary>Swaps the members of two partitions if that balances the leaders better.</summary>
     private bool SwapAssignments(int p, int other)
     {
         var (here, there) = (_assignments[p], _assignments[other]);
-        int a = LeaderOf(p), b = LeaderOf(other), nextA = LeaderOf(p, there), nextB = LeaderOf(other, here);
+        int a = LeaderOf(p),
+            b = LeaderOf(other),
+            nextA = LeaderOf(p, there),
+            nextB = LeaderOf(other, here);
         if (MoveLead(a, nextA) + MoveLead(b, nextB) < 0)
         {
             (_assignments[p], _assignments[other]) = (there, here);
@@ -221,11 +257,14 @@ internal sealed class Placement
             int[] rest = [.. _assignments[p].Where(m => m != leaving)];
             for (int coming = 0; coming < _members.Length; coming++)
             {
-                if (_load[coming] != _load[leaving] - 1 || rest.Contains(coming)) continue;
-                if (Shared(coming, rest).CompareTo(Shared(leaving, rest)) > 0) continue;
+                if (_load[coming] != _load[leaving] - 1 || rest.Contains(coming))
+                    continue;
+                if (Shared(coming, rest).CompareTo(Shared(leaving, rest)) > 0)
+                    continue;
                 int[] assignments = [.. rest, coming];
                 Array.Sort(assignments);
-                int leader = LeaderOf(p), next = LeaderOf(p, assignments);
+                int leader = LeaderOf(p),
+                    next = LeaderOf(p, assignments);
                 if (MoveLead(leader, next) < 0)
                 {
                     _assignments[p] = assignments;
@@ -242,7 +281,8 @@ internal sealed class Placement
     /// <summary>Moves one leadership, and returns the change in the sum of squares.</summary>
     private int MoveLead(int from, int to)
     {
-        if (from == to) return 0;
+        if (from == to)
+            return 0;
         int change = 2 * (_leads[to] - _leads[from] + 1);
         _leads[from]--;
         _leads[to]++;

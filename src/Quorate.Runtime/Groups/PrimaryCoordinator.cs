@@ -24,7 +24,8 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     private readonly Dictionary<int, (byte[]? Row, bool Asked)> _notified = [];
     private readonly Dictionary<int, (long Command, long At)> _proposed = []; // the last proposal for each partition
     private readonly Dictionary<int, (long Command, byte[] Bytes)> _asked = []; // the last question of each replica
-    private long _next, _checkedVersion = -1;
+    private long _next,
+        _checkedVersion = -1;
     private bool _isNeeded; // some group uses primary-backup
 
     public long NextWake => _notified.Count > 0 && member.Sessions.Leading ? _next : Instant.Never;
@@ -33,8 +34,10 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     public void Ask(Instant now, int partition, in Payload query)
     {
         _notified[partition] = (_notified.GetValueOrDefault(partition).Row, true);
-        if (ViewRequest.Decode(query.Span) is not { } request) return;
-        if (request.Kind == ViewRequestKind.Report) Report(now, partition, request, query.Span);
+        if (ViewRequest.Decode(query.Span) is not { } request)
+            return;
+        if (request.Kind == ViewRequestKind.Report)
+            Report(now, partition, request, query.Span);
         else if (!IsPending(partition, query.Span))
         {
             byte[] bytes = query.Span.ToArray();
@@ -51,14 +54,16 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     {
         var r = new ByteReader(body);
         int partition = r.Int32();
-        if (ViewRequest.Decode(r.Sized()) is not { } request || r.Failed) return false;
+        if (ViewRequest.Decode(r.Sized()) is not { } request || r.Failed)
+            return false;
         OnReport(now, partition, request);
         return true;
     }
 
     public void OnLinkDown(ReplicaId peer)
     {
-        foreach (var watch in _watches.Values) watch.Lost(peer);
+        foreach (var watch in _watches.Values)
+            watch.Lost(peer);
     }
 
     /// <summary>Passes new views to the local replicas.</summary>
@@ -66,12 +71,15 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     {
         if (catalog.Version is var version && version != _checkedVersion)
             (_checkedVersion, _isNeeded) = (version, catalog.Groups.Any(static g => g.Protocol == GroupRow.PrimaryBackup));
-        if (!_isNeeded) return;
+        if (!_isNeeded)
+            return;
         foreach (var partition in here)
         {
-            if (partition.Host is not { Begun: true, Core: PrimaryBackupCore core }) continue;
+            if (partition.Host is not { Begun: true, Core: PrimaryBackupCore core })
+                continue;
             var (row, asked) = _notified.GetValueOrDefault(partition.Number);
-            if (catalog.ViewOf(partition.Number) is not { } newest || (!asked && ReferenceEquals(newest, row))) continue;
+            if (catalog.ViewOf(partition.Number) is not { } newest || (!asked && ReferenceEquals(newest, row)))
+                continue;
             _notified[partition.Number] = (newest, false);
             partition.Guarded((now, newest, Watch: this, core), static (p, told) =>
             {
@@ -91,9 +99,11 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     /// <summary>Checks for failed primaries if this member leads the root.</summary>
     public void Poll(Instant now)
     {
-        if (now.Micros < _next) return;
+        if (now.Micros < _next)
+            return;
         _next = now.Micros + CheckIntervalMicros;
-        if (!client.IsBusy) _asked.Clear();
+        if (!client.IsBusy)
+            _asked.Clear();
         if (!member.Sessions.Leading)
         {
             _watches.Clear();
@@ -102,9 +112,11 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
         }
         foreach (var group in catalog.Groups)
         {
-            if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup }) continue;
+            if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup })
+                continue;
             foreach (var p in group.Partitions)
-                if (p.State == GroupState.Listed && RowOf(group, p) is { } row) Check(now, p.Number, row);
+                if (p.State == GroupState.Listed && RowOf(group, p) is { } row)
+                    Check(now, p.Number, row);
         }
     }
 
@@ -114,17 +126,18 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
         catalog.ViewOf(p.Number) ?? CatalogedViews.Instance.CreateInitial(p.Formed, group.IsAsynchronous);
 
     /// <summary>Determines whether a deleted partition can no longer acknowledge anything.</summary>
-    public bool HasEnded(GroupRow group, GroupPartition p) =>
-        CatalogedViews.Instance.HasEnded(BytesOf(group, p), p.HasReportedOver);
+    public bool HasEnded(GroupRow group, GroupPartition p) => CatalogedViews.Instance.HasEnded(BytesOf(group, p), p.HasReportedOver);
 
     /// <summary>
     /// Describes a partition without a primary and the remedy, or returns an empty string. The text is replicated in the catalog.
     /// </summary>
     public string TroubleOf(Instant now, GroupRow group)
     {
-        if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup }) return "";
+        if (group is not { State: GroupState.Listed, Protocol: GroupRow.PrimaryBackup })
+            return "";
         foreach (var p in group.Partitions)
-            if (RowOf(group, p) is { Primary.IsNone: true, Term: > 0 } row) return DescribeMissingPrimary(group.Name, p.Number, row, now);
+            if (RowOf(group, p) is { Primary.IsNone: true, Term: > 0 } row)
+                return DescribeMissingPrimary(group.Name, p.Number, row, now);
         return "";
     }
 
@@ -138,15 +151,18 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
             _ => $"partition {partition} waits for one of the members {string.Join(", ", whole)}, which have everything: start one",
         };
         var heir = WatchOf(now, partition).MinBehind(now.Micros, row);
-        return heir.IsNone ? waits
+        return heir.IsNone
+            ? waits
             : $"{waits}. Only if that cannot be: quorate groups promote {group} --partition {partition} --member {heir.Id.Value}";
     }
 
     private void Check(Instant now, int partition, View row)
     {
-        if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed) return;
-        if (_proposed.TryGetValue(partition, out var last)
-            && (client.IsPending(last.Command) || now.Micros - last.At < ReportTimeoutMicros))
+        if (WatchOf(now, partition).Next(now.Micros, row) is not { } proposed)
+            return;
+        if (
+            _proposed.TryGetValue(partition, out var last) && (client.IsPending(last.Command) || now.Micros - last.At < ReportTimeoutMicros)
+        )
             return;
         _proposed[partition] = (Send(partition, proposed.Encode().Span.ToArray()), now.Micros);
     }
@@ -161,7 +177,8 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
     private void Report(Instant now, int partition, ViewRequest request, ReadOnlySpan<byte> bytes)
     {
         var leader = member.Status.Leader;
-        if (leader == member.Options.Self) OnReport(now, partition, request);
+        if (leader == member.Options.Self)
+            OnReport(now, partition, request);
         else if (!leader.IsNone && member.Mesh.Begin(leader, FrameKind.Reports) is { } w)
         {
             w.Int32(partition);
@@ -172,12 +189,13 @@ internal sealed class PrimaryCoordinator(Member member, ICatalog catalog, Intern
 
     private void OnReport(Instant now, int partition, ViewRequest request)
     {
-        if (member.Sessions.Leading) WatchOf(now, partition).Receive(now.Micros, request);
+        if (member.Sessions.Leading)
+            WatchOf(now, partition).Receive(now.Micros, request);
     }
 
     private long Send(int partition, byte[] request) => client.Enqueue(GroupOperation.View, w =>
-    {
-        w.Int32(partition);
-        w.Sized(request);
-    });
+        {
+            w.Int32(partition);
+            w.Sized(request);
+        });
 }

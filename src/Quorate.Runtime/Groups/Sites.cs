@@ -9,9 +9,12 @@ internal readonly record struct Site(int Zone, int Rack, int Host)
     /// <summary>Adds one to each count for which the other site matches this one.</summary>
     public void CountIn(in Site other, ref (int Zone, int Rack, int Host) shared)
     {
-        if (other.Zone == Zone) shared.Zone++;
-        if (other.Rack == Rack) shared.Rack++;
-        if (other.Host == Host) shared.Host++;
+        if (other.Zone == Zone)
+            shared.Zone++;
+        if (other.Rack == Rack)
+            shared.Rack++;
+        if (other.Host == Host)
+            shared.Host++;
     }
 }
 
@@ -40,14 +43,16 @@ internal sealed class Sites(Func<ReplicaId, IReadOnlyList<Label>>? labels = null
     private Site Find(ConfiguredMember member)
     {
         var own = LabelsOf(member.Id);
-        string zone = Labels.ValueOf(own, Labels.Zone), rack = Labels.ValueOf(own, Labels.Rack);
+        string zone = Labels.ValueOf(own, Labels.Zone),
+            rack = Labels.ValueOf(own, Labels.Rack);
         string host = ClientAddress.HostOf(member.Address).ToString().ToLowerInvariant();
         return new Site(NumberOf($"zone {zone}"), NumberOf($"rack {zone} {rack}"), NumberOf($"host {host}"));
     }
 
     private int NumberOf(string name)
     {
-        if (!_numbers.TryGetValue(name, out int number)) _numbers[name] = number = _numbers.Count;
+        if (!_numbers.TryGetValue(name, out int number))
+            _numbers[name] = number = _numbers.Count;
         return number;
     }
 }

@@ -15,22 +15,27 @@ internal static class StalledPartitions
     /// <returns>The description, or an empty string if every partition has a majority.</returns>
     public static string Of(GroupRow group, Func<ReplicaId, bool> isAway, Func<ReplicaId, int, bool> isClosed)
     {
-        if (group is not { State: GroupState.Listed or GroupState.Leaving } or { Protocol: GroupRow.PrimaryBackup }) return "";
+        if (group is not { State: GroupState.Listed or GroupState.Leaving } or { Protocol: GroupRow.PrimaryBackup })
+            return "";
         var stopped = new List<int>();
         var awaited = new SortedSet<byte>();
         bool isLeaving = group.State == GroupState.Leaving; // otherwise the confirmations refer to its creation
         foreach (var p in group.Partitions)
         {
-            if (p.StateIn(group) != group.State || (isLeaving && p.HasEnded)) continue;
+            if (p.StateIn(group) != group.State || (isLeaving && p.HasEnded))
+                continue;
             var away = p.Present.Members.Where(m => isAway(m.Id) && !(isLeaving && p.HasReportedOver(m.Id))).ToList();
             int missing = away.Count + p.Present.Members.Count(m => !isAway(m.Id) && isClosed(m.Id, p.Number));
-            if (away.Count == 0 || p.Present.Members.Length - missing > p.Present.Members.Length / 2) continue;
+            if (away.Count == 0 || p.Present.Members.Length - missing > p.Present.Members.Length / 2)
+                continue;
             stopped.Add(p.Number);
             awaited.UnionWith(away.Select(static m => m.Id.Value));
         }
-        if (stopped.Count == 0) return "";
+        if (stopped.Count == 0)
+            return "";
         string which = ListFormat.Partitions(stopped, "waits", "wait");
-        return awaited.Count == 1 ? $"{which} for member {awaited.Min}, which is away: start it"
+        return awaited.Count == 1
+            ? $"{which} for member {awaited.Min}, which is away: start it"
             : $"{which} for members that are away: start {string.Join(", ", awaited)}";
     }
 
@@ -39,11 +44,16 @@ internal static class StalledPartitions
     public static string OfLostQuorums(GroupRow group, IEnumerable<PartitionHealth> partitions)
     {
         // Partitions in memory start again by themselves, and primary-backup has its own message.
-        if (group.IsVolatile || group.Protocol == GroupRow.PrimaryBackup) return "";
+        if (group.IsVolatile || group.Protocol == GroupRow.PrimaryBackup)
+            return "";
         PartitionHealth[] lost = [.. partitions.Where(static p => p.HasLostQuorum)];
-        if (lost.Length == 0) return "";
-        var emptied = lost.SelectMany(static p => p.Replicas).Where(static r => r.Condition == ReplicaCondition.WithoutVote)
-            .Select(static r => r.Id).Distinct().OrderBy(static id => id.Value);
+        if (lost.Length == 0)
+            return "";
+        var emptied = lost.SelectMany(static p => p.Replicas)
+            .Where(static r => r.Condition == ReplicaCondition.WithoutVote)
+            .Select(static r => r.Id)
+            .Distinct()
+            .OrderBy(static id => id.Value);
         return $"{ListFormat.Partitions([.. lost.Select(static p => p.Number)])} cannot elect a leader, because the data of "
             + $"{ListFormat.Members(emptied)} is lost: do not empty another data directory. If a member still has a copy, stop it and run "
             + $"`quorate recover --data DIR --group {group.Name}` there";

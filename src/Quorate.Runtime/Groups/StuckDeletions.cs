@@ -12,8 +12,10 @@ internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStore
     /// </summary>
     public string? ValidateForcedDelete(string name)
     {
-        if (catalog.Groups.FirstOrDefault(g => g.Name == name) is not { } group) return null;
-        if (group.Partitions.Any(p => !CanEnd(group, p))) return null;
+        if (catalog.Groups.FirstOrDefault(g => g.Name == name) is not { } group)
+            return null;
+        if (group.Partitions.Any(p => !CanEnd(group, p)))
+            return null;
         return group.State == GroupState.Leaving
             ? $"the group \"{name}\" is deleted, and its members are there to end it: its name gets free without force"
             : $"each partition of \"{name}\" has its members: delete the group without force";
@@ -23,12 +25,16 @@ internal sealed class StuckDeletions(Member member, ICatalog catalog, GroupStore
     public bool CanEnd(GroupRow group, GroupPartition p)
     {
         bool ends = p.StateIn(group) == GroupState.Leaving; // otherwise the confirmations refer to its creation
-        List<byte> reported = ends ? [.. p.Reported] : [], emptied = ends ? [.. p.Emptied] : [];
+        List<byte> reported = ends ? [.. p.Reported] : [],
+            emptied = ends ? [.. p.Emptied] : [];
         foreach (var m in stores.MembersFor(group).Members)
         {
-            if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id)) continue;
-            if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory))) reported.Add(m.Id.Value);
-            else if (group.IsVolatile && p.Names(m.Id)) emptied.Add(m.Id.Value);
+            if (m.Id != member.Options.Self && !member.Mesh.IsUp(m.Id))
+                continue;
+            if (p.Names(m.Id, p.DirectoryOf(m.Id, m.Directory)))
+                reported.Add(m.Id.Value);
+            else if (group.IsVolatile && p.Names(m.Id))
+                emptied.Add(m.Id.Value);
         }
         var then = p with { Reported = [.. reported.Distinct()], Emptied = emptied };
         return group.Protocol == GroupRow.PrimaryBackup ? primaries.HasEnded(group, then) : then.HasEnded;

@@ -31,7 +31,10 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     private readonly SortedDictionary<int, VersionHistory> _histories = [];
     private readonly List<TransactionId> _prepared = [];
     private readonly List<Decided> _decided = [];
-    private long _next, _nextScan, _rootSeen, _lastFinished;
+    private long _next,
+        _nextScan,
+        _rootSeen,
+        _lastFinished;
     private bool _hasPrepared;
     private TransactionId _reported;
 
@@ -40,8 +43,10 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         get
         {
             long wake = _hasPrepared ? _next : Instant.Never;
-            if (_led.Count == 0) return wake; // enumerating allocates
-            foreach (var led in _led.Values) wake = Math.Min(wake, led.Client.NextWake);
+            if (_led.Count == 0)
+                return wake; // enumerating allocates
+            foreach (var led in _led.Values)
+                wake = Math.Min(wake, led.Client.NextWake);
             return wake;
         }
     }
@@ -49,26 +54,34 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     public void Poll(Instant now, OpenPartitions here)
     {
         _hasPrepared = false;
-        foreach (var partition in here.Active) _hasPrepared |= MachineOf(partition).HasPrepared;
-        if (now.Micros >= _next) Check(now, here.All);
-        if (_led.Count == 0) return; // enumerating allocates
-        foreach (var (number, led) in _led) here.Find(number)?.Guarded((led.Client, now), static (_, call) => call.Client.Poll(call.now));
+        foreach (var partition in here.Active)
+            _hasPrepared |= MachineOf(partition).HasPrepared;
+        if (now.Micros >= _next)
+            Check(now, here.All);
+        if (_led.Count == 0)
+            return; // enumerating allocates
+        foreach (var (number, led) in _led)
+            here.Find(number)?.Guarded((led.Client, now), static (_, call) => call.Client.Poll(call.now));
     }
 
     private void Check(Instant now, IReadOnlyList<Partition> here)
     {
         _next = now.Micros + CheckIntervalMicros;
         _decided.Clear();
-        if (now.Micros >= _nextScan && !root.IsPending(_lastFinished)) Scan(now, here);
-        if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(member.Groups!);
-        if (!_hasPrepared && _decided.Count == 0) return; // a version matters only if it was recorded after a transaction was prepared
+        if (now.Micros >= _nextScan && !root.IsPending(_lastFinished))
+            Scan(now, here);
+        if (_led.Count > 0 || _histories.Count > here.Count)
+            ForgetAbsent(member.Groups!);
+        if (!_hasPrepared && _decided.Count == 0)
+            return; // a version matters only if it was recorded after a transaction was prepared
         for (int i = 0; i < here.Count; i++)
         {
             // Followers keep a history too. Otherwise, each change of leaders would restart the wait.
             if (!_histories.TryGetValue(here[i].Number, out var history))
                 _histories.Add(here[i].Number, history = new VersionHistory(AbandonedMicros));
             history.Record(now, here[i].Sessions.LastZxid);
-            if (Leads(here[i])) here[i].Guarded((Watch: this, now), static (p, look) => look.Watch.Check(look.now, p));
+            if (Leads(here[i]))
+                here[i].Guarded((Watch: this, now), static (p, look) => look.Watch.Check(look.now, p));
         }
     }
 
@@ -76,9 +89,11 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     {
         _nextScan = now.Micros + ScanMicros;
         bool leadsRoot = member.Sessions is { Leading: true, Serving: true };
-        if (leadsRoot || here.Count > 0) catalog.CollectDecided(_rootSeen, _decided);
+        if (leadsRoot || here.Count > 0)
+            catalog.CollectDecided(_rootSeen, _decided);
         _rootSeen = member.Sessions.LastZxid;
-        if (leadsRoot && _decided.Count > 0) ReportUnlisted();
+        if (leadsRoot && _decided.Count > 0)
+            ReportUnlisted();
     }
 
     /// <summary>A decision comes after the catalog has its partitions. One report removes all unlisted partitions from it.</summary>
@@ -88,7 +103,8 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         TransactionId? last = null;
         foreach (var (id, partition) in _decided)
         {
-            if (id == last || listed.Contains(partition)) continue;
+            if (id == last || listed.Contains(partition))
+                continue;
             ReportFinished(id, partition);
             last = id;
         }
@@ -96,8 +112,10 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
 
     private void ForgetAbsent(GroupHost host)
     {
-        foreach (int gone in _led.Keys.Where(n => host.Find(n) is not { } p || !Leads(p)).ToArray()) _led.Remove(gone);
-        foreach (int gone in _histories.Keys.Where(n => host.Find(n) is null).ToArray()) _histories.Remove(gone);
+        foreach (int gone in _led.Keys.Where(n => host.Find(n) is not { } p || !Leads(p)).ToArray())
+            _led.Remove(gone);
+        foreach (int gone in _histories.Keys.Where(n => host.Find(n) is null).ToArray())
+            _histories.Remove(gone);
     }
 
     private static bool Leads(Partition partition) => partition.Sessions is { Leading: true, Serving: true };
@@ -111,36 +129,45 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         var led = _led.GetValueOrDefault(partition.Number);
         bool isBusy = led is not null && (led.Client.IsBusy || root.IsPending(led.LastAsk));
         _prepared.Clear();
-        if (!isBusy) machine.CollectPrepared(_histories[partition.Number].Old, _prepared);
+        if (!isBusy)
+            machine.CollectPrepared(_histories[partition.Number].Old, _prepared);
         foreach (var (id, number) in _decided)
         {
-            if (number != partition.Number) continue;
-            if (!machine.IsPrepared(id)) ReportFinished(id, number);
-            else if (!isBusy) Resolve(partition, id, happens: true);
+            if (number != partition.Number)
+                continue;
+            if (!machine.IsPrepared(id))
+                ReportFinished(id, number);
+            else if (!isBusy)
+                Resolve(partition, id, happens: true);
         }
-        if (_prepared.Count == 0) return;
+        if (_prepared.Count == 0)
+            return;
         led = LedOf(partition);
-        if (_prepared[0] == led.First && now.Micros < led.RetryAt) return;
+        if (_prepared[0] == led.First && now.Micros < led.RetryAt)
+            return;
         (led.First, led.RetryAt) = (_prepared[0], now.Micros + RetryMicros);
-        foreach (var id in _prepared) led.LastAsk = Ask(partition, id);
+        foreach (var id in _prepared)
+            led.LastAsk = Ask(partition, id);
     }
 
     private long Ask(Partition partition, TransactionId id)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.GivenUpUnasked) && !_decided.Contains(new Decided(id, partition.Number))) Resolve(partition, id, false);
+        if (Mutants.On(Mutant.GivenUpUnasked) && !_decided.Contains(new Decided(id, partition.Number)))
+            Resolve(partition, id, false);
 #endif
         return root.Enqueue(TransactionOperation.Ask, id.Write, code =>
         {
-            if (code is AnswerCode.Done or AnswerCode.No) Resolve(partition, id, code == AnswerCode.Done);
+            if (code is AnswerCode.Done or AnswerCode.No)
+                Resolve(partition, id, code == AnswerCode.Done);
         });
     }
 
     private void ReportFinished(TransactionId id, int partition) => _lastFinished = root.Enqueue(TransactionOperation.Finished, w =>
-    {
-        id.Write(w);
-        w.Int32(partition);
-    });
+        {
+            id.Write(w);
+            w.Int32(partition);
+        });
 
     private Led LedOf(Partition partition)
     {
@@ -150,21 +177,32 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
     }
 
     private void Resolve(Partition partition, TransactionId id, bool happens) =>
-        LedOf(partition).Client.Enqueue(TransactionOperation.Resolve, w =>
-        {
-            id.Write(w);
-            w.Bool(happens);
-        }, code =>
-        {
-            if (code == AnswerCode.Invalid) ReportStuck(partition.Number, id);
-        });
+        LedOf(partition)
+            .Client.Enqueue(
+                TransactionOperation.Resolve,
+                w =>
+                {
+                    id.Write(w);
+                    w.Bool(happens);
+                },
+                code =>
+                {
+                    if (code == AnswerCode.Invalid)
+                        ReportStuck(partition.Number, id);
+                }
+            );
 
     private void ReportStuck(int partition, TransactionId id)
     {
-        if (id == _reported) return;
+        if (id == _reported)
+            return;
         _reported = id;
-        member.Notes.Log(LogEvent.TransactionStuck, 2, $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
-            + "Finishing a transaction of this size needs release 0.2.0 or later at every member: complete the upgrade");
+        member.Notes.Log(
+            LogEvent.TransactionStuck,
+            2,
+            $"partition {partition} cannot finish transaction {id}, whose rows stay locked. "
+                + "Finishing a transaction of this size needs release 0.2.0 or later at every member: complete the upgrade"
+        );
     }
 
     /// <summary>The work in a partition that this member leads.</summary>

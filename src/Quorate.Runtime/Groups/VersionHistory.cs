@@ -11,6 +11,7 @@ internal sealed class VersionHistory(long ageMicros)
     public void Record(Instant now, long version)
     {
         _recent.Enqueue((now.Micros, version));
-        while (now.Micros - _recent.Peek().Micros >= ageMicros) Old = _recent.Dequeue().Version;
+        while (now.Micros - _recent.Peek().Micros >= ageMicros)
+            Old = _recent.Dequeue().Version;
     }
 }

@@ -8,27 +8,39 @@ namespace Quorate.Runtime.Health;
 /// <param name="UnsafeToStopReason">Why this member must not be stopped now, or an empty string if it is safe to stop.</param>
 /// <param name="WithoutVote">The reachable members that have not regained their vote in the root.</param>
 /// <param name="Groups">All groups, in the order of the catalog.</param>
-internal sealed record ClusterHealth(int MayFail, string UnsafeToStopReason, IReadOnlyList<ReplicaId> WithoutVote,
-    IReadOnlyList<GroupHealth> Groups)
+internal sealed record ClusterHealth(
+    int MayFail,
+    string UnsafeToStopReason,
+    IReadOnlyList<ReplicaId> WithoutVote,
+    IReadOnlyList<GroupHealth> Groups
+)
 {
     public bool IsSafeToStop => UnsafeToStopReason.Length == 0;
 
     public static ClusterHealth Of(Member member)
     {
-        if (!member.Formed) return new ClusterHealth(-1, "the cluster has not formed yet", [], []);
+        if (!member.Formed)
+            return new ClusterHealth(-1, "the cluster has not formed yet", [], []);
         var root = member.Health.Survey.OfRoot();
         GroupHealth[] groups = [.. (member.Groups?.Catalog.Groups ?? []).Select(row => GroupHealth.Of(member, row))];
-        return new ClusterHealth(groups.Select(static g => g.MayFail).Append(root.MayFail).Min(),
+        return new ClusterHealth(
+            groups.Select(static g => g.MayFail).Append(root.MayFail).Min(),
             FindUnsafeToStopReason(member, root, groups),
-            [.. root.Replicas.Where(static r => r.Condition == ReplicaCondition.WithoutVote).Select(static r => r.Id)], groups);
+            [.. root.Replicas.Where(static r => r.Condition == ReplicaCondition.WithoutVote).Select(static r => r.Id)],
+            groups
+        );
     }
 
     private static string FindUnsafeToStopReason(Member member, PartitionHealth root, GroupHealth[] groups)
     {
-        if (member.Removed) return "";
-        if (!member.Serving) return "this member is not serving, so it cannot determine whether it is safe to stop";
+        if (member.Removed)
+            return "";
+        if (!member.Serving)
+            return "this member is not serving, so it cannot determine whether it is safe to stop";
         string quorum = root.Needs(member.Options.Self) ? "the other voters are not a quorum" : "";
         return ListFormat.JoinTruncated(
-            [.. groups.Select(static g => g.UnsafeToStopReason).Prepend(quorum).Where(static reason => reason.Length > 0)], "; ");
+            [.. groups.Select(static g => g.UnsafeToStopReason).Prepend(quorum).Where(static reason => reason.Length > 0)],
+            "; "
+        );
     }
 }

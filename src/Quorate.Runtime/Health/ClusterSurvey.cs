@@ -28,14 +28,21 @@ internal sealed class ClusterSurvey(Member member)
         bool isBacked = group.Protocol == GroupRow.PrimaryBackup;
         var reports = new List<(ReplicaId Id, ReplicaReport Report)>();
         foreach (var m in member.Sessions.Configuration.Members)
-            if (ReportOf(m.Id)?.Find(partition.Number) is { } report) reports.Add((m.Id, report));
+            if (ReportOf(m.Id)?.Find(partition.Number) is { } report)
+                reports.Add((m.Id, report));
         var configuration = isBacked ? InSyncOf(partition) : NewestOf(partition, reports);
-        var health = new PartitionHealth(partition.Number, configuration, reports.Exists(r => Leads(r.Report.Leader, partition.Number)),
-            [.. DueVotes(configuration).Select(m => (m.Id, InGroup(m, group, partition.Number)))])
+        var health = new PartitionHealth(
+            partition.Number,
+            configuration,
+            reports.Exists(r => Leads(r.Report.Leader, partition.Number)),
+            [.. DueVotes(configuration).Select(m => (m.Id, InGroup(m, group, partition.Number)))]
+        )
         {
-            OneIsEnough = isBacked, HasServingReplica = reports.Exists(static r => !r.Report.Leader.IsNone),
+            OneIsEnough = isBacked,
+            HasServingReplica = reports.Exists(static r => !r.Report.Leader.IsNone),
         };
-        if (partition.State != GroupState.Listed) return health with { HasLeader = false, HasServingReplica = false };
+        if (partition.State != GroupState.Listed)
+            return health with { HasLeader = false, HasServingReplica = false };
         // If only members of an older release hold the partition, their links are all that is known.
         bool isUnreported = !health.Replicas.Any(r => ReportOf(r.Id) is not null);
         return isUnreported ? health with { HasLeader = health.CanElect } : health;
@@ -43,10 +50,16 @@ internal sealed class ClusterSurvey(Member member)
 
     /// <summary>Lists the condition of every member in a gossip group.</summary>
     public IReadOnlyList<(ReplicaId Id, ReplicaCondition Condition)> OfGossip(GroupRow group) =>
-    [
-        .. member.Sessions.Configuration.Members.Select(m => (m.Id, !IsReachable(m.Id) ? ReplicaCondition.Unreachable
-            : ReportOf(m.Id)?.HasCaughtUp(group.Name, group.Epoch) == false ? ReplicaCondition.Behind : ReplicaCondition.Current)),
-    ];
+        [
+            .. member.Sessions.Configuration.Members.Select(m =>
+                (
+                    m.Id,
+                    !IsReachable(m.Id) ? ReplicaCondition.Unreachable
+                    : ReportOf(m.Id)?.HasCaughtUp(group.Name, group.Epoch) == false ? ReplicaCondition.Behind
+                    : ReplicaCondition.Current
+                )
+            ),
+        ];
 
     /// <summary>Determines whether a member has reported gossip data that no other member has.</summary>
     public bool HoldsUnsharedGossip(ReplicaId id) => ReportOf(id) is { HoldsUnsharedGossip: true };
@@ -72,22 +85,28 @@ internal sealed class ClusterSurvey(Member member)
 
     private ReplicaCondition InRoot(ConfiguredMember m)
     {
-        if (m.Id != Self && !member.Mesh.IsUp(m.Id)) return ReplicaCondition.Unreachable;
+        if (m.Id != Self && !member.Mesh.IsUp(m.Id))
+            return ReplicaCondition.Unreachable;
         ulong directory = m.Id == Self ? member.Store.Identity.Directory : member.Linked.DirectoryOf(m.Id);
-        if (!m.Voter || m.Directory != directory || member.StaleDirectories.IsOlder(m.Id)) return ReplicaCondition.WithoutVote;
+        if (!m.Voter || m.Directory != directory || member.StaleDirectories.IsOlder(m.Id))
+            return ReplicaCondition.WithoutVote;
         return member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }
 
     private ReplicaCondition InGroup(ConfiguredMember m, GroupRow group, int partition)
     {
-        if (!IsReachable(m.Id)) return ReplicaCondition.Unreachable;
+        if (!IsReachable(m.Id))
+            return ReplicaCondition.Unreachable;
 #if MUTANTS
-        if (Mutants.On(Mutant.HealthCountsLinks)) return ReplicaCondition.Current;
+        if (Mutants.On(Mutant.HealthCountsLinks))
+            return ReplicaCondition.Current;
 #endif
-        if (member.Groups!.CloseReasonOf(m.Id, partition) is not null) return ReplicaCondition.Closed;
+        if (member.Groups!.CloseReasonOf(m.Id, partition) is not null)
+            return ReplicaCondition.Closed;
         var report = ReportOf(m.Id);
         var replica = report?.Find(partition);
-        if (!m.Voter || m.Directory != (replica?.Directory ?? DirectoryOf(m.Id, group))) return ReplicaCondition.WithoutVote;
+        if (!m.Voter || m.Directory != (replica?.Directory ?? DirectoryOf(m.Id, group)))
+            return ReplicaCondition.WithoutVote;
         return report is null || replica is { IsCurrent: true } ? ReplicaCondition.Current : ReplicaCondition.Behind;
     }
 
@@ -98,7 +117,8 @@ internal sealed class ClusterSurvey(Member member)
         foreach (var (id, report) in reports)
         {
             var own = (report.Leader == id, report.ConfigurationIndex);
-            if (own.CompareTo(rank) > 0) (rank, newest) = (own, report.Configuration);
+            if (own.CompareTo(rank) > 0)
+                (rank, newest) = (own, report.Configuration);
         }
         return newest;
     }
@@ -106,10 +126,16 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Expresses the view of a primary-backup partition as a configuration whose voters are the replicas in sync.</summary>
     private ClusterConfiguration InSyncOf(GroupPartition partition)
     {
-        if (member.Groups!.Catalog.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view) return partition.Present;
+        if (member.Groups!.Catalog.ViewOf(partition.Number) is not { } row || View.Decode(row) is not { } view)
+            return partition.Present;
         var complete = view.InSync.Concat(view.Eligible).Select(static s => new ConfiguredMember(s.Id, s.Directory, true, ""));
-        var others =
-            view.Learners.Select(s => new ConfiguredMember(s.Id, s.Directory, false, "", Returning: s.Id != partition.Incoming?.Id));
+        var others = view.Learners.Select(s => new ConfiguredMember(
+            s.Id,
+            s.Directory,
+            false,
+            "",
+            Returning: s.Id != partition.Incoming?.Id
+        ));
         return new ClusterConfiguration(complete.Concat(others));
     }
 }

@@ -25,11 +25,14 @@ internal sealed class EmptiedPartitions(IEventLog eventLog)
     {
         for (int g = 0; g < groups.Count; g++)
         {
-            if (groups[g] is not { State: GroupState.Listed, IsVolatile: true } group) continue;
+            if (groups[g] is not { State: GroupState.Listed, IsVolatile: true } group)
+                continue;
             for (int p = 0; p < group.Partitions.Count; p++)
-                if (group.Partitions[p].State == GroupState.Leaving) Remember(now, group, group.Partitions[p].Number);
+                if (group.Partitions[p].State == GroupState.Leaving)
+                    Remember(now, group, group.Partitions[p].Number);
         }
-        if (_recent.Count > 0) Expire(now);
+        if (_recent.Count > 0)
+            Expire(now);
     }
 
     private void Remember(Instant now, GroupRow group, int partition)
@@ -37,14 +40,19 @@ internal sealed class EmptiedPartitions(IEventLog eventLog)
         if (!_recent.ContainsKey(partition))
         {
             Count++;
-            eventLog.Log(LogEvent.PartitionEmptied, 2, $"group {group.Name}, partition {partition}: the data is lost, because too many of "
-                + $"the partition's members restarted at once (storage {group.Storage}). The partition restarts empty");
+            eventLog.Log(
+                LogEvent.PartitionEmptied,
+                2,
+                $"group {group.Name}, partition {partition}: the data is lost, because too many of "
+                    + $"the partition's members restarted at once (storage {group.Storage}). The partition restarts empty"
+            );
         }
         _recent[partition] = (group.Name, group.Epoch, now.Micros + WarningMicros);
     }
 
     private void Expire(Instant now)
     {
-        foreach (var expired in _recent.Where(e => now.Micros >= e.Value.Until).ToArray()) _recent.Remove(expired.Key);
+        foreach (var expired in _recent.Where(e => now.Micros >= e.Value.Until).ToArray())
+            _recent.Remove(expired.Key);
     }
 }

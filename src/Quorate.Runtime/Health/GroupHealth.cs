@@ -15,7 +15,8 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
 
     public static GroupHealth Of(Member member, GroupRow row)
     {
-        if (row.State != GroupState.Listed) return new GroupHealth(row, int.MaxValue, "", row.Trouble);
+        if (row.State != GroupState.Listed)
+            return new GroupHealth(row, int.MaxValue, "", row.Trouble);
         return row.Protocol == GroupRow.Gossip ? OfGossip(member, row) : OfPartitions(member, row);
     }
 
@@ -27,10 +28,13 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
     {
         var replicas = member.Health.Survey.OfGossip(row);
         ReplicaId[] With(ReplicaCondition condition) => [.. replicas.Where(r => r.Condition == condition).Select(static r => r.Id)];
-        ReplicaId[] current = With(ReplicaCondition.Current), behind = With(ReplicaCondition.Behind);
+        ReplicaId[] current = With(ReplicaCondition.Current),
+            behind = With(ReplicaCondition.Behind);
         var gossip = member.Groups!.Gossip;
-        string needed = !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
-            : gossip?.HoldsUnsharedData(row.Name) == true ? $"group {row.Name} has changes that no other member has yet" : "";
+        string needed =
+            !Array.Exists(current, id => id != member.Options.Self) ? $"no other member has caught up in group {row.Name}"
+            : gossip?.HoldsUnsharedData(row.Name) == true ? $"group {row.Name} has changes that no other member has yet"
+            : "";
         string lag = behind.Length == 0 ? "" : $"{ListFormat.Members(behind)} {(behind.Length == 1 ? "has" : "have")} not caught up";
         string closed = gossip?.CloseReasonOf(row.Name) is { } reason ? $"the group is closed on this member: {reason}" : "";
         return new GroupHealth(row, Math.Max(0, current.Length - 1), needed, Joined([row.Trouble, lag, closed]));
@@ -42,11 +46,13 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         int[] needing = Numbers(partitions, p => p.Needs(member.Options.Self));
         string needed = needing.Length == 0 ? "" : $"{ListFormat.Partitions(needing)} of group {row.Name} would have too few replicas left";
         int[] emptied = member.Health.Emptied.Of(row);
-        string loss = emptied.Length == 0 ? ""
-            : $"{ListFormat.Partitions(emptied, "was", "were")} emptied, because too many members restarted";
-        string trouble = Joined(
-        [
-            row.Trouble, loss, .. Leaderless(row, partitions), .. MissingVoters(partitions),
+        string loss =
+            emptied.Length == 0 ? "" : $"{ListFormat.Partitions(emptied, "was", "were")} emptied, because too many members restarted";
+        string trouble = Joined([
+            row.Trouble,
+            loss,
+            .. Leaderless(row, partitions),
+            .. MissingVoters(partitions),
             .. MissingCopies(row, partitions, member.Sessions.Configuration),
         ]);
         return new GroupHealth(row, partitions.Select(static p => p.MayFail).DefaultIfEmpty(int.MaxValue).Min(), needed, trouble)
@@ -73,23 +79,27 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         group partition.Number by replica into missing
         select $"{ListFormat.Members([missing.Key.Id])} {Describe(missing.Key.Condition)} {ListFormat.Partitions([.. missing])}";
 
-    private static string Describe(ReplicaCondition condition) => condition switch
-    {
-        ReplicaCondition.Behind => "is catching up in",
-        ReplicaCondition.WithoutVote => "has no vote in",
-        ReplicaCondition.Closed => "has closed its replica of",
-        _ => "is missing from",
-    };
+    private static string Describe(ReplicaCondition condition) =>
+        condition switch
+        {
+            ReplicaCondition.Behind => "is catching up in",
+            ReplicaCondition.WithoutVote => "has no vote in",
+            ReplicaCondition.Closed => "has closed its replica of",
+            _ => "is missing from",
+        };
 
     private static IEnumerable<string> MissingCopies(GroupRow row, PartitionHealth[] partitions, ClusterConfiguration cluster)
     {
-        if (cluster.Members.Length == 1 || row.IsSingleCopyByRequest) yield break;
+        if (cluster.Members.Length == 1 || row.IsSingleCopyByRequest)
+            yield break;
         if (Numbers(partitions, static p => p.Replicas.Count == 1) is { Length: > 0 } single)
             yield return $"{ListFormat.Partitions(single, "has", "have")} a single copy";
         int wanted = WantedReplicas(row, cluster);
         if (Numbers(partitions, p => p.Replicas.Count > 1 && p.Replicas.Count < wanted) is { Length: > 0 } few)
-            yield return string.Create(CultureInfo.InvariantCulture,
-                $"{ListFormat.Partitions(few, "has", "have")} fewer than {wanted} replicas");
+            yield return string.Create(
+                CultureInfo.InvariantCulture,
+                $"{ListFormat.Partitions(few, "has", "have")} fewer than {wanted} replicas"
+            );
     }
 
     private static int[] Numbers(PartitionHealth[] partitions, Func<PartitionHealth, bool> filter) =>

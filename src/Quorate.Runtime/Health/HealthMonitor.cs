@@ -28,25 +28,31 @@ internal sealed class HealthMonitor(Member member)
     {
         if (member.Groups is { } groups && (groups.All.Count > 0 || groups.Catalog.Version != 0))
         {
-            if (now.Micros < _next) return;
+            if (now.Micros < _next)
+                return;
             _next = now.Micros + IntervalMicros;
             UpdateReport(groups);
-            if (member.Serving) Emptied.Observe(now, groups.Catalog.Groups); // an old catalog would show old losses
+            if (member.Serving)
+                Emptied.Observe(now, groups.Catalog.Groups); // an old catalog would show old losses
         }
-        if (!Readiness.HasCaughtUp && member.Serving) Readiness.Evaluate(now);
+        if (!Readiness.HasCaughtUp && member.Serving)
+            Readiness.Evaluate(now);
     }
 
     private void UpdateReport(GroupHost groups)
     {
         _replicas.Clear();
         _gossip.Clear();
-        for (int i = 0; i < groups.All.Count; i++) _replicas.Add(ReportOf(groups.All[i]));
+        for (int i = 0; i < groups.All.Count; i++)
+            _replicas.Add(ReportOf(groups.All[i]));
         var rows = groups.Catalog.Groups;
         bool holdsUnshared = false;
         for (int i = 0; i < rows.Count; i++)
         {
-            if (rows[i] is not { Protocol: GroupRow.Gossip } row) continue;
-            if (HasCaughtUp(groups, row)) _gossip.Add((row.Name, row.Epoch));
+            if (rows[i] is not { Protocol: GroupRow.Gossip } row)
+                continue;
+            if (HasCaughtUp(groups, row))
+                _gossip.Add((row.Name, row.Epoch));
             holdsUnshared = holdsUnshared || groups.Gossip?.HoldsUnsharedData(row.Name) == true;
         }
         if (Report.Has(CollectionsMarshal.AsSpan(_replicas), CollectionsMarshal.AsSpan(_gossip), holdsUnshared))
@@ -66,7 +72,13 @@ internal sealed class HealthMonitor(Member member)
     {
         var (sessions, status) = (partition.Sessions, partition.Status);
         var report = new ReplicaReport(
-            partition.Number, sessions.Directory, ReplicaId.None, false, sessions.ConfigurationIndex, sessions.Configuration);
+            partition.Number,
+            sessions.Directory,
+            ReplicaId.None,
+            false,
+            sessions.ConfigurationIndex,
+            sessions.Configuration
+        );
         if (sessions.Serving)
         {
             bool votes = status.Role != Role.Learner && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory);
@@ -74,6 +86,11 @@ internal sealed class HealthMonitor(Member member)
         }
         // After a start, the log may hold a newer configuration than the one that is applied.
         return partition.Host?.Recorded is { } logged && logged.Index > sessions.ConfigurationIndex
-            ? report with { ConfigurationIndex = logged.Index, Configuration = logged.Configuration } : report;
+            ? report with
+            {
+                ConfigurationIndex = logged.Index,
+                Configuration = logged.Configuration,
+            }
+            : report;
     }
 }

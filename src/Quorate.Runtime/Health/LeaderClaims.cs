@@ -14,8 +14,10 @@ internal static class LeaderClaims
         var found = ReplicaId.None;
         foreach (var m in partition.Configuration.Members)
         {
-            if (!m.Voter || follows(m.Id) != m.Id || IsContradicted(partition, m.Id, follows)) continue;
-            if (!found.IsNone) return ReplicaId.None;
+            if (!m.Voter || follows(m.Id) != m.Id || IsContradicted(partition, m.Id, follows))
+                continue;
+            if (!found.IsNone)
+                return ReplicaId.None;
             found = m.Id;
         }
         return found;

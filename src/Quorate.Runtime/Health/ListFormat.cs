@@ -5,7 +5,8 @@ namespace Quorate.Runtime.Health;
 /// <summary>Formats lists for messages to operators, and keeps them short.</summary>
 internal static class ListFormat
 {
-    private const int MaxNumbers = 8, MaxItems = 3;
+    private const int MaxNumbers = 8,
+        MaxItems = 3;
 
     /// <summary>Formats "partition 7" or "partitions 7, 8".</summary>
     public static string Partitions(IReadOnlyList<int> numbers) => Numbered("partition", numbers);
@@ -21,7 +22,8 @@ internal static class ListFormat
     public static string JoinTruncated(IReadOnlyList<string> items, string separator) =>
         string.Join(separator, items.Take(MaxItems)) + Rest(items.Count - MaxItems);
 
-    private static string Numbered(string noun, IReadOnlyList<int> numbers) => $"{noun}{(numbers.Count == 1 ? "" : "s")} "
+    private static string Numbered(string noun, IReadOnlyList<int> numbers) =>
+        $"{noun}{(numbers.Count == 1 ? "" : "s")} "
         + string.Join(", ", numbers.Take(MaxNumbers).Select(static n => n.ToString(CultureInfo.InvariantCulture)))
         + Rest(numbers.Count - MaxNumbers);
 

@@ -7,7 +7,13 @@ namespace Quorate.Runtime.Health;
 /// <param name="ConfigurationIndex">The log position of <paramref name="Configuration"/>.</param>
 /// <param name="Configuration">The newest configuration that the replica knows.</param>
 internal readonly record struct ReplicaReport(
-    int Partition, ulong Directory, ReplicaId Leader, bool IsCurrent, long ConfigurationIndex, ClusterConfiguration Configuration);
+    int Partition,
+    ulong Directory,
+    ReplicaId Leader,
+    bool IsCurrent,
+    long ConfigurationIndex,
+    ClusterConfiguration Configuration
+);
 
 /// <summary>
 /// An immutable report about a member's groups (partitions.md §9.1): the state of its replicas, and the gossip groups in which it has
@@ -15,7 +21,8 @@ internal readonly record struct ReplicaReport(
 /// </summary>
 internal sealed class MemberReport
 {
-    private const int MinReplicaBytes = 26, MinGossipBytes = 8;
+    private const int MinReplicaBytes = 26,
+        MinGossipBytes = 8;
     private readonly ReplicaReport[] _replicas;
     private readonly int[] _partitions; // separate, so that the search is vectorized
     private readonly (string Name, uint Epoch)[] _gossip;
@@ -33,7 +40,10 @@ internal sealed class MemberReport
     public ReadOnlySpan<byte> Bytes => _bytes;
 
     public static MemberReport Of(
-        ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip, bool holdsUnshared = false)
+        ReadOnlySpan<ReplicaReport> replicas,
+        ReadOnlySpan<(string Name, uint Epoch)> gossip,
+        bool holdsUnshared = false
+    )
     {
         var w = new ByteWriter(256);
         w.Int32(replicas.Length);
@@ -52,7 +62,8 @@ internal sealed class MemberReport
             w.Text(name);
             w.UInt32(epoch);
         }
-        if (holdsUnshared) w.Bool(true);
+        if (holdsUnshared)
+            w.Bool(true);
         return new MemberReport(replicas.ToArray(), gossip.ToArray(), w.Written.ToArray()) { HoldsUnsharedGossip = holdsUnshared };
     }
 
@@ -61,17 +72,20 @@ internal sealed class MemberReport
     /// <returns>The report, or <see langword="null"/> if the bytes are malformed.</returns>
     public static MemberReport? Decode(ReadOnlySpan<byte> bytes, MemberReport? previous)
     {
-        if (previous is not null && bytes.SequenceEqual(previous.Bytes)) return previous;
+        if (previous is not null && bytes.SequenceEqual(previous.Bytes))
+            return previous;
         var r = new ByteReader(bytes);
         var replicas = new ReplicaReport[r.Count(MinReplicaBytes)];
         for (int i = 0; i < replicas.Length; i++)
         {
             var (partition, directory, leader, isCurrent, index) = (r.Int32(), r.UInt64(), new ReplicaId(r.Byte()), r.Bool(), r.Int64());
-            if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: <= Limits.MaxVoters } configuration) return null;
+            if (ClusterConfiguration.Decode(r.Sized()) is not { VoterCount: <= Limits.MaxVoters } configuration)
+                return null;
             replicas[i] = new ReplicaReport(partition, directory, leader, isCurrent, index, configuration);
         }
         var gossip = new (string, uint)[r.Count(MinGossipBytes)];
-        for (int i = 0; i < gossip.Length; i++) gossip[i] = (r.Text(), r.UInt32());
+        for (int i = 0; i < gossip.Length; i++)
+            gossip[i] = (r.Text(), r.UInt32());
         return r.Ok ? new MemberReport(replicas, gossip, bytes.ToArray()) { HoldsUnsharedGossip = !r.AtEnd && r.Bool() } : null;
     }
 

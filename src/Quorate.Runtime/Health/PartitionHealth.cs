@@ -25,7 +25,11 @@ internal enum ReplicaCondition : byte
 /// <param name="HasLeader">A reachable member leads the partition and serves its clients.</param>
 /// <param name="Replicas">The members that should have a vote. Learners are not included.</param>
 internal sealed record PartitionHealth(
-    int Number, ClusterConfiguration Configuration, bool HasLeader, IReadOnlyList<(ReplicaId Id, ReplicaCondition Condition)> Replicas)
+    int Number,
+    ClusterConfiguration Configuration,
+    bool HasLeader,
+    IReadOnlyList<(ReplicaId Id, ReplicaCondition Condition)> Replicas
+)
 {
     /// <summary>Gets a value indicating whether any one voter can continue alone, as in primary-backup.</summary>
     public bool OneIsEnough { get; init; }
@@ -52,7 +56,8 @@ internal sealed record PartitionHealth(
     public ReplicaCondition? ConditionOf(ReplicaId member)
     {
         foreach (var (id, condition) in Replicas)
-            if (id == member) return condition;
+            if (id == member)
+                return condition;
         return null;
     }
 
@@ -66,7 +71,6 @@ internal sealed record PartitionHealth(
 
     private bool Counts(ReplicaId member) => ConditionOf(member) is ReplicaCondition.Current or ReplicaCondition.Behind;
 
-    private int Tolerance(Func<ReplicaId, bool> isAvailable) => OneIsEnough
-        ? Configuration.Members.Count(m => m.Voter && isAvailable(m.Id)) - 1
-        : FailureTolerance.Of(Configuration, isAvailable);
+    private int Tolerance(Func<ReplicaId, bool> isAvailable) =>
+        OneIsEnough ? Configuration.Members.Count(m => m.Voter && isAvailable(m.Id)) - 1 : FailureTolerance.Of(Configuration, isAvailable);
 }

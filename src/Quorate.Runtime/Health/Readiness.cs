@@ -21,7 +21,8 @@ internal sealed class Readiness(Member member)
 
     private readonly HashSet<int> _complete = [];
     private readonly Dictionary<int, long> _leaderSeenAt = [];
-    private long _servingSince = Instant.Never, _nextLog;
+    private long _servingSince = Instant.Never,
+        _nextLog;
     private string _waitingFor = "a leader that is supported by a quorum";
 
     /// <summary>Gets a value indicating whether the member has caught up. It never becomes false again.</summary>
@@ -35,10 +36,12 @@ internal sealed class Readiness(Member member)
     /// <summary>Evaluates the rule. The root must serve, because only then is the catalog up to date.</summary>
     public void Evaluate(Instant now)
     {
-        if (_servingSince == Instant.Never) (_servingSince, _nextLog) = (now.Micros, now.Micros + LogIntervalMicros);
+        if (_servingSince == Instant.Never)
+            (_servingSince, _nextLog) = (now.Micros, now.Micros + LogIntervalMicros);
         _waitingFor = ListFormat.JoinTruncated([.. Missing(now)], "; ");
         HasCaughtUp = WaitingFor.Length == 0;
-        if (HasCaughtUp || now.Micros < _nextLog) return;
+        if (HasCaughtUp || now.Micros < _nextLog)
+            return;
         _nextLog = now.Micros + LogIntervalMicros;
         member.Notes.Log(LogEvent.Waiting, 1, $"not ready yet: waiting for {WaitingFor}");
     }
@@ -48,37 +51,51 @@ internal sealed class Readiness(Member member)
         var root = member.Sessions.Configuration;
         bool isReturning = root.Find(member.Options.Self) is { Voter: false, Returning: true };
         Mutants.Swap(Mutant.ReadyWithoutRootVote, ref isReturning, false);
-        if (isReturning) yield return "this member's vote in the cluster";
-        if (member.Groups is not { Catalog.Groups.Count: > 0 } groups) yield break;
+        if (isReturning)
+            yield return "this member's vote in the cluster";
+        if (member.Groups is not { Catalog.Groups.Count: > 0 } groups)
+            yield break;
         if (now.Micros - _servingSince < LinkMicros && Array.Find(root.Members, m => !Survey.IsReachable(m.Id)) is { } unlinked)
             yield return $"a link to member {unlinked.Id.Value}";
         foreach (var group in groups.Catalog.Groups.Where(static g => g.State == GroupState.Listed))
         {
             bool lacksGossip = group.Protocol == GroupRow.Gossip && groups.Gossip?.IsCaughtUp(group.Name) == false;
             Mutants.Swap(Mutant.ReadyWithoutGossip, ref lacksGossip, false);
-            if (lacksGossip) yield return $"the data of gossip group {group.Name}";
+            if (lacksGossip)
+                yield return $"the data of gossip group {group.Name}";
             int[] awaited = [.. group.Partitions.Where(p => IsAwaited(now, group, p)).Select(static p => p.Number)];
-            if (awaited.Length > 0) yield return $"this member's data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
+            if (awaited.Length > 0)
+                yield return $"this member's data and vote in {ListFormat.Partitions(awaited)} of group {group.Name}";
         }
     }
 
     private bool IsAwaited(Instant now, GroupRow group, GroupPartition partition)
     {
         var self = member.Options.Self;
-        if (partition.State != GroupState.Listed || _complete.Contains(partition.Number)) return false;
-        if (partition.Present.Find(self) is null) return false;
+        if (partition.State != GroupState.Listed || _complete.Contains(partition.Number))
+            return false;
+        if (partition.Present.Find(self) is null)
+            return false;
         var health = Survey.Of(group, partition);
         var condition = health.ConditionOf(self);
 #if MUTANTS
-        if (Mutants.On(Mutant.ReadyWithoutPartitions)) return false;
-        if (Mutants.On(Mutant.ReadyAwaitsLostPartition) && condition == ReplicaCondition.WithoutVote) return true;
+        if (Mutants.On(Mutant.ReadyWithoutPartitions))
+            return false;
+        if (Mutants.On(Mutant.ReadyAwaitsLostPartition) && condition == ReplicaCondition.WithoutVote)
+            return true;
 #endif
-        if (condition == ReplicaCondition.Current) _complete.Add(partition.Number);
-        if (condition is not (ReplicaCondition.Behind or ReplicaCondition.WithoutVote)) return false;
-        if (health.HasLeader) _leaderSeenAt[partition.Number] = now.Micros;
+        if (condition == ReplicaCondition.Current)
+            _complete.Add(partition.Number);
+        if (condition is not (ReplicaCondition.Behind or ReplicaCondition.WithoutVote))
+            return false;
+        if (health.HasLeader)
+            _leaderSeenAt[partition.Number] = now.Micros;
         // Elections and short link failures interrupt the catch-up. They must not end the wait.
         bool hadLeader = _leaderSeenAt.TryGetValue(partition.Number, out long seenAt);
-        long timeout = health.CanElect ? ElectionMicros : hadLeader ? LinkMicros : 0;
+        long timeout =
+            health.CanElect ? ElectionMicros
+            : hadLeader ? LinkMicros
+            : 0;
         return now.Micros - (hadLeader ? seenAt : _servingSince) < timeout;
     }
 }

@@ -26,12 +26,15 @@ internal sealed class ReplicaProgress
         var newest = _newest.Count == KeptSamples ? _newest.Dequeue() : [];
         newest.Clear();
         _samples++;
-        foreach (var (partition, applied) in own) newest[partition] = applied;
+        foreach (var (partition, applied) in own)
+            newest[partition] = applied;
         foreach (var report in _reports.Values)
         {
-            if (IsOld(report)) continue;
+            if (IsOld(report))
+                continue;
             newest[0] = Math.Max(newest.GetValueOrDefault(0), report.Root);
-            foreach (var (partition, held) in report.Held) newest[partition] = Math.Max(newest.GetValueOrDefault(partition), held.Applied);
+            foreach (var (partition, held) in report.Held)
+                newest[partition] = Math.Max(newest.GetValueOrDefault(partition), held.Applied);
         }
         _newest.Enqueue(newest);
     }
@@ -43,13 +46,15 @@ internal sealed class ReplicaProgress
     public long? AppliedBy(ReplicaId peer, int partition) =>
         !_reports.TryGetValue(peer.Value, out var report) ? null
         : partition == 0 ? report.Root
-        : report.Held.TryGetValue(partition, out var held) ? held.Applied : null;
+        : report.Held.TryGetValue(partition, out var held) ? held.Applied
+        : null;
 
     /// <summary>Counts the entries after a position that some replica had applied two samples ago.</summary>
     /// <returns>The count, or <see langword="null"/> if it is unknown.</returns>
     public long? LagOf(int partition, long? applied) =>
         applied >= 0 && _newest.Count == KeptSamples && _newest.Peek().TryGetValue(partition, out long newest)
-            ? Math.Clamp(newest - applied.Value, 0, MaxLag) : null;
+            ? Math.Clamp(newest - applied.Value, 0, MaxLag)
+            : null;
 
     private bool IsOld(in Report report) => _samples - report.Sample >= KeptSamples;
 }

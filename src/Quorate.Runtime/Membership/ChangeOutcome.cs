@@ -7,10 +7,11 @@ internal static class ChangeOutcome
     public const string MayHappen = "; it may happen yet";
 
     /// <returns>Why the change is not done, or <see langword="null"/> if it is.</returns>
-    public static string? ErrorOf(AnswerKind outcome, string? reason) => outcome switch
-    {
-        AnswerKind.Done => null,
-        AnswerKind.Unknown => (reason ?? "the outcome is unknown") + MayHappen,
-        _ => reason ?? $"the outcome is {outcome}",
-    };
+    public static string? ErrorOf(AnswerKind outcome, string? reason) =>
+        outcome switch
+        {
+            AnswerKind.Done => null,
+            AnswerKind.Unknown => (reason ?? "the outcome is unknown") + MayHappen,
+            _ => reason ?? $"the outcome is {outcome}",
+        };
 }

@@ -12,10 +12,14 @@ internal static class ClientEndpoints
     /// <param name="isSelf">Whether the member is the one that the client is connected to.</param>
     public static string Reachable(string client, string address, bool isSelf)
     {
-        int colon = client.LastIndexOf(':'), peerColon = address.LastIndexOf(':');
-        if (colon < 1 || peerColon < 1) return "";
-        string host = client[..colon], dialled = address[..peerColon];
-        if (host is "0.0.0.0" or "[::]") return dialled + client[colon..];
+        int colon = client.LastIndexOf(':'),
+            peerColon = address.LastIndexOf(':');
+        if (colon < 1 || peerColon < 1)
+            return "";
+        string host = client[..colon],
+            dialled = address[..peerColon];
+        if (host is "0.0.0.0" or "[::]")
+            return dialled + client[colon..];
         return IsLoopback(host) && !IsLoopback(dialled) && !isSelf ? "" : client;
     }
 
@@ -26,9 +30,12 @@ internal static class ClientEndpoints
         foreach (var m in members)
         {
             bool isSelf = m.Id == member.Options.Self;
-            string address = isSelf ? (secure ? member.SecureClientAddress : member.ClientAddress)
-                : member.Facts.Of(m.Id) is { } fact ? (secure ? fact.Secure : fact.Client) : "";
-            if (Reachable(address, m.Address, isSelf) is { Length: > 0 } reachable) all.Add(reachable);
+            string address =
+                isSelf ? (secure ? member.SecureClientAddress : member.ClientAddress)
+                : member.Facts.Of(m.Id) is { } fact ? (secure ? fact.Secure : fact.Client)
+                : "";
+            if (Reachable(address, m.Address, isSelf) is { Length: > 0 } reachable)
+                all.Add(reachable);
         }
         return string.Join(',', all);
     }

@@ -16,7 +16,9 @@ internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IE
     private const long CheckIntervalMicros = 250_000;
 
     private readonly bool[] _full = new bool[256];
-    private bool _own, _stuck, _leads;
+    private bool _own,
+        _stuck,
+        _leads;
     private long _next;
 
     /// <summary>Determines whether a member's disk is known to be full.</summary>
@@ -32,34 +34,46 @@ internal sealed class DiskSpaceMonitor(SessionHost sessions, PeerFacts facts, IE
             facts.Announce(_own);
         }
         foreach (var m in sessions.Configuration.Members)
-            if (m.Id != sessions.Self && IsFull(m.Id) != _full[m.Id.Value]) LogPeerChange(m);
+            if (m.Id != sessions.Self && IsFull(m.Id) != _full[m.Id.Value])
+                LogPeerChange(m);
         _leads = host.Status.Role == Role.Leader && sessions.Leading;
-        if (!_own) _stuck = false;
-        else if (_leads && now.Micros >= _next) HandOver(now, host);
+        if (!_own)
+            _stuck = false;
+        else if (_leads && now.Micros >= _next)
+            HandOver(now, host);
     }
 
     private void LogPeerChange(ConfiguredMember member)
     {
         bool full = _full[member.Id.Value] = IsFull(member.Id);
-        eventLog.Log(full ? LogEvent.NoRoom : LogEvent.RoomAgain, full ? 2 : 1, full
-            ? $"the disk of member {member.Id.Value} ({member.Address}) is full"
-            : $"the disk of member {member.Id.Value} ({member.Address}) has free space again");
+        eventLog.Log(
+            full ? LogEvent.NoRoom : LogEvent.RoomAgain,
+            full ? 2 : 1,
+            full
+                ? $"the disk of member {member.Id.Value} ({member.Address}) is full"
+                : $"the disk of member {member.Id.Value} ({member.Address}) has free space again"
+        );
     }
 
     private void HandOver(Instant now, ReplicaHost host)
     {
         var heir = sessions.BestVoterWithSpace();
 #if MUTANTS
-        if (Mutants.On(Mutant.FullLeaderStays)) heir = ReplicaId.None;
+        if (Mutants.On(Mutant.FullLeaderStays))
+            heir = ReplicaId.None;
         if (Mutants.On(Mutant.FullLeaderHandsOverToAnybody))
             heir = sessions.Configuration.Members.First(m => m.Voter && m.Id != sessions.Self).Id;
 #endif
         if (heir.IsNone)
         {
             _next = now.Micros + CheckIntervalMicros;
-            if (!_stuck) eventLog.Log(LogEvent.NoRoom, 3,
-                "new writes are refused: too many disks are full, and the members with free space are not a quorum. "
-                    + "Clients can still read and delete");
+            if (!_stuck)
+                eventLog.Log(
+                    LogEvent.NoRoom,
+                    3,
+                    "new writes are refused: too many disks are full, and the members with free space are not a quorum. "
+                        + "Clients can still read and delete"
+                );
             _stuck = true;
             return;
         }

@@ -18,7 +18,11 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// </summary>
     internal static readonly SwimOptions Options = new()
     {
-        ProbeMicros = 1_000_000, FailMicros = 300_000, SuspicionFactor = 1, MaxCountedGapMicros = 800_000, LoadMicros = 3_000_000,
+        ProbeMicros = 1_000_000,
+        FailMicros = 300_000,
+        SuspicionFactor = 1,
+        MaxCountedGapMicros = 800_000,
+        LoadMicros = 3_000_000,
     };
 
     private const long WakeSlackMicros = 25_000;
@@ -63,7 +67,8 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     public void Poll(Instant now)
     {
         _now = now;
-        if (!HasBegun || _core.NextWake > now.Micros) return;
+        if (!HasBegun || _core.NextWake > now.Micros)
+            return;
         _core.Wake(now, _out);
         ProcessOutbox();
     }
@@ -71,9 +76,11 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// <summary>Sets this member's load, rounded to 10 percent because every change is gossiped.</summary>
     public void SetLoad(int percent)
     {
-        if (!HasBegun) return;
+        if (!HasBegun)
+            return;
         byte load = (byte)((percent + 5) / 10 * 10);
-        if (load == _load) return;
+        if (load == _load)
+            return;
         _load = load;
         _core.Change(_now, _core.State.Own.Properties! with { Load = load }, _out);
         ProcessOutbox();
@@ -82,7 +89,8 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// <summary>Announces a graceful departure, so that peers need not detect it.</summary>
     public void Leave(Instant now)
     {
-        if (!HasBegun) return;
+        if (!HasBegun)
+            return;
         _core.Leave(now, _out);
         _core.Wake(now, _out); // the process may end soon
         ProcessOutbox();
@@ -90,14 +98,16 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
 
     public void OnLinkUp(Instant now, ReplicaId peer)
     {
-        if (!HasBegun) return;
+        if (!HasBegun)
+            return;
         _core.OnLinkUp(now, IdOf(peer), _out);
         ProcessOutbox();
     }
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
-        if (!HasBegun) return;
+        if (!HasBegun)
+            return;
         _core.OnLinkDown(now, IdOf(peer), _out);
         ProcessOutbox();
     }
@@ -105,8 +115,10 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// <summary>Handles a frame. Returns false if it is malformed.</summary>
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
-        if (SwimCodec.Decode(body) is not { } message || message.From != IdOf(from.Id)) return false;
-        if (!HasBegun) return true;
+        if (SwimCodec.Decode(body) is not { } message || message.From != IdOf(from.Id))
+            return false;
+        if (!HasBegun)
+            return true;
         _core.Receive(now, message, _out);
         ProcessOutbox();
         return true;
@@ -115,14 +127,16 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// <summary>Registers a local client, or updates its properties.</summary>
     public void Connect(ulong client, uint connection, PeerProperties properties)
     {
-        if (!HasBegun || client <= byte.MaxValue) return; // no client may pass for a member
+        if (!HasBegun || client <= byte.MaxValue)
+            return; // no client may pass for a member
         _core.Connect(_now, new PeerId(client), connection, properties, _out);
         ProcessOutbox();
     }
 
     public void Disconnect(ulong client, uint connection, bool leaves)
     {
-        if (!HasBegun) return;
+        if (!HasBegun)
+            return;
         _core.Disconnect(_now, new PeerId(client), connection, leaves, _out);
         ProcessOutbox();
     }
@@ -141,8 +155,10 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
         {
             foreach (var (id, (_, line)) in _entries)
             {
-                if (id.Value > byte.MaxValue) break; // clients have larger numbers
-                if (line.IsAlive && id.Value != self.Value && !mesh.IsUp(new ReplicaId((byte)id.Value))) return true;
+                if (id.Value > byte.MaxValue)
+                    break; // clients have larger numbers
+                if (line.IsAlive && id.Value != self.Value && !mesh.IsUp(new ReplicaId((byte)id.Value)))
+                    return true;
             }
             return false;
         }
@@ -151,17 +167,22 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     /// <summary>Writes the response to <see cref="PeerOperation.Watch"/>. Returns false if the table has no newer version.</summary>
     public bool TryWrite(ulong table, long version, ByteWriter into)
     {
-        if (table == Table && version >= Version) return false;
-        bool whole = table != Table || version < _forgotten
+        if (table == Table && version >= Version)
+            return false;
+        bool whole =
+            table != Table
+            || version < _forgotten
             || (_entries.Count > Options.MaxPeers && _entries.Values.Count(e => e.Version > version) > Options.MaxPeers); // fits a frame
         into.UInt64(Table);
         into.Int64(Version);
         into.Bool(whole);
-        int at = into.Length, count = 0;
+        int at = into.Length,
+            count = 0;
         into.Int32(0);
         foreach (var (changed, line) in _entries.Values)
         {
-            if (whole ? !line.IsAlive : changed <= version) continue;
+            if (whole ? !line.IsAlive : changed <= version)
+                continue;
             line.Write(into);
             count++;
         }
@@ -173,7 +194,8 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     public static string Short(IReadOnlyList<Label> labels)
     {
         int count = labels.Count;
-        while (Encoding.UTF8.GetByteCount(Labels.Text([.. labels.Take(count)])) > PeerProperties.MaxTextBytes) count--;
+        while (Encoding.UTF8.GetByteCount(Labels.Text([.. labels.Take(count)])) > PeerProperties.MaxTextBytes)
+            count--;
         return Labels.Text([.. labels.Take(count)]);
     }
 
@@ -185,23 +207,30 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
         for (int i = 0; i < _out.Messages.Count; i++) // one that cannot be sent may lead to more
         {
             var message = _out.Messages[i];
-            if (!TrySend(message)) _core.Unsent(_now, message.To, _out);
+            if (!TrySend(message))
+                _core.Unsent(_now, message.To, _out);
         }
-        if (checks) _core.CheckInvariants();
-        if (_core.Incarnation != _publishedIncarnation) Publish(_core.State.Own);
+        if (checks)
+            _core.CheckInvariants();
+        if (_core.Incarnation != _publishedIncarnation)
+            Publish(_core.State.Own);
         _publishedIncarnation = _core.Incarnation;
         foreach (var news in _out.Events)
-            if (_core.State.Find(news.Id) is { } peer) Publish(peer);
+            if (_core.State.Find(news.Id) is { } peer)
+                Publish(peer);
         bool hasNews = _out.Events.Count > 0;
         _out.Clear();
-        if (hasNews && _entries.Count > _core.State.Peers.Count + 64) Forget();
+        if (hasNews && _entries.Count > _core.State.Peers.Count + 64)
+            Forget();
     }
 
     private bool TrySend(SwimMessage message)
     {
-        if (message.To.Value is 0 or >= byte.MaxValue) return false;
+        if (message.To.Value is 0 or >= byte.MaxValue)
+            return false;
         var to = new ReplicaId((byte)message.To.Value);
-        if (mesh.Begin(to, FrameKind.Peers) is not { } frame) return false;
+        if (mesh.Begin(to, FrameKind.Peers) is not { } frame)
+            return false;
         int start = frame.Length;
         SwimCodec.Encode(message, frame);
         SentBytes += frame.Length - start + Frame.HeaderBytes + 1;
@@ -211,10 +240,22 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
 
     private void Publish(SwimPeer peer)
     {
-        if (peer.Properties is not { } properties) return; // it was never there
-        _entries[peer.Id] = (++Version, new PeerRecord(peer.Id.Value, (byte)peer.State, properties.Kind == PeerKind.Member, properties.Load,
-            peer.Owner.Value, Sanitize(properties.Name), Sanitize(properties.Address), Sanitize(properties.Version),
-            Sanitize(properties.Labels)));
+        if (peer.Properties is not { } properties)
+            return; // it was never there
+        _entries[peer.Id] = (
+            ++Version,
+            new PeerRecord(
+                peer.Id.Value,
+                (byte)peer.State,
+                properties.Kind == PeerKind.Member,
+                properties.Load,
+                peer.Owner.Value,
+                Sanitize(properties.Name),
+                Sanitize(properties.Address),
+                Sanitize(properties.Version),
+                Sanitize(properties.Labels)
+            )
+        );
     }
 
     /// <summary>Removes the peers that the core has dropped. A watcher with an older version then receives the whole table.</summary>

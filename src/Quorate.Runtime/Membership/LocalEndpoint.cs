@@ -20,8 +20,10 @@ internal readonly record struct LocalEndpoint(string Address, string? ListenAddr
         if (asked is not null || listed.Length > 0 || known.Length > 0)
             return new LocalEndpoint(address, asked ?? (listed.Length > 0 ? null : known), asked is null);
         if (recorded is { Members.Length: > 1 } && recorded.Find(options.Self) is not null)
-            throw new StorageRefusal($"{options.DataDirectory} belongs to a cluster of {recorded.Members.Length} members, but does not "
-                + "record this member's peer address: specify --peer HOST:PORT, or list all members with --members");
+            throw new StorageRefusal(
+                $"{options.DataDirectory} belongs to a cluster of {recorded.Members.Length} members, but does not "
+                    + "record this member's peer address: specify --peer HOST:PORT, or list all members with --members"
+            );
         return new LocalEndpoint("", null, false);
     }
 
@@ -31,16 +33,19 @@ internal readonly record struct LocalEndpoint(string Address, string? ListenAddr
     /// </summary>
     public string Open(Mesh mesh, bool alone, IEventLog eventLog)
     {
-        if (ListenAddress is not { Length: > 0 } place) return "";
+        if (ListenAddress is not { Length: > 0 } place)
+            return "";
         try
         {
             return mesh.Listen(place);
         }
         catch (NetworkException no) when (Recorded)
         {
-            string line = $"{no.Message}; the recorded configuration lists this member at {place}. If the member has moved, specify "
+            string line =
+                $"{no.Message}; the recorded configuration lists this member at {place}. If the member has moved, specify "
                 + "its new address with --peer HOST:PORT";
-            if (!alone) throw new StorageRefusal(line);
+            if (!alone)
+                throw new StorageRefusal(line);
             eventLog.Log(LogEvent.Setting, 2, line + ". Until then, no other member can join this one");
             return "";
         }

@@ -6,7 +6,13 @@ using Quorate.Storage;
 namespace Quorate.Runtime.Membership;
 
 /// <summary>A membership operation that an operator requests. Keep cancels the drain of a member.</summary>
-internal enum MembershipChange : byte { Add, Remove, Promote, Keep }
+internal enum MembershipChange : byte
+{
+    Add,
+    Remove,
+    Promote,
+    Keep,
+}
 
 /// <summary>
 /// Changes the configuration, one voter at a time (Raft §4.1). A listed member that returns with an unknown data directory regains its vote
@@ -35,8 +41,10 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Determines whether the specified voters form both an election quorum and a write quorum.</summary>
-    internal static bool HasQuorum<T>(ClusterConfiguration configuration, in T present) where T : struct, IVoterValues =>
-        QuorumSystem.Reached(configuration, QuorumPhase.Election, present) >= 1 && QuorumSystem.Reached(configuration, QuorumPhase.Write, present) >= 1;
+    internal static bool HasQuorum<T>(ClusterConfiguration configuration, in T present)
+        where T : struct, IVoterValues =>
+        QuorumSystem.Reached(configuration, QuorumPhase.Election, present) >= 1
+        && QuorumSystem.Reached(configuration, QuorumPhase.Write, present) >= 1;
 
     private readonly struct Others(ReplicaId self) : IVoterValues
     {
@@ -49,7 +57,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// </summary>
     public static bool IsAlone(LostJournal lost)
     {
-        if (!lost.Damage.Any(static d => d.Partition <= 0)) return false;
+        if (!lost.Damage.Any(static d => d.Partition <= 0))
+            return false;
         var root = ConfigurationsOf(lost with { Configurations = [.. lost.Configurations.Where(static c => c.Partition == 0)] });
         return root is [{ VoterCount: 1 } only] && only.Find(lost.Identity.Self) is { Voter: true };
     }
@@ -60,8 +69,12 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     private static List<ClusterConfiguration> ConfigurationsOf(LostJournal lost)
     {
         var known = lost.Configurations.Select(static c => c.Configuration).ToList();
-        if (!lost.Configurations.Any(static c => c.Partition == 0) && lost.Identity.Formed
-            && Bootstrap.BootstrapRecord.Decode(lost.Identity.BootstrapState.Span) is { } formed) known.Add(formed.Configuration);
+        if (
+            !lost.Configurations.Any(static c => c.Partition == 0)
+            && lost.Identity.Formed
+            && Bootstrap.BootstrapRecord.Decode(lost.Identity.BootstrapState.Span) is { } formed
+        )
+            known.Add(formed.Configuration);
         return known;
     }
 
@@ -88,19 +101,25 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     public void OnLinkDown(ReplicaId peer) => _linked[peer.Value] = 0;
 
     public long NextWake =>
-        IsDecidedElsewhere ? Instant.Never : sessions.Leading && sessions.Configuration.Rule.Kind != QuorumKind.Byzantine ? _next
-        : _watch?.NextWake
-        ?? Instant.Never;
+        IsDecidedElsewhere ? Instant.Never
+        : sessions.Leading && sessions.Configuration.Rule.Kind != QuorumKind.Byzantine ? _next
+        : _watch?.NextWake ?? Instant.Never;
 
     public void Poll(Instant now)
     {
-        if (IsRoot) (_watch ??= new QuorumMonitor(sessions, store, eventLog, _linked)).Poll(now, leaderless: !sessions.Serving
-            && Host is { Status.Leader.IsNone: true });
+        if (IsRoot)
+            (_watch ??= new QuorumMonitor(sessions, store, eventLog, _linked)).Poll(
+                now,
+                leaderless: !sessions.Serving && Host is { Status.Leader.IsNone: true }
+            );
         ForgetOldDirectories();
-        if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine) return; // operators replace lost members there (pbft.md §17 H6)
-        if (IsDecidedElsewhere || !sessions.Leading || Host is null || now.Micros < _next) return;
+        if (sessions.Configuration.Rule.Kind == QuorumKind.Byzantine)
+            return; // operators replace lost members there (pbft.md §17 H6)
+        if (IsDecidedElsewhere || !sessions.Leading || Host is null || now.Micros < _next)
+            return;
         _next = now.Micros + RetryMicros;
-        if (!_asked && sessions.ConfigurationIndex == Host.Status.ConfigurationIndex) Step(now);
+        if (!_asked && sessions.ConfigurationIndex == Host.Status.ConfigurationIndex)
+            Step(now);
     }
 
     private void Step(Instant now) // a separate method, so that its closures are not allocated in every turn
@@ -111,7 +130,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             Propose(sessions.Configuration.With(self with { Address = ownAddress }), (_, _) => { });
             return;
         }
-        if (NextStep(sessions.Configuration, sessions.Self, _stepped, _linked, id => CaughtUp(id, now)) is not { } step) return;
+        if (NextStep(sessions.Configuration, sessions.Self, _stepped, _linked, id => CaughtUp(id, now)) is not { } step)
+            return;
         _stepped = step.Id;
         Propose(step.Next, (_, _) => { });
     }
@@ -132,8 +152,10 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             MembershipChange.Keep => present,
             _ => present.With(present.Find(id)! with { Voter = true, Returning = false }),
         };
-        if (ReferenceEquals(next, present)) answer(null);
-        else ProposeAsked(next, answer);
+        if (ReferenceEquals(next, present))
+            answer(null);
+        else
+            ProposeAsked(next, answer);
     }
 
     /// <summary>Explains why a change would be refused now, or returns <see langword="null"/>.</summary>
@@ -149,15 +171,21 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         var next = sessions.Configuration;
         string? wrong = ValidateLeadership();
         foreach (var id in voters)
-            if (next.Find(id) is not { Voter: true }) wrong ??= ValidateChange(MembershipChange.Promote, id, "", next);
-        foreach (var m in next.Members) next = next.With(m with { Voter = voters.Contains(m.Id), Returning = false });
-        if (wrong is null) ProposeAsked(next, answer);
-        else answer(wrong);
+            if (next.Find(id) is not { Voter: true })
+                wrong ??= ValidateChange(MembershipChange.Promote, id, "", next);
+        foreach (var m in next.Members)
+            next = next.With(m with { Voter = voters.Contains(m.Id), Returning = false });
+        if (wrong is null)
+            ProposeAsked(next, answer);
+        else
+            answer(wrong);
     }
 
     /// <summary>Explains why no change can be proposed now. If it returns null, the applied configuration is the latest.</summary>
     public string? ValidateLeadership() =>
-        !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? "another change is under way" : null;
+        !sessions.Leading || Host is null ? "this member does not lead"
+        : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? "another change is under way"
+        : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
         Propose(next, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
@@ -170,15 +198,18 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
             MembershipChange.Add when ValidateGrowth(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
-            MembershipChange.Add when ownAddress.Length == 0 && present.Find(sessions.Self)?.Server is null =>
-                WithoutAddress(sessions.Self),
-            MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other => $"{address} is the address of member {other.Id.Value}",
+            MembershipChange.Add when ownAddress.Length == 0 && present.Find(sessions.Self)?.Server is null => WithoutAddress(
+                sessions.Self
+            ),
+            MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other =>
+                $"{address} is the address of member {other.Id.Value}",
             MembershipChange.Remove or MembershipChange.Keep when member is null => $"member {id.Value} is not in the configuration",
             MembershipChange.Remove when member!.Voter && present.VoterCount == 1 => "the last voter cannot be removed",
             MembershipChange.Promote when member is null => $"member {id.Value} is not in the configuration",
             MembershipChange.Promote when member!.Voter => $"member {id.Value} votes already",
             MembershipChange.Promote when present.VoterCount >= Limits.MaxVoters => $"there are {Limits.MaxVoters} voters already",
-            MembershipChange.Promote when member!.Directory == 0 => $"member {id.Value} was never heard: start it, with the members of this group and itself in --members",
+            MembershipChange.Promote when member!.Directory == 0 =>
+                $"member {id.Value} was never heard: start it, with the members of this group and itself in --members",
             MembershipChange.Promote when !CaughtUp(id, sessions.Now) => $"member {id.Value} has not caught up yet",
             _ => null,
         };
@@ -186,7 +217,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
 
     private string? ValidateGrowth(int members)
     {
-        if ((capacity.Validate(members) ?? WindowCapacity.ValidateCount(members)) is { } tooMany) return tooMany;
+        if ((capacity.Validate(members) ?? WindowCapacity.ValidateCount(members)) is { } tooMany)
+            return tooMany;
         if (members - 1 > store.Identity.MaxSeen)
             return $"this cluster may have at most {store.Identity.MaxSeen + 1} members, because the long addresses of its initial "
                 + "members leave no space for more in the identity file";
@@ -196,7 +228,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     }
 
     /// <summary>Returns the error for adding a member when this one has no peer address.</summary>
-    internal static string WithoutAddress(ReplicaId self) => $"member {self.Value} was started without --members: it has no address where another one could reach it; start it again with --members {self.Value}=HOST:PORT";
+    internal static string WithoutAddress(ReplicaId self) =>
+        $"member {self.Value} was started without --members: it has no address where another one could reach it; start it again with --members {self.Value}=HOST:PORT";
 
     /// <summary>Proposes a configuration. The caller has checked <see cref="ValidateLeadership"/> in the same step.</summary>
     public void Propose(ClusterConfiguration next, Action<AnswerKind, string?> answer)
@@ -216,27 +249,43 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// Returns the next change that a returning member needs, or <see langword="null"/>. Members take turns, so that a change that is
     /// refused repeatedly cannot block the others.
     /// </summary>
-    internal static (ReplicaId Id, ClusterConfiguration Next)? NextStep(ClusterConfiguration present, ReplicaId self, ReplicaId stepped, ulong[] linked, Func<ReplicaId, bool> caughtUp)
+    internal static (ReplicaId Id, ClusterConfiguration Next)? NextStep(
+        ClusterConfiguration present,
+        ReplicaId self,
+        ReplicaId stepped,
+        ulong[] linked,
+        Func<ReplicaId, bool> caughtUp
+    )
     {
         var members = present.Members;
         int first = 0;
-        while (first < members.Length && members[first].Id <= stepped) first++;
+        while (first < members.Length && members[first].Id <= stepped)
+            first++;
         for (int i = 0; i < members.Length; i++)
         {
             var m = members[(first + i) % members.Length];
-            if (m.Id != self && StepOf(m, present, linked[m.Id.Value], caughtUp) is { } next) return (m.Id, next);
+            if (m.Id != self && StepOf(m, present, linked[m.Id.Value], caughtUp) is { } next)
+                return (m.Id, next);
         }
         return null;
     }
 
-    private static ClusterConfiguration? StepOf(ConfiguredMember m, ClusterConfiguration present, ulong linked, Func<ReplicaId, bool> caughtUp)
+    private static ClusterConfiguration? StepOf(
+        ConfiguredMember m,
+        ClusterConfiguration present,
+        ulong linked,
+        Func<ReplicaId, bool> caughtUp
+    )
     {
-        if (linked == 0) return null;
+        if (linked == 0)
+            return null;
 #if MUTANTS
-        if (Mutants.On(Mutant.OneChangeReplacement) && linked != m.Directory) return present.With(m with { Directory = linked });
+        if (Mutants.On(Mutant.OneChangeReplacement) && linked != m.Directory)
+            return present.With(m with { Directory = linked });
 #endif
         Rules.Reached(Rule.WipedMemberLostItsVote, linked != m.Directory && m.Voter);
-        if (linked != m.Directory) return present.With(m with { Directory = linked, Voter = false, Returning = m.Voter || m.Returning });
+        if (linked != m.Directory)
+            return present.With(m with { Directory = linked, Voter = false, Returning = m.Voter || m.Returning });
         Rules.Reached(Rule.WipedMemberGotItBack, m is { Voter: false, Returning: true } && caughtUp(m.Id));
         return m is { Voter: false, Returning: true } && caughtUp(m.Id) ? present.With(m with { Voter = true, Returning = false }) : null;
     }
@@ -251,8 +300,10 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Deletes this member's earlier directories once its current one is a voter (storage.md §2.1).</summary>
     private void ForgetOldDirectories()
     {
-        if (!IsRoot || OtherPartitionsRecovering || sessions.ConfigurationIndex == _votesSince) return;
+        if (!IsRoot || OtherPartitionsRecovering || sessions.ConfigurationIndex == _votesSince)
+            return;
         _votesSince = sessions.ConfigurationIndex;
-        if (Host is not null && sessions.Configuration.IsVoter(sessions.Self, store.Identity.Directory)) store.RemoveOldDirectories();
+        if (Host is not null && sessions.Configuration.IsVoter(sessions.Self, store.Identity.Directory))
+            store.RemoveOldDirectories();
     }
 }

@@ -15,13 +15,15 @@ internal sealed class NewestBackup(long startMillis)
     public void Record(long millis, long nowMillis)
     {
         _limit = nowMillis + MaxSkewMillis;
-        if (Millis > _limit) Millis = 0;
+        if (Millis > _limit)
+            Millis = 0;
         Merge(millis);
     }
 
     /// <summary>Adopts a time if it is newer and not in the future.</summary>
     public void Merge(long millis)
     {
-        if (millis > Millis && millis <= _limit) Millis = millis;
+        if (millis > Millis && millis <= _limit)
+            Millis = millis;
     }
 }

@@ -15,8 +15,14 @@ namespace Quorate.Runtime.Membership;
 /// <param name="LowSpace">Whether its disk is full.</param>
 /// <param name="Directory">The state of its data directory.</param>
 /// <param name="Ack">Its acknowledgment of the receiver's data directory.</param>
-internal readonly record struct PeerFact(ulong ProcessNonce, string Client, ulong Features, bool LowSpace = false,
-    DirectoryFact Directory = default, DirectoryAck Ack = default)
+internal readonly record struct PeerFact(
+    ulong ProcessNonce,
+    string Client,
+    ulong Features,
+    bool LowSpace = false,
+    DirectoryFact Directory = default,
+    DirectoryAck Ack = default
+)
 {
     /// <summary>Gets the earlier starts of its data directory. They are sent only until the receiver has acknowledged this start.</summary>
     public DirectoryStart[] EarlierStarts { get; init; } = [];
@@ -76,7 +82,8 @@ internal static class MemberFeatures
 /// </summary>
 internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 {
-    private const int MaxTextBytes = 256, MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
+    private const int MaxTextBytes = 256,
+        MaxLabelsBytes = Labels.MaxCount * 2 * (Labels.MaxChars + 1);
     private readonly PeerFact?[] _facts = new PeerFact?[256];
     private readonly bool[] _received = new bool[256]; // since its link came up
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
@@ -161,14 +168,16 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     public void ResendDropped()
     {
         for (byte id = 1; id < 255; id++)
-            if (_dropped[id]) Announce(new ReplicaId(id));
+            if (_dropped[id])
+                Announce(new ReplicaId(id));
     }
 
     /// <summary>Sends the facts to all linked peers.</summary>
     public void Announce()
     {
         for (byte id = 1; id < 255; id++)
-            if (mesh.IsUp(new ReplicaId(id))) Announce(new ReplicaId(id));
+            if (mesh.IsUp(new ReplicaId(id)))
+                Announce(new ReplicaId(id));
     }
 
     /// <summary>
@@ -188,19 +197,29 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     {
         var w = mesh.Begin(peer, FrameKind.Facts);
         _dropped[peer.Value] = w is null && mesh.IsUp(peer);
-        if (w is null) return;
+        if (w is null)
+            return;
         Write(w, Tag.ProcessNonce, _own.ProcessNonce);
         Write(w, Tag.Features, _own.Features);
-        if (_own.LowSpace) Write(w, Tag.LowSpace, 1);
-        if (_own.Memory != MemoryLevel.Normal) Write(w, Tag.Memory, (ulong)_own.Memory);
-        if (StaleDirectories is { } detector) Write(w, detector.Own, detector.AckFor(peer));
-        if (StaleDirectories is not null) Write(w, StaleDirectories.EarlierStartsFor(peer));
+        if (_own.LowSpace)
+            Write(w, Tag.LowSpace, 1);
+        if (_own.Memory != MemoryLevel.Normal)
+            Write(w, Tag.Memory, (ulong)_own.Memory);
+        if (StaleDirectories is { } detector)
+            Write(w, detector.Own, detector.AckFor(peer));
+        if (StaleDirectories is not null)
+            Write(w, StaleDirectories.EarlierStartsFor(peer));
         Write(w, Tag.Client, _own.Client);
-        if (_own.Secure.Length > 0) Write(w, Tag.Secure, _own.Secure);
-        if (_own.HttpLogin.Length > 0) Write(w, Tag.HttpLogin, _own.HttpLogin);
-        if (_own.Labels.Count > 0) Write(w, Tag.Labels, Labels.Text(_own.Labels));
-        foreach (var (partition, reason) in _own.Closed) Write(w, Tag.Closed, partition, reason);
-        foreach (var (partition, group) in _own.Unlisted) Write(w, Tag.Unlisted, partition, group);
+        if (_own.Secure.Length > 0)
+            Write(w, Tag.Secure, _own.Secure);
+        if (_own.HttpLogin.Length > 0)
+            Write(w, Tag.HttpLogin, _own.HttpLogin);
+        if (_own.Labels.Count > 0)
+            Write(w, Tag.Labels, Labels.Text(_own.Labels));
+        foreach (var (partition, reason) in _own.Closed)
+            Write(w, Tag.Closed, partition, reason);
+        foreach (var (partition, group) in _own.Unlisted)
+            Write(w, Tag.Unlisted, partition, group);
         if (_own.Report is { } report)
         {
             w.Byte((byte)Tag.Report);
@@ -214,33 +233,52 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     {
         var r = new ByteReader(body);
         var fact = new PeerFact(0, "", 0);
-        List<(int, string)> closed = [], unlisted = [];
+        List<(int, string)> closed = [],
+            unlisted = [];
         while (!r.AtEnd && !r.Failed)
         {
             var tag = (Tag)r.Byte();
             var value = r.Sized();
             var number = new ByteReader(value);
-            if (tag == Tag.ProcessNonce) fact = fact with { ProcessNonce = number.UInt64() };
-            else if (tag == Tag.Features) fact = fact with { Features = number.UInt64() };
-            else if (tag == Tag.LowSpace) fact = fact with { LowSpace = number.UInt64() != 0 };
-            else if (tag == Tag.Memory) fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
-            else if (tag == Tag.Directory) fact = fact with { Directory =
-                new DirectoryFact(number.UInt64(), number.UInt64(), number.UInt64(), number.Bool(), number.Bool()) };
-            else if (tag == Tag.Ack) fact = fact with { Ack = new DirectoryAck(number.UInt64(), number.UInt64(), number.Bool()) };
-            else if (tag == Tag.EarlierStarts) fact = fact with { EarlierStarts = RecentStarts.Read(ref number) };
-            else if (tag == Tag.Client && value.Length <= MaxTextBytes) fact = fact with { Client = Encoding.UTF8.GetString(value) };
-            else if (tag == Tag.Secure && value.Length <= MaxTextBytes) fact = fact with { Secure = Encoding.UTF8.GetString(value) };
-            else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes) fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
+            if (tag == Tag.ProcessNonce)
+                fact = fact with { ProcessNonce = number.UInt64() };
+            else if (tag == Tag.Features)
+                fact = fact with { Features = number.UInt64() };
+            else if (tag == Tag.LowSpace)
+                fact = fact with { LowSpace = number.UInt64() != 0 };
+            else if (tag == Tag.Memory)
+                fact = fact with { Memory = (MemoryLevel)Math.Min(number.UInt64(), (ulong)MemoryLevel.Exhausted) };
+            else if (tag == Tag.Directory)
+                fact = fact with
+                {
+                    Directory = new DirectoryFact(number.UInt64(), number.UInt64(), number.UInt64(), number.Bool(), number.Bool()),
+                };
+            else if (tag == Tag.Ack)
+                fact = fact with { Ack = new DirectoryAck(number.UInt64(), number.UInt64(), number.Bool()) };
+            else if (tag == Tag.EarlierStarts)
+                fact = fact with { EarlierStarts = RecentStarts.Read(ref number) };
+            else if (tag == Tag.Client && value.Length <= MaxTextBytes)
+                fact = fact with { Client = Encoding.UTF8.GetString(value) };
+            else if (tag == Tag.Secure && value.Length <= MaxTextBytes)
+                fact = fact with { Secure = Encoding.UTF8.GetString(value) };
+            else if (tag == Tag.HttpLogin && value.Length <= MaxTextBytes)
+                fact = fact with { HttpLogin = Encoding.UTF8.GetString(value) };
             else if (tag == Tag.Labels && value.Length <= MaxLabelsBytes)
                 fact = fact with { Labels = Labels.Parse(Encoding.UTF8.GetString(value), isChoice: false, out _) ?? [] };
-            else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes) closed.Add((number.Int32(), Sanitize(value)));
-            else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes) unlisted.Add((number.Int32(), Sanitize(value)));
-            else if (tag == Tag.Report) fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
-            if (number.Failed || (tag == Tag.Report && fact.Report is null)) return false;
+            else if (tag == Tag.Closed && value.Length <= sizeof(int) + MaxTextBytes)
+                closed.Add((number.Int32(), Sanitize(value)));
+            else if (tag == Tag.Unlisted && value.Length <= sizeof(int) + MaxTextBytes)
+                unlisted.Add((number.Int32(), Sanitize(value)));
+            else if (tag == Tag.Report)
+                fact = fact with { Report = MemberReport.Decode(value, Of(from.Id)?.Report) };
+            if (number.Failed || (tag == Tag.Report && fact.Report is null))
+                return false;
         }
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         fact = fact with { Closed = [.. closed], Unlisted = [.. unlisted] };
-        if (_facts[from.Id.Value]?.Client != fact.Client || _facts[from.Id.Value]?.Secure != fact.Secure) Changes++;
+        if (_facts[from.Id.Value]?.Client != fact.Client || _facts[from.Id.Value]?.Secure != fact.Secure)
+            Changes++;
         _facts[from.Id.Value] = fact;
         _received[from.Id.Value] = _knowsFeatures[from.Id.Value] = true;
         _early[from.Id.Value] = mesh.IsUp(from.Id) ? 0 : from.Directory;
@@ -256,7 +294,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         w.UInt64(own.Written);
         w.Bool(own.Begun);
         w.Bool(own.IsOlder);
-        if (theirs.Run == 0) return;
+        if (theirs.Run == 0)
+            return;
         w.Byte((byte)Tag.Ack);
         w.Int32(2 * 8 + 1);
         w.UInt64(theirs.Run);
@@ -266,7 +305,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     private static void Write(ByteWriter w, ReadOnlySpan<DirectoryStart> starts)
     {
-        if (starts.IsEmpty) return;
+        if (starts.IsEmpty)
+            return;
         w.Byte((byte)Tag.EarlierStarts);
         w.Int32(sizeof(int) + starts.Length * RecentStarts.BytesEach);
         RecentStarts.Write(w, starts);
@@ -284,7 +324,8 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>Removes control characters, because the text is shown on terminals.</summary>
     private static string Sanitize(ReadOnlySpan<byte> value) =>
-        value.Length < sizeof(int) ? ""
+        value.Length < sizeof(int)
+            ? ""
             : string.Concat(Encoding.UTF8.GetString(value[sizeof(int)..]).Where(static c => !char.IsControl(c)));
 
     private static void Write(ByteWriter w, Tag tag, string text)

@@ -38,19 +38,30 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 
     /// <summary>Lists the numbers that were added to frames and flight records over time. New ones go at the end.</summary>
     public long[] OptionalNumbers() =>
-    [
-        SlowSyncMicros, CertificateDueMillis, MemoryBytes, MemoryBudget, BackupIntervalMillis, BackupMillis, HasBackupFailed ? 1 : 0,
-        ClusterBackupMillis,
-    ];
+        [
+            SlowSyncMicros,
+            CertificateDueMillis,
+            MemoryBytes,
+            MemoryBudget,
+            BackupIntervalMillis,
+            BackupMillis,
+            HasBackupFailed ? 1 : 0,
+            ClusterBackupMillis,
+        ];
 
     /// <summary>Sets the <see cref="OptionalNumbers"/>. Those that an older release did not send are 0.</summary>
-    public MeasuredLoad WithOptionalNumbers(long[] numbers) => this with
-    {
-        SlowSyncMicros = numbers.ElementAtOrDefault(0), CertificateDueMillis = numbers.ElementAtOrDefault(1),
-        MemoryBytes = numbers.ElementAtOrDefault(2), MemoryBudget = numbers.ElementAtOrDefault(3),
-        BackupIntervalMillis = numbers.ElementAtOrDefault(4), BackupMillis = numbers.ElementAtOrDefault(5),
-        HasBackupFailed = numbers.ElementAtOrDefault(6) != 0, ClusterBackupMillis = numbers.ElementAtOrDefault(7),
-    };
+    public MeasuredLoad WithOptionalNumbers(long[] numbers) =>
+        this with
+        {
+            SlowSyncMicros = numbers.ElementAtOrDefault(0),
+            CertificateDueMillis = numbers.ElementAtOrDefault(1),
+            MemoryBytes = numbers.ElementAtOrDefault(2),
+            MemoryBudget = numbers.ElementAtOrDefault(3),
+            BackupIntervalMillis = numbers.ElementAtOrDefault(4),
+            BackupMillis = numbers.ElementAtOrDefault(5),
+            HasBackupFailed = numbers.ElementAtOrDefault(6) != 0,
+            ClusterBackupMillis = numbers.ElementAtOrDefault(7),
+        };
 }
 
 /// <summary>A member's latest report of its load and disk space.</summary>
@@ -67,13 +78,19 @@ internal readonly record struct PeerLoad(MeasuredLoad Measured, int Connections,
 internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
 {
     /// <summary>Bounds on what a faulty peer can report. Both are far above what a member can hold.</summary>
-    private const long MaxPartitions = 1024, MaxDataBytes = 1L << 48;
+    private const long MaxPartitions = 1024,
+        MaxDataBytes = 1L << 48;
 
-    private const int MaxTextBytes = 512, MinNumbers = 5, MaxOptionalNumbers = 32, PartitionBytes = 20, KeptReports = 3;
+    private const int MaxTextBytes = 512,
+        MinNumbers = 5,
+        MaxOptionalNumbers = 32,
+        PartitionBytes = 20,
+        KeptReports = 3;
     private readonly Queue<SortedList<int, long>> _applied = new(); // by partition, at this member's last reports
     private readonly SortedList<int, (long Applied, long Bytes)>?[] _held = new SortedList<int, (long, long)>?[256];
     private readonly PeerLoad?[] _loads = new PeerLoad?[256];
-    private readonly long[] _committed = new long[256], _missingSince = new long[256];
+    private readonly long[] _committed = new long[256],
+        _missingSince = new long[256];
 
     public ReplicaProgress Progress { get; } = new();
 
@@ -91,11 +108,16 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     /// </summary>
     public long LagOf(ReplicaId peer, int partition) =>
         (partition == 0 ? Of(peer)?.Applied : Reported(peer, partition)?.Applied) is >= 0 and var applied && _applied.Count == KeptReports
-            ? Math.Max(0, _applied.Peek().GetValueOrDefault(partition) - applied) : 0;
+            ? Math.Max(0, _applied.Peek().GetValueOrDefault(partition) - applied)
+            : 0;
 
     /// <summary>Gets the size of a partition at the most advanced peer that serves it, or <see langword="null"/> if none does.</summary>
-    public long? SizeOf(int partition) => sessions.Configuration.Members.Select(m => Reported(m.Id, partition))
-        .Where(static report => report?.Bytes >= 0).MaxBy(static report => report?.Applied)?.Bytes;
+    public long? SizeOf(int partition) =>
+        sessions
+            .Configuration.Members.Select(m => Reported(m.Id, partition))
+            .Where(static report => report?.Bytes >= 0)
+            .MaxBy(static report => report?.Applied)
+            ?.Bytes;
 
     private (long Applied, long Bytes)? Reported(ReplicaId peer, int partition) =>
         _held[peer.Value] is { } held && held.TryGetValue(partition, out var report) ? report : null;
@@ -116,17 +138,20 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         var applied = _applied.Count == KeptReports ? _applied.Dequeue() : [];
         applied.Clear();
         applied[0] = sessions.AppliedIndex;
-        foreach (var partition in partitions) applied[partition.Number] = partition.Sessions.AppliedIndex;
+        foreach (var partition in partitions)
+            applied[partition.Number] = partition.Sessions.AppliedIndex;
         _applied.Enqueue(applied);
         Progress.Sample(applied);
         _loads[sessions.Self.Value] = new PeerLoad(measured, sessions.ConnectionCount, sessions.AppliedIndex, 0, false);
         for (byte id = 1; id < 255; id++)
-            if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id))) Send(new ReplicaId(id), measured, partitions);
+            if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id)))
+                Send(new ReplicaId(id), measured, partitions);
     }
 
     private void Send(ReplicaId peer, in MeasuredLoad measured, IReadOnlyList<Partition> partitions)
     {
-        if (mesh.Begin(peer, FrameKind.Load) is not { } w) return;
+        if (mesh.Begin(peer, FrameKind.Load) is not { } w)
+            return;
         long[] optional = measured.OptionalNumbers();
         w.Int32(MinNumbers + optional.Length);
         w.Int64(measured.FreeBytes);
@@ -134,7 +159,8 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         w.Int64(measured.RequestsPerSecond);
         w.Int64(sessions.ConnectionCount);
         w.Int64(sessions.AppliedIndex);
-        foreach (long number in optional) w.Int64(number);
+        foreach (long number in optional)
+            w.Int64(number);
         byte[] http = Encoding.UTF8.GetBytes(measured.Http);
         w.Sized(http.Length > MaxTextBytes ? [] : http);
         w.Int32(partitions.Count);
@@ -152,13 +178,20 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     {
         var r = new ByteReader(body);
         int count = r.Count(8);
-        if (count < MinNumbers) return false;
-        long free = r.Int64(), disk = r.Int64(), requests = r.Int64(), connections = r.Int64(), applied = r.Int64();
+        if (count < MinNumbers)
+            return false;
+        long free = r.Int64(),
+            disk = r.Int64(),
+            requests = r.Int64(),
+            connections = r.Int64(),
+            applied = r.Int64();
         var more = new ByteReader(r.Bytes((count - MinNumbers) * 8));
         long[] optional = new long[Math.Min(count - MinNumbers, MaxOptionalNumbers)];
-        for (int i = 0; i < optional.Length; i++) optional[i] = more.Int64();
+        for (int i = 0; i < optional.Length; i++)
+            optional[i] = more.Int64();
         var http = r.Sized();
-        if (r.Failed || http.Length > MaxTextBytes || !ReadPartitions(from.Id, ref r)) return false;
+        if (r.Failed || http.Length > MaxTextBytes || !ReadPartitions(from.Id, ref r))
+            return false;
         Progress.OnReport(from.Id, applied, _held[from.Id.Value]!);
         long before = _committed[from.Id.Value];
         _committed[from.Id.Value] = committed;
@@ -166,8 +199,13 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         // Control characters are rejected, because the address is shown on terminals.
         var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where).WithOptionalNumbers(optional);
         Backup.Merge(measured.ClusterBackupMillis);
-        _loads[from.Id.Value] = new PeerLoad(measured, (int)Math.Clamp(connections, 0, int.MaxValue), applied,
-            Math.Max(0, committed - applied), applied < before);
+        _loads[from.Id.Value] = new PeerLoad(
+            measured,
+            (int)Math.Clamp(connections, 0, int.MaxValue),
+            applied,
+            Math.Max(0, committed - applied),
+            applied < before
+        );
         return true;
     }
 
@@ -176,7 +214,8 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         var held = _held[from.Value] ??= [];
         held.Clear();
         int count = r.AtEnd ? 0 : r.Count(PartitionBytes);
-        for (int i = 0; i < Math.Min(count, MaxPartitions); i++) held[r.Int32()] = (r.Int64(), Math.Clamp(r.Int64(), -1, MaxDataBytes));
+        for (int i = 0; i < Math.Min(count, MaxPartitions); i++)
+            held[r.Int32()] = (r.Int64(), Math.Clamp(r.Int64(), -1, MaxDataBytes));
         return r.Ok;
     }
 }

@@ -20,39 +20,49 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
     /// <summary>How long voters must be unreachable before advice is logged.</summary>
     private const long AwayMicros = 60_000_000;
 
-    private long _lostSince = Instant.Never, _awaySince = Instant.Never;
-    private bool _lostLogged, _awayLogged;
+    private long _lostSince = Instant.Never,
+        _awaySince = Instant.Never;
+    private bool _lostLogged,
+        _awayLogged;
 
-    public long NextWake => Math.Min(_lostLogged || _lostSince == Instant.Never ? Instant.Never : _lostSince + LostMicros, _awayLogged
-        || _awaySince == Instant.Never ? Instant.Never : _awaySince + AwayMicros);
+    public long NextWake =>
+        Math.Min(
+            _lostLogged || _lostSince == Instant.Never ? Instant.Never : _lostSince + LostMicros,
+            _awayLogged || _awaySince == Instant.Never ? Instant.Never : _awaySince + AwayMicros
+        );
 
     public void Poll(Instant now, bool leaderless)
     {
-        bool lost = leaderless && !_lostLogged && AnyVoterLostData()
-            && !Membership.HasQuorum(sessions.Configuration, new IntactVoters(this));
+        bool lost =
+            leaderless && !_lostLogged && AnyVoterLostData() && !Membership.HasQuorum(sessions.Configuration, new IntactVoters(this));
         if (Lasts(lost, now, ref _lostSince, LostMicros))
         {
             _lostLogged = true;
             eventLog.Log(LogEvent.GroupLost, 3, TextOfLoss());
         }
         bool away = leaderless && !_lostLogged && !Membership.HasQuorum(sessions.Configuration, new ReachableVoters(linked, sessions.Self));
-        if (!leaderless) _awayLogged = false;
-        if (!Lasts(away && !_awayLogged, now, ref _awaySince, AwayMicros)) return;
+        if (!leaderless)
+            _awayLogged = false;
+        if (!Lasts(away && !_awayLogged, now, ref _awaySince, AwayMicros))
+            return;
         _awayLogged = true;
         eventLog.Log(LogEvent.Waiting, 2, TextOfAbsence());
     }
 
     private static bool Lasts(bool holds, Instant now, ref long since, long micros)
     {
-        if (!holds) since = Instant.Never;
-        else if (since == Instant.Never) since = now.Micros;
+        if (!holds)
+            since = Instant.Never;
+        else if (since == Instant.Never)
+            since = now.Micros;
         return holds && now.Micros - since >= micros;
     }
 
     private bool AnyVoterLostData()
     {
         foreach (var m in sessions.Configuration.Members)
-            if (m.Voter && HasLost(m)) return true;
+            if (m.Voter && HasLost(m))
+                return true;
         return false;
     }
 
@@ -68,22 +78,29 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
     private string TextOfLoss()
     {
         var voters = sessions.Configuration.Members.Where(m => m.Voter && m.Id != sessions.Self).ToList();
-        string gone = Named(voters.Where(HasLost)), here = Named(voters.Where(m => linked[m.Id.Value] == m.Directory));
+        string gone = Named(voters.Where(HasLost)),
+            here = Named(voters.Where(m => linked[m.Id.Value] == m.Directory));
         if (!HoldsData)
         {
-            string advice = here.Length == 0 ? "Do not empty any other data directory"
-                : $"The data is still at {here}: do not empty the data directory there. The log output there says what to do next";
+            string advice =
+                here.Length == 0
+                    ? "Do not empty any other data directory"
+                    : $"The data is still at {here}: do not empty the data directory there. The log output there says what to do next";
             return $"group lost: this member{(gone.Length == 0 ? "" : " and " + gone)} came back without data, and the remaining voters "
                 + $"are not a quorum. {advice}";
         }
         int left = sessions.Configuration.VoterCount - voters.Count(HasLost);
-        string begin = $"group lost: {gone} came back without data, and only {left} of {sessions.Configuration.VoterCount} voters "
+        string begin =
+            $"group lost: {gone} came back without data, and only {left} of {sessions.Configuration.VoterCount} voters "
             + $"{(left == 1 ? "has" : "have")} data. This member still holds the data up to entry {Last}: ";
-        return begin + (store.Identity.Level == StorageLevel.Memory
-            ? "it is in memory only (storage level 'memory') and cannot be recovered. To start over, stop all "
-                + "members and then start them again"
-            : $"copy {store.DataDirectory} before you do anything else. If you still have the old disk of a member that lost its "
-                + $"data, restore that disk and start the member. Otherwise, {RecoveryAdvice}");
+        return begin
+            + (
+                store.Identity.Level == StorageLevel.Memory
+                    ? "it is in memory only (storage level 'memory') and cannot be recovered. To start over, stop all "
+                        + "members and then start them again"
+                    : $"copy {store.DataDirectory} before you do anything else. If you still have the old disk of a member that lost its "
+                        + $"data, restore that disk and start the member. Otherwise, {RecoveryAdvice}"
+            );
     }
 
     private string TextOfAbsence()
@@ -92,22 +109,26 @@ internal sealed class QuorumMonitor(SessionHost sessions, MemberStore store, IEv
         return $"there is no leader: {Named(away, withAddress: true)} cannot be reached, which leaves "
             + $"{sessions.Configuration.VoterCount - away.Count} of {sessions.Configuration.VoterCount} voters, too few for a quorum. "
             + "Start the missing members. "
-            + (HoldsData && store.Identity.Level != StorageLevel.Memory
-            ? $"This member holds the data up to entry {Last}. Do the following only if the missing members are permanently lost: "
-                + $"copy {store.DataDirectory}, then {RecoveryAdvice}"
-            : "");
+            + (
+                HoldsData && store.Identity.Level != StorageLevel.Memory
+                    ? $"This member holds the data up to entry {Last}. Do the following only if the missing members are permanently lost: "
+                        + $"copy {store.DataDirectory}, then {RecoveryAdvice}"
+                    : ""
+            );
     }
 
-    private string RecoveryAdvice => sessions.Configuration.Rule.Kind == QuorumKind.Byzantine
-        ? "replace the lost members: quorate members approve"
-        : $"stop this member and form a new cluster from its data: quorate recover --data {store.DataDirectory}";
+    private string RecoveryAdvice =>
+        sessions.Configuration.Rule.Kind == QuorumKind.Byzantine
+            ? "replace the lost members: quorate members approve"
+            : $"stop this member and form a new cluster from its data: quorate recover --data {store.DataDirectory}";
 
     private string Last => store.Journal.Partition(0).Map.Last.ToString(CultureInfo.InvariantCulture);
 
     private static string Named(IEnumerable<ConfiguredMember> members, bool withAddress = false)
     {
-        var names = members.Select(m => m.Id.Value.ToString(CultureInfo.InvariantCulture)
-            + (withAddress ? $" ({m.Address})" : "")).ToList();
+        var names = members
+            .Select(m => m.Id.Value.ToString(CultureInfo.InvariantCulture) + (withAddress ? $" ({m.Address})" : ""))
+            .ToList();
         return names.Count == 0 ? "" : (names.Count == 1 ? "member " : "members ") + string.Join(", ", names);
     }
 

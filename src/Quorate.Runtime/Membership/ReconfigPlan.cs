@@ -20,7 +20,8 @@ internal sealed class ReconfigPlan
             Refusal = new(ReconfigOutcome.Unsupported, "this server is standalone, so it has no quorum port");
         else if (request.FromVersion != -1 && request.FromVersion != version)
             Refusal = new(ReconfigOutcome.BadVersion, $"the configuration has version {version:x}, not {request.FromVersion:x}");
-        else if ((Apply(request) ?? Validate()) is { } error) Refusal = new(ReconfigOutcome.Invalid, error);
+        else if ((Apply(request) ?? Validate()) is { } error)
+            Refusal = new(ReconfigOutcome.Invalid, error);
         else if (Next != present)
             Next = new ClusterConfiguration(Next.Members) { Version = present.HasServerLines ? present.NextVersion : new(index, 1) };
         if (Refusal is null && Next.Members.Length >= present.Members.Length && Bootstrap.ServerAgreement.ValidateSize(Next) is { } size)
@@ -40,26 +41,33 @@ internal sealed class ReconfigPlan
     private string? Apply(ReconfigRequest request)
     {
         var (joining, leaving, all) = (Split(request.Joining), Split(request.Leaving), Split(request.NewMembers));
-        if ((all.Length > 0) == (joining.Length + leaving.Length > 0)) return "specify either a full list or servers to add or remove";
-        if (joining.Length + leaving.Length + all.Length > Limits.MaxMembers + 1) return "the request lists too many servers";
+        if ((all.Length > 0) == (joining.Length + leaving.Length > 0))
+            return "specify either a full list or servers to add or remove";
+        if (joining.Length + leaving.Length + all.Length > Limits.MaxMembers + 1)
+            return "the request lists too many servers";
         var (listed, removed) = (new HashSet<long>(), new HashSet<long>());
         foreach (string text in leaving)
         {
-            if (ServerLine.ParseId(text) is not { } id) return "a server to remove must be specified by its id";
+            if (ServerLine.ParseId(text) is not { } id)
+                return "a server to remove must be specified by its id";
             removed.Add(id);
         }
 
         // `zkCli.sh reconfig -file` sends every line of a dynamic configuration file.
         foreach (string text in joining.Concat(all.Where(static text => !text.StartsWith("version=", StringComparison.Ordinal))))
         {
-            if (ServerLine.Parse(text, out string reason) is not { } line) return reason;
-            if (!listed.Add(line.Id)) return $"server.{line.Id} is listed twice";
-            if (Put(line with { HasMoreAddresses = false }) is { } error) return error;
+            if (ServerLine.Parse(text, out string reason) is not { } line)
+                return reason;
+            if (!listed.Add(line.Id))
+                return $"server.{line.Id} is listed twice";
+            if (Put(line with { HasMoreAddresses = false }) is { } error)
+                return error;
         }
         foreach (var m in _present.Members)
         {
             long id = ServerLine.Of(m).Id;
-            if (listed.Contains(id) || (all.Length == 0 && !removed.Contains(id))) continue;
+            if (listed.Contains(id) || (all.Length == 0 && !removed.Contains(id)))
+                continue;
             _changed.Add(m.Id);
             Next = Next.Without(m.Id);
         }
@@ -75,8 +83,10 @@ internal sealed class ReconfigPlan
             return null;
         }
         var old = ServerLine.Of(member);
-        if (old.Id != line.Id) return $"server.{line.Id} and server.{old.Id} both map to member id {member.Id.Value}; use another id";
-        if (line.IsWildcard && line.QuorumPort == old.QuorumPort) line = line with { Host = old.Host };
+        if (old.Id != line.Id)
+            return $"server.{line.Id} and server.{old.Id} both map to member id {member.Id.Value}; use another id";
+        if (line.IsWildcard && line.QuorumPort == old.QuorumPort)
+            line = line with { Host = old.Host };
         if (!line.HasAddressOf(old) && !(old.IsWildcard && line.QuorumPort == old.QuorumPort))
             return $"server.{line.Id} has the address {old.Address}; to move it, remove it and then add it again";
         if (line.IsObserver != old.IsObserver)
@@ -86,8 +96,10 @@ internal sealed class ReconfigPlan
         }
 
         // A member without a line keeps reporting its own client address.
-        if (member.Server is not null) member = member with { Address = line.DialedAddress, Server = line };
-        if (ServerLine.Of(member) != old) Next = Next.With(member);
+        if (member.Server is not null)
+            member = member with { Address = line.DialedAddress, Server = line };
+        if (ServerLine.Of(member) != old)
+            Next = Next.With(member);
         return null;
     }
 
@@ -96,5 +108,6 @@ internal sealed class ReconfigPlan
         : Next.VoterCount == 0 ? "no participant with a vote would remain"
         : Next.Members.Count(static m => m.Voter || m.Returning) > Limits.MaxVoters && Next.Find(Changed) is { Returning: true }
             ? $"at most {Limits.MaxVoters} servers may be participants"
-        : Next.Members.DistinctBy(static m => m.Address).Count() < Next.Members.Length ? "two servers would have the same address" : null;
+        : Next.Members.DistinctBy(static m => m.Address).Count() < Next.Members.Length ? "two servers would have the same address"
+        : null;
 }

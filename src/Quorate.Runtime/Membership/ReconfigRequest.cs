@@ -23,7 +23,11 @@ internal enum ReconfigOutcome : byte
 /// <param name="Configuration">The committed configuration, if the change is done.</param>
 /// <param name="Joiner">A connected server that gets its vote once it has caught up, if the change made one a participant.</param>
 internal readonly record struct ReconfigResult(
-    ReconfigOutcome Outcome, string Reason = "", ClusterConfiguration? Configuration = null, ReplicaId Joiner = default);
+    ReconfigOutcome Outcome,
+    string Reason = "",
+    ClusterConfiguration? Configuration = null,
+    ReplicaId Joiner = default
+);
 
 /// <summary>The arguments of ZooKeeper's reconfig. The three lists are separated by commas.</summary>
 /// <param name="FromVersion">The version that the configuration must have, or -1 for any.</param>
@@ -45,6 +49,8 @@ internal sealed record ReconfigRequest(string Joining, string Leaving, string Ne
         w.Int64(NodeZxid);
     }
 
-    public override string ToString() => NewMembers.Length > 0 ? "members " + NewMembers
-        : ((Joining.Length > 0 ? "add " + Joining : "") + (Leaving.Length > 0 ? " remove " + Leaving : "")).TrimStart();
+    public override string ToString() =>
+        NewMembers.Length > 0
+            ? "members " + NewMembers
+            : ((Joining.Length > 0 ? "add " + Joining : "") + (Leaving.Length > 0 ? " remove " + Leaving : "")).TrimStart();
 }

@@ -26,8 +26,10 @@ internal sealed class Reconfigurer(Member member)
     public ulong Send(ReconfigRequest request, Action<ReconfigResult> answer)
     {
         var (leader, number) = (member.Status.Leader, unchecked(++_lastNumber));
-        if (member.Rules.Validate(RulesLevel.V8) is { } older) answer(new(ReconfigOutcome.Unsupported, older));
-        else if (leader == member.Options.Self) Execute(request, answer);
+        if (member.Rules.Validate(RulesLevel.V8) is { } older)
+            answer(new(ReconfigOutcome.Unsupported, older));
+        else if (leader == member.Options.Self)
+            Execute(request, answer);
         else if (leader.IsNone || Begin(leader, number, isAnswer: false) is not { } w)
             answer(new(ReconfigOutcome.Busy, "the leader is not reachable"));
         else
@@ -49,12 +51,15 @@ internal sealed class Reconfigurer(Member member)
         if (r.Bool())
         {
             var result = new ReconfigResult((ReconfigOutcome)r.Byte(), r.Text(), ClusterConfiguration.Decode(r.Sized()), new(r.Byte()));
-            if (result.Configuration is null) r.Fail();
-            if (r.Ok && _sent.Remove(number, out var answer)) answer(result);
+            if (result.Configuration is null)
+                r.Fail();
+            if (r.Ok && _sent.Remove(number, out var answer))
+                answer(result);
             return r.Ok;
         }
         var request = ReconfigRequest.Read(ref r);
-        if (r.Ok && member.Sessions.Configuration.Find(from) is not null) Execute(request, result => Answer(from, number, result));
+        if (r.Ok && member.Sessions.Configuration.Find(from) is not null)
+            Execute(request, result => Answer(from, number, result));
         return r.Ok;
     }
 
@@ -68,7 +73,8 @@ internal sealed class Reconfigurer(Member member)
 
     private void Answer(ReplicaId to, ulong number, ReconfigResult result)
     {
-        if (Begin(to, number, isAnswer: true) is not { } w) return;
+        if (Begin(to, number, isAnswer: true) is not { } w)
+            return;
         w.Byte((byte)result.Outcome);
         w.Text(result.Reason);
         w.Sized((result.Configuration ?? ClusterConfiguration.None).Encode());
@@ -81,44 +87,62 @@ internal sealed class Reconfigurer(Member member)
         var plan = Plan(request);
         var joiner = plan.Next.Find(plan.Changed) is { Returning: true } added && IsConnected(added) ? added.Id : ReplicaId.None;
         var done = new ReconfigResult(ReconfigOutcome.Done, "", plan.Next, joiner);
-        if (member.Membership.ValidateLeadership() is { } busy) answer(new(ReconfigOutcome.Busy, busy));
-        else if ((plan.Refusal ?? Validate(plan) ?? Drain(plan)) is { } refusal) answer(refusal);
-        else if (plan.Next == member.Sessions.Configuration) answer(done);
-        else member.Membership.Propose(plan.Next, (outcome, reason) => answer(outcome switch
-        {
-            AnswerKind.Done => done,
-            AnswerKind.Busy or AnswerKind.Redirect => new(ReconfigOutcome.Busy, reason ?? "the leader has changed"),
-            AnswerKind.Refused => new(ReconfigOutcome.Invalid, reason ?? "the protocol refused the change"),
-            _ => new(ReconfigOutcome.Unknown, reason ?? "the leader has changed"),
-        }));
+        if (member.Membership.ValidateLeadership() is { } busy)
+            answer(new(ReconfigOutcome.Busy, busy));
+        else if ((plan.Refusal ?? Validate(plan) ?? Drain(plan)) is { } refusal)
+            answer(refusal);
+        else if (plan.Next == member.Sessions.Configuration)
+            answer(done);
+        else
+            member.Membership.Propose(plan.Next, (outcome, reason) => answer(
+                    outcome switch
+                    {
+                        AnswerKind.Done => done,
+                        AnswerKind.Busy or AnswerKind.Redirect => new(ReconfigOutcome.Busy, reason ?? "the leader has changed"),
+                        AnswerKind.Refused => new(ReconfigOutcome.Invalid, reason ?? "the protocol refused the change"),
+                        _ => new(ReconfigOutcome.Unknown, reason ?? "the leader has changed"),
+                    }
+                ));
     }
 
     private ReconfigResult? Validate(ReconfigPlan plan)
     {
-        if (member.Rules.Validate(RulesLevel.V8) is { } older) return new(ReconfigOutcome.Unsupported, older);
+        if (member.Rules.Validate(RulesLevel.V8) is { } older)
+            return new(ReconfigOutcome.Unsupported, older);
         var (before, after) = (member.Sessions.Configuration.Find(plan.Changed), plan.Next.Find(plan.Changed));
         if (before is null && after is not null && member.Membership.Validate(MembershipChange.Add, after.Id, after.Address) is { } error)
             return new(ReconfigOutcome.Invalid, error);
         bool losesVote = before is { Voter: true };
         if (losesVote && Array.Find(plan.Next.Members, m => m.Returning && IsConnected(m)) is { } joiner)
             return new(ReconfigOutcome.Busy, $"server.{ServerLine.Of(joiner).Id} is still catching up");
-        if (!losesVote && after is not { Returning: true }) return null;
+        if (!losesVote && after is not { Returning: true })
+            return null;
         var participants = Array.FindAll(plan.Next.Members, static m => m.Voter || m.Returning);
         int connected = participants.Count(IsConnected);
-        return 2 * connected > participants.Length ? null : new(ReconfigOutcome.NoQuorum,
-            $"only {connected} of the {participants.Length} new participants are connected to the leader; start the others first");
+        return 2 * connected > participants.Length
+            ? null
+            : new(
+                ReconfigOutcome.NoQuorum,
+                $"only {connected} of the {participants.Length} new participants are connected to the leader; start the others first"
+            );
     }
 
     /// <summary>Moves group replicas off a leaving member. Returns null if it holds none.</summary>
     private ReconfigResult? Drain(ReconfigPlan plan)
     {
-        if (plan.Changed.IsNone || plan.Next.Find(plan.Changed) is not null) return null;
-        if (member.Groups?.Drains.DrainForRemoval(plan.Changed) is not { } reason) return null;
+        if (plan.Changed.IsNone || plan.Next.Find(plan.Changed) is not null)
+            return null;
+        if (member.Groups?.Drains.DrainForRemoval(plan.Changed) is not { } reason)
+            return null;
         bool started = reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal);
         return new(started ? ReconfigOutcome.Draining : ReconfigOutcome.Invalid, reason);
     }
 
-    private bool IsConnected(ConfiguredMember m) => m.Id == member.Options.Self
-        || (m.Voter ? member.Mesh.IsUp(m.Id) && member.Linked.DirectoryOf(m.Id) == m.Directory
-            : member.Mesh.IsUp(m.Id) || (_announced.TryGetValue(m.Id, out long at) && member.Now.Micros - at < JoinerMicros));
+    private bool IsConnected(ConfiguredMember m) =>
+        m.Id == member.Options.Self
+        || (
+            m.Voter
+                ? member.Mesh.IsUp(m.Id) && member.Linked.DirectoryOf(m.Id) == m.Directory
+                : member.Mesh.IsUp(m.Id) || (_announced.TryGetValue(m.Id, out long at) && member.Now.Micros - at < JoinerMicros)
+        );
 }

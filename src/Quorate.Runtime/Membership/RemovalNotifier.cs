@@ -16,7 +16,9 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
     private readonly List<(ConfiguredMember Member, long Until)> _removed = [];
     private readonly bool[] _up = new bool[256];
     private ClusterConfiguration _known = ClusterConfiguration.None;
-    private long _knownIndex = -1, _removedAt, _next;
+    private long _knownIndex = -1,
+        _removedAt,
+        _next;
     private bool _needsCheck;
 
     /// <summary>Gets the highest index at which a serving peer reported this member as removed, or 0.</summary>
@@ -39,30 +41,36 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
     public bool Poll(Instant now)
     {
         bool changed = TrackRemovals(now);
-        if (now.Micros < _next) return changed;
+        if (now.Micros < _next)
+            return changed;
         _next = now.Micros + NotifyIntervalMicros;
         changed |= ExpireRemoved(now);
         _needsCheck = false;
         for (byte id = 1; id < 255; id++)
         {
-            if (!_up[id] || sessions.Configuration.Find(new ReplicaId(id)) is not null) continue;
+            if (!_up[id] || sessions.Configuration.Find(new ReplicaId(id)) is not null)
+                continue;
             _needsCheck = true;
             Notify(new ReplicaId(id));
         }
         return changed;
     }
 
-    private bool ExpireRemoved(Instant now) => _removed.RemoveAll(g => now.Micros >= g.Until || sessions.Configuration.Find(g.Member.Id) is not null) > 0;
+    private bool ExpireRemoved(Instant now) =>
+        _removed.RemoveAll(g => now.Micros >= g.Until || sessions.Configuration.Find(g.Member.Id) is not null) > 0;
 
     private bool TrackRemovals(Instant now)
     {
-        if (sessions.ConfigurationIndex == _knownIndex) return false;
+        if (sessions.ConfigurationIndex == _knownIndex)
+            return false;
         int before = _removed.Count;
         foreach (var m in _known.Members)
-            if (m.Id != sessions.Self && sessions.Configuration.Find(m.Id) is null) _removed.Add((m, now.Micros + DialMicros));
+            if (m.Id != sessions.Self && sessions.Configuration.Find(m.Id) is null)
+                _removed.Add((m, now.Micros + DialMicros));
         _known = sessions.Configuration;
         _knownIndex = sessions.ConfigurationIndex;
-        if (_removed.Count > before) _next = now.Micros;
+        if (_removed.Count > before)
+            _next = now.Micros;
         _needsCheck = true;
         return true;
     }
@@ -70,9 +78,11 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
     /// <summary>Notifies a peer, but only while serving: a lagging member may not know yet that the peer was added.</summary>
     private void Notify(ReplicaId peer)
     {
-        if (!sessions.Serving || sessions.ConfigurationIndex == 0 || sessions.Configuration.Find(peer) is not null) return;
+        if (!sessions.Serving || sessions.ConfigurationIndex == 0 || sessions.Configuration.Find(peer) is not null)
+            return;
         var w = mesh.Begin(peer, FrameKind.Formation);
-        if (w is null) return;
+        if (w is null)
+            return;
         w.Byte((byte)Bootstrap.BootstrapFrame.Removed);
         w.Int64(sessions.ConfigurationIndex);
         mesh.End(peer);
@@ -84,13 +94,20 @@ internal sealed class RemovalNotifier(SessionHost sessions, Mesh mesh, IEventLog
         var r = new ByteReader(body);
         r.Byte();
         long index = r.Int64();
-        if (r.Failed) return false;
-        if (index < sessions.ConfigurationIndex || index <= _removedAt) return true;
+        if (r.Failed)
+            return false;
+        if (index < sessions.ConfigurationIndex || index <= _removedAt)
+            return true;
         bool first = _removedAt == 0;
         _removedAt = index;
-        if (first) eventLog.Log(LogEvent.Removed, 3, $"this member was removed from the cluster: member {from.Id.Value} reports that the "
-            + $"configuration at index {index} does not list member {sessions.Self.Value}. This member no longer serves "
-            + "clients; stop it, or add it again");
+        if (first)
+            eventLog.Log(
+                LogEvent.Removed,
+                3,
+                $"this member was removed from the cluster: member {from.Id.Value} reports that the "
+                    + $"configuration at index {index} does not list member {sessions.Self.Value}. This member no longer serves "
+                    + "clients; stop it, or add it again"
+            );
         return true;
     }
 }

@@ -9,7 +9,8 @@ internal sealed class RulesMonitor(Member member)
         get
         {
             var level = InUse;
-            while (level < RulesLevel.Latest && FirstUnconfirmed(level + 1) is null) level++;
+            while (level < RulesLevel.Latest && FirstUnconfirmed(level + 1) is null)
+                level++;
             return level;
         }
     }
@@ -21,11 +22,12 @@ internal sealed class RulesMonitor(Member member)
     /// <returns>The message, or <see langword="null"/> if the level can be used.</returns>
     public string? Validate(RulesLevel level)
     {
-        if (Level >= level || FirstUnconfirmed(level) is not { } id) return null;
+        if (Level >= level || FirstUnconfirmed(level) is not { } id)
+            return null;
         return member.Facts.IsLinked(id)
             ? $"this needs release 0.2.0 at every member, and member {id.Value} runs an older release: upgrade it"
-            : $"this needs release 0.2.0 at every member, and member {id.Value} is unreachable and may run an older release: " +
-              "start it, or remove it from the cluster";
+            : $"this needs release 0.2.0 at every member, and member {id.Value} is unreachable and may run an older release: "
+                + "start it, or remove it from the cluster";
     }
 
     /// <summary>Records the level that a partition has applied, so that older releases refuse this data directory.</summary>
@@ -39,10 +41,12 @@ internal sealed class RulesMonitor(Member member)
     private ReplicaId? FirstUnconfirmed(RulesLevel level)
     {
         var members = member.Sessions.Configuration.Members;
-        if (members.Length == 0) return member.Options.Self;
+        if (members.Length == 0)
+            return member.Options.Self;
         foreach (var m in members)
         {
-            if (m.Id != member.Options.Self && !(member.Facts.IsLinked(m.Id) && HasAnnounced(m.Id, level))) return m.Id;
+            if (m.Id != member.Options.Self && !(member.Facts.IsLinked(m.Id) && HasAnnounced(m.Id, level)))
+                return m.Id;
         }
         return null;
     }

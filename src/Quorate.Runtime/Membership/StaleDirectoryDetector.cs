@@ -18,8 +18,14 @@ namespace Quorate.Runtime.Membership;
 /// </code>
 /// </summary>
 /// <remarks>Register groups have no <paramref name="sessions"/>.</remarks>
-internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore store, IRandomSource source, PeerFacts facts,
-    IEventLog eventLog, ulong ownNonce)
+internal sealed class StaleDirectoryDetector(
+    SessionHost? sessions,
+    MemberStore store,
+    IRandomSource source,
+    PeerFacts facts,
+    IEventLog eventLog,
+    ulong ownNonce
+)
 {
     /// <summary>How long a starting member waits for unreachable peers.</summary>
     private const long StartTimeoutMicros = 300_000;
@@ -39,11 +45,23 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     private readonly ReplicaId _self = store.Identity.Self;
     private readonly ulong _writtenAtStart = store.Written;
     private readonly Peer[] _peers = new Peer[256];
-    private long _began = Instant.Never, _nextAnnounce, _olderSince = Instant.Never, _now;
+    private long _began = Instant.Never,
+        _nextAnnounce,
+        _olderSince = Instant.Never,
+        _now;
     private ulong _announced = store.Written;
-    private bool _changed, _staleLogged, _adviceLogged, _discards, _votesInRoot;
+    private bool _changed,
+        _staleLogged,
+        _adviceLogged,
+        _discards,
+        _votesInRoot;
 
-    private enum AckState : byte { None, Known, Older }
+    private enum AckState : byte
+    {
+        None,
+        Known,
+        Older,
+    }
 
     private struct Peer
     {
@@ -76,7 +94,8 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         _changed ? 0
         : _olderSince != Instant.Never ? _now + AnnounceIntervalMicros / 4
         : !MayBegin ? (_began == Instant.Never ? 0 : _began + StartTimeoutMicros)
-        : store.Written != _announced ? _nextAnnounce : Instant.Never;
+        : store.Written != _announced ? _nextAnnounce
+        : Instant.Never;
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
     public bool IsOlder(ReplicaId peer) => Votes && _peers[peer.Value].IsOlder;
@@ -111,14 +130,16 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
 
     /// <summary>Gets the starts before this one, or none if the peer has already accepted this start.</summary>
     public ReadOnlySpan<DirectoryStart> EarlierStartsFor(ReplicaId peer) =>
-        _peers[peer.Value].OfThis == AckState.Known || store.Identity.LatestStarts.Length == 0 ? []
+        _peers[peer.Value].OfThis == AckState.Known || store.Identity.LatestStarts.Length == 0
+            ? []
             : store.Identity.LatestStarts.AsSpan(..^1);
 
     /// <summary>Gets the acknowledgment for a peer. It is empty until the peer's facts are durable.</summary>
     public DirectoryAck AckFor(ReplicaId peer)
     {
         ref var p = ref _peers[peer.Value];
-        if (facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && store.Identity.Seen.Saved < p.Owed)) return default;
+        if (facts.Of(peer) is not { Directory.Run: not 0 } theirs || (!p.IsOlder && store.Identity.Seen.Saved < p.Owed))
+            return default;
         p.Owed = 0;
         return new DirectoryAck(theirs.Directory.Run, theirs.ProcessNonce, IsOlder(peer));
     }
@@ -126,9 +147,11 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     /// <summary>Processes a peer's facts and its acknowledgment of this member.</summary>
     public void OnFacts(in Sender from, Instant now)
     {
-        if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact) return; // release 0.1.0 sends no directory facts
+        if (facts.Of(from.Id) is not { Directory.Run: not 0 } fact)
+            return; // release 0.1.0 sends no directory facts
         CheckPeer(from, fact.Directory, fact.ProcessNonce, fact.EarlierStarts, now);
-        if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run) return; // absent, or meant for an earlier process
+        if (fact.Ack.ProcessNonce != ownNonce || fact.Ack.Run != store.Identity.Run)
+            return; // absent, or meant for an earlier process
         _peers[from.Id.Value].OfThis = fact.Ack.IsOlder ? AckState.Older : AckState.Known;
     }
 
@@ -139,20 +162,26 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     public DiskException? Poll(Instant now, ReplicaHost host, ClusterConfiguration configuration)
     {
         _now = now.Micros;
-        if (_began == Instant.Never) _began = now.Micros;
+        if (_began == Instant.Never)
+            _began = now.Micros;
         Know(configuration);
-        bool begun = MayBegin, older = _olderSince != Instant.Never;
-        if (CheckSelf(now, configuration) && !MayBegin) MayBegin = HasAsked(now, configuration);
+        bool begun = MayBegin,
+            older = _olderSince != Instant.Never;
+        if (CheckSelf(now, configuration) && !MayBegin)
+            MayBegin = HasAsked(now, configuration);
         _changed |= begun != MayBegin || older != (_olderSince != Instant.Never);
         Announce(now, configuration);
-        if (_discards) return DiscardDirectory();
-        if (host.Held && MayBegin) host.Release(now);
+        if (_discards)
+            return DiscardDirectory();
+        if (host.Held && MayBegin)
+            host.Release(now);
         return null;
     }
 
     private void Announce(Instant now, ClusterConfiguration configuration)
     {
-        if (store.Written != _announced && now.Micros >= _nextAnnounce) _changed = true;
+        if (store.Written != _announced && now.Micros >= _nextAnnounce)
+            _changed = true;
         if (_changed)
         {
             _changed = false;
@@ -161,7 +190,8 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
             facts.Announce();
         }
         foreach (var m in configuration.Members)
-            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && store.Identity.Seen.Saved >= owed) facts.Announce(m.Id);
+            if (_peers[m.Id.Value].Owed is var owed && owed != 0 && store.Identity.Seen.Saved >= owed)
+                facts.Announce(m.Id);
     }
 
     /// <summary>
@@ -170,12 +200,17 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     /// </summary>
     private DiskException? DiscardDirectory()
     {
-        if (!KnownByDirectory && !store.IdentityWriter.TryAbandonDirectory(source)) return null; // retried in the next turn
-        string line = $"{store.DataDirectory} was an older copy of this member's data directory. " + (KnownByDirectory
-            ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
-                + "directory. Then replace the member with `quorate members approve`"
-            : "The other members continue without this member. After a restart, this member starts with an empty directory "
-                + "and copies the data from the others");
+        if (!KnownByDirectory && !store.IdentityWriter.TryAbandonDirectory(source))
+            return null; // retried in the next turn
+        string line =
+            $"{store.DataDirectory} was an older copy of this member's data directory. "
+            + (
+                KnownByDirectory
+                    ? "The copy lacks votes that the member cast later, so this identity cannot be used again. Create a new key in an empty "
+                        + "directory. Then replace the member with `quorate members approve`"
+                    : "The other members continue without this member. After a restart, this member starts with an empty directory "
+                        + "and copies the data from the others"
+            );
         eventLog.Log(LogEvent.OlderCopy, 3, line);
         return new DiskException(KnownByDirectory ? DiskFailure.Broken : DiskFailure.OlderCopy, line);
     }
@@ -187,22 +222,30 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         bool same = known is { } k && k.Directory == from.Directory;
         bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
         var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
-        bool older = Votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
-            || (same && !sameProcess && IsBehind(fact, earlier, known!.Value)));
+        bool older =
+            Votes
+            && (
+                (applied.Directory == from.Directory && applied.Run > fact.Run)
+                || (same && !sameProcess && IsBehind(fact, earlier, known!.Value))
+            );
         Mutants.Swap(Mutant.OlderCopyBelieved, ref older, false);
         Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
         bool isNew = older != p.IsOlder || nonce != p.ProcessNonce;
-        if (older != p.IsOlder) LogStaleChange(from.Id, older);
+        if (older != p.IsOlder)
+            LogStaleChange(from.Id, older);
         (p.IsOlder, p.ProcessNonce) = (older, nonce);
         if (older)
         {
-            if (isNew) facts.Announce(from.Id); // only once, or two stale members would answer each other forever
+            if (isNew)
+                facts.Announce(from.Id); // only once, or two stale members would answer each other forever
             return;
         }
         bool save = !sameProcess || (known!.Value.Written != fact.Written && now.Micros - p.SavedAt >= SaveMicros);
-        if (save) p.SavedAt = now.Micros;
+        if (save)
+            p.SavedAt = now.Micros;
         store.Identity.Seen.Set(new SeenDirectory(from.Id, from.Directory, fact.Run, nonce, fact.Written), save);
-        if (!sameProcess) p.Owed = store.Identity.Seen.Version;
+        if (!sameProcess)
+            p.Owed = store.Identity.Seen.Version;
     }
 
     /// <summary>
@@ -212,14 +255,21 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     private static bool IsBehind(in DirectoryFact fact, DirectoryStart[] earlier, in SeenDirectory known)
     {
         var (starts, process) = (known.Run % DirectoryIds.OneLoss, known.Incarnation);
-        return fact.Run <= known.Run || fact.Run % DirectoryIds.OneLoss <= starts || fact.WrittenAtStart < known.Written
+        return fact.Run <= known.Run
+            || fact.Run % DirectoryIds.OneLoss <= starts
+            || fact.WrittenAtStart < known.Written
             || Array.Exists(earlier, start => start.Count == starts && start.ProcessNonce != process);
     }
 
-    private void LogStaleChange(ReplicaId peer, bool older) => eventLog.Log(LogEvent.OlderCopy, older ? 3 : 1, older
-        ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
-        + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its log"
-        : $"the data directory of member {peer.Value} is no longer an older copy");
+    private void LogStaleChange(ReplicaId peer, bool older) =>
+        eventLog.Log(
+            LogEvent.OlderCopy,
+            older ? 3 : 1,
+            older
+                ? $"the data directory of member {peer.Value} is an older copy: it lacks votes that the member cast later, so the "
+                    + "member's messages are ignored. If that member does not discard the copy itself, follow the advice in its log"
+                : $"the data directory of member {peer.Value} is no longer an older copy"
+        );
 
     /// <summary>Returns false while this member's directory is stale.</summary>
     private bool CheckSelf(Instant now, ClusterConfiguration configuration)
@@ -230,20 +280,30 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
             _olderSince = Instant.Never;
             return true;
         }
-        if (_olderSince == Instant.Never) _olderSince = now.Micros;
-        if (!_staleLogged) eventLog.Log(LogEvent.OlderCopy, 3,
-            $"{store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. The "
-            + "copy lacks votes that this member cast later, so this member does not participate in the cluster");
+        if (_olderSince == Instant.Never)
+            _olderSince = now.Micros;
+        if (!_staleLogged)
+            eventLog.Log(
+                LogEvent.OlderCopy,
+                3,
+                $"{store.DataDirectory} is an older copy of this member's data directory: member {witness.Value} has seen a newer one. The "
+                    + "copy lacks votes that this member cast later, so this member does not participate in the cluster"
+            );
         _staleLogged = true;
-        if (now.Micros - _olderSince < ConfirmMicros) return false;
-        if (Membership.HasQuorum(configuration, new IntactPeers(this))) _discards = true;
+        if (now.Micros - _olderSince < ConfirmMicros)
+            return false;
+        if (Membership.HasQuorum(configuration, new IntactPeers(this)))
+            _discards = true;
         else if (now.Micros - _olderSince >= AdviceDelayMicros && !_adviceLogged)
         {
             _adviceLogged = true;
-            eventLog.Log(LogEvent.OlderCopy, 3,
+            eventLog.Log(
+                LogEvent.OlderCopy,
+                3,
                 $"the other members are not a quorum, so {store.DataDirectory} is not discarded automatically. Start the missing members. "
-                + "If they are lost, restore the newest copy of this directory, or restore all members together. "
-                + $"As a last resort, form a new cluster from the data of member {witness.Value}: quorate recover");
+                    + "If they are lost, restore the newest copy of this directory, or restore all members together. "
+                    + $"As a last resort, form a new cluster from the data of member {witness.Value}: quorate recover"
+            );
         }
         return false;
     }
@@ -259,9 +319,12 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         Mutants.Swap(Mutant.LearnerIsNoWitness, ref trustsLearners, false);
         foreach (var m in configuration.Members)
         {
-            if (!m.Voter && !trustsLearners) continue;
-            if (m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false }) continue;
-            if (found.Count++ == 0) found.First = m.Id;
+            if (!m.Voter && !trustsLearners)
+                continue;
+            if (m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false })
+                continue;
+            if (found.Count++ == 0)
+                found.First = m.Id;
         }
         return found;
     }
@@ -273,19 +336,23 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     private bool HasAsked(Instant now, ClusterConfiguration configuration)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.BeganUnasked)) return true;
+        if (Mutants.On(Mutant.BeganUnasked))
+            return true;
 #endif
-        if (!Votes || now.Micros - _began >= StartTimeoutMicros) return true;
+        if (!Votes || now.Micros - _began >= StartTimeoutMicros)
+            return true;
 
         // With learners or more than three voters, a quorum of the root can miss all other replicas of a partition.
         bool asksAll = HoldsPartitions && configuration.Members.Length > Math.Min(3, configuration.VoterCount);
         Mutants.Swap(Mutant.OnlyRootQuorumAsked, ref asksAll, false);
-        if (asksAll) return Array.TrueForAll(configuration.Members, m => m.Id == _self || _peers[m.Id.Value].OfThis != AckState.None);
+        if (asksAll)
+            return Array.TrueForAll(configuration.Members, m => m.Id == _self || _peers[m.Id.Value].OfThis != AckState.None);
         return QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1
             || !HoldsQuorum(configuration, new NotAsked(this));
     }
 
-    private static bool HoldsQuorum<T>(ClusterConfiguration configuration, in T some) where T : struct, IVoterValues =>
+    private static bool HoldsQuorum<T>(ClusterConfiguration configuration, in T some)
+        where T : struct, IVoterValues =>
         QuorumSystem.Reached(configuration, QuorumPhase.Election, some) >= 1
         || QuorumSystem.Reached(configuration, QuorumPhase.Write, some) >= 1;
 
@@ -296,15 +363,19 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
 
     private readonly struct NotAsked(StaleDirectoryDetector watch) : IVoterValues
     {
-        public long ValueOf(ConfiguredMember voter) => voter.Id == watch._self
-            || watch._peers[voter.Id.Value].OfThis == AckState.None ? 1 : 0;
+        public long ValueOf(ConfiguredMember voter) =>
+            voter.Id == watch._self || watch._peers[voter.Id.Value].OfThis == AckState.None ? 1 : 0;
     }
 
     /// <summary>Selects the peers that are linked, participating and not stale.</summary>
     private readonly struct IntactPeers(StaleDirectoryDetector watch) : IVoterValues
     {
         public long ValueOf(ConfiguredMember voter) =>
-            voter.Id != watch._self && !watch._peers[voter.Id.Value].IsOlder && watch.Facts.IsLinked(voter.Id)
-            && watch.Facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } } ? 1 : 0;
+            voter.Id != watch._self
+            && !watch._peers[voter.Id.Value].IsOlder
+            && watch.Facts.IsLinked(voter.Id)
+            && watch.Facts.Of(voter.Id) is { Directory: { Begun: true, IsOlder: false } }
+                ? 1
+                : 0;
     }
 }

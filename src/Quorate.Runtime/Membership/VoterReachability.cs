@@ -9,11 +9,15 @@ internal static class VoterReachability
     /// <summary>Returns a text such as "3 of 3 are reachable", or an empty string if no configuration is known.</summary>
     public static string Of(ClusterConfiguration configuration, ReplicaId self, Mesh mesh)
     {
-        int voters = configuration.VoterCount, there = CountReachable(configuration, self, mesh);
-        if (voters == 0) return "";
+        int voters = configuration.VoterCount,
+            there = CountReachable(configuration, self, mesh);
+        if (voters == 0)
+            return "";
         string count = $"{there} of {voters} {(there == 1 ? "is" : "are")} reachable";
-        if (!Membership.HasQuorum(configuration, new Present(mesh, self, ReplicaId.None))) return count + ", which is not a quorum";
-        if (there == voters) return count;
+        if (!Membership.HasQuorum(configuration, new Present(mesh, self, ReplicaId.None)))
+            return count + ", which is not a quorum";
+        if (there == voters)
+            return count;
         foreach (var m in configuration.Members)
             if (m.Voter && !Membership.HasQuorum(configuration, new Present(mesh, self, m.Id)))
                 return count + ", another failure would lose the quorum";
@@ -31,7 +35,8 @@ internal static class VoterReachability
     {
         int there = 0;
         foreach (var m in configuration.Members)
-            if (m.Voter && (m.Id == self || mesh.IsUp(m.Id))) there++;
+            if (m.Voter && (m.Id == self || mesh.IsUp(m.Id)))
+                there++;
         return there;
     }
 

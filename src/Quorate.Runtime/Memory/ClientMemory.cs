@@ -7,13 +7,16 @@ namespace Quorate.Runtime.Memory;
 internal sealed class ClientMemory(MemoryLimits limits)
 {
     /// <summary>The overhead of one watch, one follow and one subscription, without its names.</summary>
-    public const int WatchBytes = 256, FollowBytes = 768, SubscriptionBytes = 4096;
+    public const int WatchBytes = 256,
+        FollowBytes = 768,
+        SubscriptionBytes = 4096;
 
     /// <summary>A connection that holds less than this is not the cause of a shortage, and is the last to suffer from one.</summary>
     public const int ModestBytes = 64 * 1024;
 
     /// <summary>The charge for a connection without and with TLS.</summary>
-    public const int ConnectionBytes = 4 * 1024, SecureConnectionBytes = 32 * 1024;
+    public const int ConnectionBytes = 4 * 1024,
+        SecureConnectionBytes = 32 * 1024;
 
     /// <summary>Input up to this size is part of the connection's charge, so that small requests work in any shortage.</summary>
     public const int PrepaidInputBytes = 1024;
@@ -58,7 +61,8 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <param name="isPreferred">It may use the last quarter: it waits for a lock, or its connection holds little.</param>
     public bool Admits(long bytes, bool isPreferred)
     {
-        if (isPreferred ? Watches + bytes <= limits.Watches : HasSpace(bytes)) return true;
+        if (isPreferred ? Watches + bytes <= limits.Watches : HasSpace(bytes))
+            return true;
         Refused++;
         return false;
     }
@@ -73,9 +77,14 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <returns><see langword="false"/> if it may not grow that much. The charge is then unchanged.</returns>
     public bool HoldInput(ref int held, int bytes, bool isPaused = false)
     {
-        if (bytes <= PrepaidInputBytes) bytes = 0;
-        long limit = bytes <= ModestBytes ? limits.Input + limits.Input / 4 : isPaused ? limits.Input / 2 : limits.Input;
-        if (bytes > held && Input + bytes - held > limit) return false;
+        if (bytes <= PrepaidInputBytes)
+            bytes = 0;
+        long limit =
+            bytes <= ModestBytes ? limits.Input + limits.Input / 4
+            : isPaused ? limits.Input / 2
+            : limits.Input;
+        if (bytes > held && Input + bytes - held > limit)
+            return false;
         Input += bytes - held;
         held = bytes;
         return true;
@@ -85,7 +94,8 @@ internal sealed class ClientMemory(MemoryLimits limits)
     public bool TryAddConnection(bool isSecure, bool isLocal)
     {
         int bytes = CostOf(isSecure);
-        if (Connections + bytes > limits.Connections + (isLocal ? (long)LocalConnections * bytes : 0)) return false;
+        if (Connections + bytes > limits.Connections + (isLocal ? (long)LocalConnections * bytes : 0))
+            return false;
         Connections += bytes;
         return true;
     }

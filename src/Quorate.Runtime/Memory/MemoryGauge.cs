@@ -13,12 +13,16 @@ internal sealed class MemoryGauge(MemoryLimits limits)
     {
         Used = Math.Max(use.Live, use.Held - limits.Slack);
         // Data alone never exhausts the reserve: a member that starts with more data than its budget still grants locks.
-        bool isExhausted = Reaches(Used, limits.Data + limits.Reserve, MemoryLevel.Exhausted)
+        bool isExhausted =
+            Reaches(Used, limits.Data + limits.Reserve, MemoryLevel.Exhausted)
             && Reaches(use.Coordination, limits.Reserve, MemoryLevel.Exhausted);
-        var level = isExhausted ? MemoryLevel.Exhausted
+        var level =
+            isExhausted ? MemoryLevel.Exhausted
             : Reaches(Used, limits.Data, MemoryLevel.Full) ? MemoryLevel.Full
-            : Reaches(Used, limits.Warning, MemoryLevel.High) ? MemoryLevel.High : MemoryLevel.Normal;
-        if (level == Level) return false;
+            : Reaches(Used, limits.Warning, MemoryLevel.High) ? MemoryLevel.High
+            : MemoryLevel.Normal;
+        if (level == Level)
+            return false;
         Level = level;
         return true;
     }

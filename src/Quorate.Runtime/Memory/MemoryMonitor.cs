@@ -18,14 +18,16 @@ internal sealed class MemoryMonitor(Member member)
     private const int CopiesInMemory = 3;
 
     /// <summary>Above the budget, each turn runs one more step of compaction for so many bytes of growth, up to a limit.</summary>
-    private const int GrowthPerStep = 64 * 1024, MaxSteps = 32;
+    private const int GrowthPerStep = 64 * 1024,
+        MaxSteps = 32;
 
     private readonly ReplayLimit _replay = new(member);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
     private MemoryUse _partitions;
     private int _fullPeers;
-    private long _measureAt, _held;
+    private long _measureAt,
+        _held;
     private bool _isCompacting;
 
     public MemoryLimits Limits => member.Options.Memory;
@@ -44,15 +46,18 @@ internal sealed class MemoryMonitor(Member member)
     public long NextWake => _isCompacting ? _measureAt : Instant.Never;
 
     /// <summary>Gets the level of a member. A member that is unreachable, or whose release has no budget, counts as normal.</summary>
-    public MemoryLevel LevelOf(ReplicaId id) => id == member.Options.Self ? Level
-        : _reported[id.Value] is not MemoryLevel.Normal and var level && member.Mesh.IsUp(id) ? level : MemoryLevel.Normal;
+    public MemoryLevel LevelOf(ReplicaId id) =>
+        id == member.Options.Self ? Level
+        : _reported[id.Value] is not MemoryLevel.Normal and var level && member.Mesh.IsUp(id) ? level
+        : MemoryLevel.Normal;
 
     /// <summary>Decides whether the replicas have memory for a new write, and counts a refusal.</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
     public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
     {
         var full = FullReplica(need, replicas);
-        if (full.IsNone) return null;
+        if (full.IsNone)
+            return null;
         Refused++;
         return need == CapacityNeed.Data
             ? $"the memory budget of member {full.Value} is used up, so writes that add data are refused: delete data or raise memoryBudget"
@@ -63,7 +68,8 @@ internal sealed class MemoryMonitor(Member member)
     public long ExpandedBytesExcept(SessionHost asking)
     {
         long bytes = Of(member.Sessions);
-        for (int i = 0; i < member.Groups?.All.Count; i++) bytes += Of(member.Groups.All[i].Sessions);
+        for (int i = 0; i < member.Groups?.All.Count; i++)
+            bytes += Of(member.Groups.All[i].Sessions);
         return bytes;
         long Of(SessionHost host) => host != asking && host is { Serving: true, Machine: IMeasuredState state } ? state.ExpandedBytes : 0;
     }
@@ -71,15 +77,18 @@ internal sealed class MemoryMonitor(Member member)
     /// <summary>Finds a reachable replica that has no memory for such a write. Returns none if all have.</summary>
     public ReplicaId FullReplica(CapacityNeed need, ClusterConfiguration replicas)
     {
-        if (need == CapacityNeed.None || !IsAnyFull) return ReplicaId.None;
+        if (need == CapacityNeed.None || !IsAnyFull)
+            return ReplicaId.None;
         var refusing = need == CapacityNeed.Data ? MemoryLevel.Full : MemoryLevel.Exhausted;
         Mutants.Swap(Mutant.MemoryHasNoReserve, ref refusing, MemoryLevel.Full);
-        if (Level >= refusing) return member.Options.Self;
+        if (Level >= refusing)
+            return member.Options.Self;
         // In a Byzantine group, the reports of faulty members alone must not stop writes.
         int doubted = member.Options.Group is null ? 0 : (replicas.VoterCount - 1) / 3;
         Mutants.Swap(Mutant.MemoryOfPeersIgnored, ref doubted, int.MaxValue);
         foreach (var replica in replicas.Members)
-            if (LevelOf(replica.Id) >= refusing && doubted-- == 0) return replica.Id;
+            if (LevelOf(replica.Id) >= refusing && doubted-- == 0)
+                return replica.Id;
         return ReplicaId.None;
     }
 
@@ -89,19 +98,21 @@ internal sealed class MemoryMonitor(Member member)
         foreach (var m in member.Sessions.Configuration.Members)
         {
             var level = LevelOf(m.Id);
-            if (level == MemoryLevel.Normal) continue;
+            if (level == MemoryLevel.Normal)
+                continue;
             string usage = m.Id == member.Options.Self ? $" ({MemoryLimits.Text(Used)} of {MemoryLimits.Text(Limits.Data)})" : "";
             yield return $"the memory budget of member {m.Id.Value} is {(level == MemoryLevel.High ? "nearly " : "")}used up{usage}: "
                 + EffectOf(level);
         }
     }
 
-    private static string EffectOf(MemoryLevel level) => level switch
-    {
-        MemoryLevel.High => "writes that add data will be refused at the limit",
-        MemoryLevel.Full => "writes that add data are refused",
-        _ => "the reserve is used up too, so clients cannot acquire locks or take items from queues either",
-    };
+    private static string EffectOf(MemoryLevel level) =>
+        level switch
+        {
+            MemoryLevel.High => "writes that add data will be refused at the limit",
+            MemoryLevel.Full => "writes that add data are refused",
+            _ => "the reserve is used up too, so clients cannot acquire locks or take items from queues either",
+        };
 
     /// <summary>Records the level that another member has announced. A link that goes down resets it to normal.</summary>
     public void OnReport(ReplicaId peer, MemoryLevel level)
@@ -113,15 +124,18 @@ internal sealed class MemoryMonitor(Member member)
     /// <summary>Runs once per turn, after entries were applied.</summary>
     public void Poll(Instant now)
     {
-        if (now.Micros < _measureAt) return;
+        if (now.Micros < _measureAt)
+            return;
         _measureAt = now.Micros + (member.Groups?.All.Count ?? 0) * MicrosPerPartition;
         var use = Measure();
         _isCompacting |= use.Held > Limits.Data / 2;
         long steps = use.Held > Limits.Data ? Math.Clamp((use.Held - _held) / GrowthPerStep, 1, MaxSteps) : 1;
-        for (_held = use.Held; steps > 0 && _isCompacting; steps--) _isCompacting = Compact();
+        for (_held = use.Held; steps > 0 && _isCompacting; steps--)
+            _isCompacting = Compact();
         use = _replay.Check(use);
         var before = Level;
-        if (!_gauge.Update(use)) return;
+        if (!_gauge.Update(use))
+            return;
         Log(before);
         member.Facts.Announce(Level);
     }
@@ -130,8 +144,10 @@ internal sealed class MemoryMonitor(Member member)
     {
         long logs = member.Store.Journal.ExcessBytes + (member.Groups?.ExcessLogBytes ?? 0);
         var use = Measure(member.Sessions, member.Host!, member.Store.Journal.IsInMemory) + new MemoryUse(logs, logs, 0);
-        if (member.Groups is not { } groups) return use;
-        if (groups.Open.HasUnmeasured) MeasurePartitions(groups);
+        if (member.Groups is not { } groups)
+            return use;
+        if (groups.Open.HasUnmeasured)
+            MeasurePartitions(groups);
         return use + _partitions + (groups.Gossip?.Memory ?? default);
     }
 
@@ -152,7 +168,8 @@ internal sealed class MemoryMonitor(Member member)
         long table = (long)sessions.SessionCount * MemoryLimits.SessionBytes;
         long files = isInMemory ? CopiesInMemory * sessions.Machine.EncodedBytes : 0;
         var use = new MemoryUse(table + files, table + files, table);
-        if (sessions.Machine is IMeasuredState state) use += state.Memory;
+        if (sessions.Machine is IMeasuredState state)
+            use += state.Memory;
         host.Peak.Observe(use.Live);
         return use;
     }
@@ -161,14 +178,18 @@ internal sealed class MemoryMonitor(Member member)
     private bool Compact()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.MemoryNeverCompacted)) return false;
+        if (Mutants.On(Mutant.MemoryNeverCompacted))
+            return false;
 #endif
-        if (Compact(member.Sessions)) return true;
-        if (member.Groups is not { } groups) return false;
+        if (Compact(member.Sessions))
+            return true;
+        if (member.Groups is not { } groups)
+            return false;
         for (int i = 0; i < groups.All.Count; i++)
         {
             (groups.All[i].Measured, groups.Open.HasUnmeasured) = (null, true);
-            if (groups.All[i].Guarded(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
+            if (groups.All[i].Guarded(0, static (partition, _) => Compact(partition.Sessions), false))
+                return true;
         }
         return groups.Gossip?.Compact() == true;
     }
@@ -180,12 +201,17 @@ internal sealed class MemoryMonitor(Member member)
         string usage = $"data uses {MemoryLimits.Text(Used)} of the memory budget of {MemoryLimits.Text(Limits.Data)}";
         if (Level < before)
         {
-            string accepted = before < MemoryLevel.Full ? "" : Level == MemoryLevel.Full ? ": locks are granted again"
+            string accepted =
+                before < MemoryLevel.Full ? ""
+                : Level == MemoryLevel.Full ? ": locks are granted again"
                 : ": this member has memory for writes again";
             member.Notes.Log(LogEvent.MemoryAgain, 1, usage + accepted);
             return;
         }
-        member.Notes.Log(LogEvent.NoMemory, Level == MemoryLevel.High ? 2 : 3,
-            $"{usage}: {EffectOf(Level)}. Delete data or raise memoryBudget");
+        member.Notes.Log(
+            LogEvent.NoMemory,
+            Level == MemoryLevel.High ? 2 : 3,
+            $"{usage}: {EffectOf(Level)}. Delete data or raise memoryBudget"
+        );
     }
 }

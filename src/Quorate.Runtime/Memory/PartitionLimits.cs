@@ -33,11 +33,12 @@ internal readonly record struct PartitionLimits(long Budget)
     public int BufferBytes(int partitions) => (int)Math.Min(Bytes / 16 / partitions, int.MaxValue);
 
     /// <summary>Lowers the options of a store to what fits.</summary>
-    public StorageOptions Fit(StorageOptions options) => options with
-    {
-        RecentBytes = Math.Min(options.RecentBytes, Bytes / 4),
-        MemoryLogBytes = Math.Min(options.MemoryLogBytes, Bytes / 2),
-        MaxEntries = Math.Min(options.MaxEntries, Bytes / RecoveredEntryBytes),
-        ReadAheadBytes = (int)Math.Min(options.ReadAheadBytes, Bytes / 512),
-    };
+    public StorageOptions Fit(StorageOptions options) =>
+        options with
+        {
+            RecentBytes = Math.Min(options.RecentBytes, Bytes / 4),
+            MemoryLogBytes = Math.Min(options.MemoryLogBytes, Bytes / 2),
+            MaxEntries = Math.Min(options.MaxEntries, Bytes / RecoveredEntryBytes),
+            ReadAheadBytes = (int)Math.Min(options.ReadAheadBytes, Bytes / 512),
+        };
 }

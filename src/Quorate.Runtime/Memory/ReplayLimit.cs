@@ -13,21 +13,25 @@ internal sealed class ReplayLimit(Member member)
     public void OnPartitionsMeasured(IReadOnlyList<Partition> partitions)
     {
         _deletedInPartitions = 0;
-        for (int i = 0; i < partitions.Count; i++) _deletedInPartitions += Deleted(partitions[i].Host!);
+        for (int i = 0; i < partitions.Count; i++)
+            _deletedInPartitions += Deleted(partitions[i].Host!);
     }
 
     /// <summary>Requests the snapshots that are needed, after every partition was measured.</summary>
     /// <returns>The use for the gauge: if the snapshots fall far behind, what a restart would need counts as held.</returns>
     public MemoryUse Check(in MemoryUse use)
     {
-        if (member.Groups is not { } groups || use.Live == member.Host!.Peak.Live) return use; // the root alone stayed within the budget
+        if (member.Groups is not { } groups || use.Live == member.Host!.Peak.Live)
+            return use; // the root alone stayed within the budget
         var limits = member.Options.Memory;
         long needed = use.Live + Deleted(member.Host) + _deletedInPartitions;
         Mutants.Swap(Mutant.ReplayPeaksAddUp, ref needed, 0);
-        if (needed <= limits.Data) return use;
+        if (needed <= limits.Data)
+            return use;
         long share = limits.Slack / 2 / (groups.All.Count + 1);
         Shorten(member.Host, share);
-        for (int i = 0; i < groups.All.Count; i++) Shorten(groups.All[i].Host!, share);
+        for (int i = 0; i < groups.All.Count; i++)
+            Shorten(groups.All[i].Host!, share);
         OnPartitionsMeasured(groups.All);
         return needed <= limits.Data + 2 * limits.Slack ? use : use with { Held = Math.Max(use.Held, needed) };
     }
@@ -37,6 +41,7 @@ internal sealed class ReplayLimit(Member member)
     /// <summary>Compacts a log so that a replay needs at most an eighth of the data plus half of the slack in addition.</summary>
     private static void Shorten(ReplicaHost host, long share)
     {
-        if (Deleted(host) > Math.Max(share, host.Peak.Live / 8)) host.CompactLog(share);
+        if (Deleted(host) > Math.Max(share, host.Peak.Live / 8))
+            host.CompactLog(share);
     }
 }

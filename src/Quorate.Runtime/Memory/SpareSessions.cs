@@ -9,7 +9,8 @@ namespace Quorate.Runtime.Memory;
 internal sealed class SpareSessions(ISessions sessions)
 {
     /// <summary>The number of sessions for any client, and the number with those that only operators get.</summary>
-    public const int ForAnyClient = 16, ForOperators = 32;
+    public const int ForAnyClient = 16,
+        ForOperators = 32;
 
     private readonly List<(SessionConnection Connection, long Until)> _admitted = [];
 
@@ -19,7 +20,8 @@ internal sealed class SpareSessions(ISessions sessions)
         long now = sessions.Now.Micros;
         // A connection that closed during its handshake never learned its session. That session expires unused.
         _admitted.RemoveAll(a => a.Connection.Session != 0 ? !sessions.Knows(a.Connection.Session) : now >= a.Until);
-        if (_admitted.Count >= (isOperator ? ForOperators : ForAnyClient)) return false;
+        if (_admitted.Count >= (isOperator ? ForOperators : ForAnyClient))
+            return false;
         _admitted.Add((connection, now + 2L * timeoutMillis * Instant.MicrosPerMilli));
         return true;
     }

@@ -38,7 +38,8 @@ internal sealed class MessageClient(IMessageConnection connection)
     /// <summary>Sends a success response without a payload.</summary>
     public void Answer(long query)
     {
-        if (IsGone) return;
+        if (IsGone)
+            return;
         connection.Begin(query, AnswerCode.Done);
         connection.End();
     }
@@ -57,7 +58,12 @@ internal sealed class MessageClient(IMessageConnection connection)
 /// <param name="Missed">Messages to this topic that were lost between members before it.</param>
 /// <param name="Name">The id by which a client that moves to another member skips duplicates.</param>
 internal readonly record struct QueuedMessage(
-    ReadOnlyMemory<byte> Value, long Time, ulong Ticket = 0, long Missed = 0, MessageId Name = default);
+    ReadOnlyMemory<byte> Value,
+    long Time,
+    ulong Ticket = 0,
+    long Missed = 0,
+    MessageId Name = default
+);
 
 /// <summary>
 /// A subscription and its bounded queue. On overflow, the oldest messages are dropped and counted, so that a slow reader delays no other
@@ -127,17 +133,22 @@ internal sealed class Listener(MessageClient client, Topic topic)
     /// <summary>Sends the queued messages if the client has a pending query.</summary>
     public void TryFlush(Messenger messenger)
     {
-        while (_queue.TryPeek(out var late) && !messenger.IsWanted(late)) Take();
-        if (PendingQuery == 0 || _queue.Count == 0 || !client.Connection.TryReserveOutput()) return;
+        while (_queue.TryPeek(out var late) && !messenger.IsWanted(late))
+            Take();
+        if (PendingQuery == 0 || _queue.Count == 0 || !client.Connection.TryReserveOutput())
+            return;
         var w = client.Connection.Begin(PendingQuery, AnswerCode.Done);
         PendingQuery = 0;
-        int at = w.Length, count = 0;
+        int at = w.Length,
+            count = 0;
         w.Int32(0);
         while (count < MaxBatchSize && _queue.Count > 0 && w.Length - at < AnswerBytes)
         {
             var message = Take();
-            if (!messenger.IsWanted(message)) continue;
-            if (message.Ticket != 0) Tickets.Add(message.Ticket);
+            if (!messenger.IsWanted(message))
+                continue;
+            if (message.Ticket != 0)
+                Tickets.Add(message.Ticket);
             w.Int64(_missed + message.Missed);
             w.Int64(message.Time);
             w.UInt64(message.Ticket);

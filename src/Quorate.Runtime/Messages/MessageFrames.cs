@@ -65,7 +65,13 @@ internal readonly ref struct BroadcastMessage
     public static bool TryRead(ReadOnlySpan<byte> message, out BroadcastMessage read)
     {
         var r = new ByteReader(message);
-        read = new BroadcastMessage { Topic = r.Text(), Time = r.Int64(), Number = r.Int64(), Start = r.Position };
+        read = new BroadcastMessage
+        {
+            Topic = r.Text(),
+            Time = r.Int64(),
+            Number = r.Int64(),
+            Start = r.Position,
+        };
         return r.Ok;
     }
 }

@@ -32,14 +32,16 @@ internal sealed partial class Messenger
     /// <param name="millis">The timeout for the reply.</param>
     public void Send(MessageClient client, long query, in TopicKey key, ulong to, int millis, ReadOnlySpan<byte> value)
     {
-        if (client.Queries == MessageLimits.OpenQueries * 2) client.Refuse(query, "this client has too many outstanding requests");
+        if (client.Queries == MessageLimits.OpenQueries * 2)
+            client.Refuse(query, "this client has too many outstanding requests");
         else if (Admits(client, query, value.Length))
         {
             client.Queries++;
             byte[] message = value.ToArray();
             long until = _now.Micros + Math.Max(1, key.Role == TopicRole.Answerer ? millis : SendMillis) * Instant.MicrosPerMilli;
             _outgoing.Enqueue(
-                new OutgoingMessage(client, query, key.Name, message, 0, new UnicastRequest(client, query, key, to, message, until)));
+                new OutgoingMessage(client, query, key.Name, message, 0, new UnicastRequest(client, query, key, to, message, until))
+            );
         }
     }
 
@@ -56,7 +58,8 @@ internal sealed partial class Messenger
         }
         bool isRecipient = _pendingReplies.TryGetValue(ticket, out var reply) && reply.By.Client == client;
         Mutants.Swap(Mutant.MessageReplyOfAnybody, ref isRecipient, true);
-        if (isRecipient) CompleteReply(ticket, end, value);
+        if (isRecipient)
+            CompleteReply(ticket, end, value);
         client.Answer(query);
     }
 
@@ -79,7 +82,8 @@ internal sealed partial class Messenger
     /// <summary>Returns a number that is unique across members and restarts.</summary>
     private ulong NextNumber()
     {
-        if (_number == 0) _number = ((ulong)_self.Value << 56) | (((ulong)_now.WallMillis << 14) & ~(0xffUL << 56));
+        if (_number == 0)
+            _number = ((ulong)_self.Value << 56) | (((ulong)_now.WallMillis << 14) & ~(0xffUL << 56));
         return ++_number;
     }
 
@@ -94,25 +98,31 @@ internal sealed partial class Messenger
         var before = request.At;
         request.At = MemberOf(request);
         bool isSame = request.To > byte.MaxValue && request.At == before; // this client was not there
-        if (request.At.IsNone || isSame || request.Tries++ == MaxTries) End(request, MessageOutcome.Nobody, default);
+        if (request.At.IsNone || isSame || request.Tries++ == MaxTries)
+            End(request, MessageOutcome.Nobody, default);
         else if (request.At == _self)
             TakeOne(new DirectMessage(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value));
-        else if (!TryWrite(request)) End(request, MessageOutcome.Crowded, default);
+        else if (!TryWrite(request))
+            End(request, MessageOutcome.Crowded, default);
     }
 
     private ReplicaId MemberOf(UnicastRequest request)
     {
         var topic = _topics.Find(request.Key);
-        if (request.To == 0) return topic?.Next(_self) ?? ReplicaId.None;
-        var at = request.To <= byte.MaxValue ? new ReplicaId((byte)request.To)
-            : topic?.NextLocal(request.To) is not null ? _self : _routes.MemberOf(request.To);
+        if (request.To == 0)
+            return topic?.Next(_self) ?? ReplicaId.None;
+        var at =
+            request.To <= byte.MaxValue ? new ReplicaId((byte)request.To)
+            : topic?.NextLocal(request.To) is not null ? _self
+            : _routes.MemberOf(request.To);
         return at == _self || _others.Exists(o => o.Id == at) ? at : ReplicaId.None;
     }
 
     private bool TryWrite(UnicastRequest request)
     {
         SendOrder.Announce(_routes, request.At, _topics.Find(request.Key), _now);
-        if (_routes.Begin(request.At) is not { } w) return false;
+        if (_routes.Begin(request.At) is not { } w)
+            return false;
         w.Byte((byte)MessageFrame.One);
         w.UInt64(request.Number);
         w.UInt64(request.To);
@@ -127,13 +137,16 @@ internal sealed partial class Messenger
 
     private bool ReceiveOne(ReplicaId from, ref ByteReader r)
     {
-        ulong number = r.UInt64(), to = r.UInt64();
+        ulong number = r.UInt64(),
+            to = r.UInt64();
         long until = _now.Micros + r.Int32() * Instant.MicrosPerMilli;
         var key = new TopicKey((TopicRole)r.Byte(), r.Text());
         long time = r.Int64();
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         var message = new DirectMessage(from, number, to, key, until, time, r.Bytes(r.Remaining).ToArray());
-        if (!_order.TryHold(message, _now)) TakeOne(message);
+        if (!_order.TryHold(message, _now))
+            TakeOne(message);
         return true;
     }
 
@@ -154,13 +167,15 @@ internal sealed partial class Messenger
             _deadlines.Add((until, ticket));
         }
         Add(listener, new QueuedMessage(value, time, ticket));
-        if (ticket == 0) SendResult(from, number, MessageOutcome.Taken, default);
+        if (ticket == 0)
+            SendResult(from, number, MessageOutcome.Taken, default);
     }
 
     /// <summary>Completes a request that was delivered to a local listener.</summary>
     private void CompleteReply(ulong ticket, MessageOutcome end, ReadOnlySpan<byte> value)
     {
-        if (!_pendingReplies.Remove(ticket, out var reply)) return;
+        if (!_pendingReplies.Remove(ticket, out var reply))
+            return;
         _deadlines.Remove((reply.Until, ticket));
         reply.By.Tickets.Remove(ticket);
         SendResult(reply.From, reply.Number, end, value);
@@ -168,8 +183,10 @@ internal sealed partial class Messenger
 
     private void SendResult(ReplicaId to, ulong number, MessageOutcome end, ReadOnlySpan<byte> value)
     {
-        if (to == _self) OnResult(number, end, value);
-        else _reports.Enqueue(new Report(to, number, end, value.ToArray()));
+        if (to == _self)
+            OnResult(number, end, value);
+        else
+            _reports.Enqueue(new Report(to, number, end, value.ToArray()));
     }
 
     /// <summary>
@@ -179,7 +196,8 @@ internal sealed partial class Messenger
     {
         while (_reports.TryDequeue(out var report))
         {
-            if (_routes.Begin(report.To) is not { } w) continue; // the sender times out
+            if (_routes.Begin(report.To) is not { } w)
+                continue; // the sender times out
             w.Byte((byte)MessageFrame.End);
             w.UInt64(report.Number);
             w.Byte((byte)report.End);
@@ -192,16 +210,20 @@ internal sealed partial class Messenger
     {
         ulong number = r.UInt64();
         var end = (MessageOutcome)r.Byte();
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         OnResult(number, end, r.Bytes(r.Remaining));
         return true;
     }
 
     private void OnResult(ulong number, MessageOutcome end, ReadOnlySpan<byte> value)
     {
-        if (!_unicasts.TryGetValue(number, out var request)) return; // it was too late
-        if (end == MessageOutcome.Nobody) Send(request);
-        else End(request, end, value);
+        if (!_unicasts.TryGetValue(number, out var request))
+            return; // it was too late
+        if (end == MessageOutcome.Nobody)
+            Send(request);
+        else
+            End(request, end, value);
     }
 
     private void End(UnicastRequest request, MessageOutcome end, ReadOnlySpan<byte> value)
@@ -211,7 +233,8 @@ internal sealed partial class Messenger
         _deadlines.Remove((request.Until, request.Number));
         client.Queries--;
         Release(client, request.Value.Length);
-        if (client.IsGone) return;
+        if (client.IsGone)
+            return;
         var w = client.Connection.Begin(request.Query, AnswerCode.Done);
         w.Byte((byte)end);
         w.Bytes(value);
@@ -223,15 +246,18 @@ internal sealed partial class Messenger
         while (_deadlines.Count > 0 && _deadlines.Min is var (until, number) && until <= _now.Micros)
         {
             _deadlines.Remove((until, number));
-            if (_unicasts.TryGetValue(number, out var request)) End(request, MessageOutcome.Late, default);
-            else if (_pendingReplies.Remove(number, out var reply)) reply.By.Tickets.Remove(number); // the sender has its own timeout
+            if (_unicasts.TryGetValue(number, out var request))
+                End(request, MessageOutcome.Late, default);
+            else if (_pendingReplies.Remove(number, out var reply))
+                reply.By.Tickets.Remove(number); // the sender has its own timeout
         }
     }
 
     /// <summary>Fails the requests to and from a peer whose link is down.</summary>
     private void FailRequestsOf(ReplicaId peer)
     {
-        foreach (var request in _unicasts.Values.Where(e => e.At == peer).ToArray()) End(request, MessageOutcome.Gone, default);
+        foreach (var request in _unicasts.Values.Where(e => e.At == peer).ToArray())
+            End(request, MessageOutcome.Gone, default);
         foreach (var (ticket, reply) in _pendingReplies.Where(a => a.Value.From == peer).ToArray())
         {
             _pendingReplies.Remove(ticket);

@@ -20,7 +20,8 @@ internal sealed partial class Messenger
 
     private bool ReceiveTree(ReplicaId from, ref ByteReader r)
     {
-        if (TreeCodec.Decode(r.Bytes(r.Remaining)) is not { } message) return false;
+        if (TreeCodec.Decode(r.Bytes(r.Remaining)) is not { } message)
+            return false;
         _tree.Receive(_now, from, message, _treeOutbox);
         return true;
     }
@@ -28,7 +29,8 @@ internal sealed partial class Messenger
     /// <summary>Sends the core's messages, and passes its deliveries to the local listeners.</summary>
     private void PollTree()
     {
-        if (_tree.NextWake <= _now.Micros) _tree.Wake(_now, _treeOutbox);
+        if (_tree.NextWake <= _now.Micros)
+            _tree.Wake(_now, _treeOutbox);
         TreeMessage? encoded = null;
         for (int i = 0; i < _treeOutbox.Messages.Count; i++) // one that cannot be sent may lead to more
         {
@@ -40,17 +42,22 @@ internal sealed partial class Messenger
                 _encoded.Byte((byte)MessageFrame.Tree);
                 TreeCodec.Encode(message, _encoded);
             }
-            if (!TrySendTreeMessage(to)) _tree.Unsent(_now, to, message, _treeOutbox);
+            if (!TrySendTreeMessage(to))
+                _tree.Unsent(_now, to, message, _treeOutbox);
         }
-        foreach (var delivery in _treeOutbox.Deliveries) Deliver(delivery);
-        while (_order.TryRelease(_now, out var direct)) TakeOne(direct);
+        foreach (var delivery in _treeOutbox.Deliveries)
+            Deliver(delivery);
+        while (_order.TryRelease(_now, out var direct))
+            TakeOne(direct);
         _treeOutbox.Clear();
-        if (_encoded.Capacity > 64 * 1024) _encoded.Release();
+        if (_encoded.Capacity > 64 * 1024)
+            _encoded.Release();
     }
 
     private bool TrySendTreeMessage(ReplicaId to)
     {
-        if (!_routes.HasCapacity(to) || _routes.Begin(to) is not { } w) return false;
+        if (!_routes.HasCapacity(to) || _routes.Begin(to) is not { } w)
+            return false;
         w.Bytes(_encoded.Written);
         _routes.End(to);
         return true;
@@ -58,10 +65,13 @@ internal sealed partial class Messenger
 
     private void Deliver(in TreeDelivery delivery)
     {
-        while (_order.TryRelease(_now, out var earlier)) TakeOne(earlier);
+        while (_order.TryRelease(_now, out var earlier))
+            TakeOne(earlier);
         _order.OnDelivered(delivery.Source, delivery.Incarnation, delivery.Number);
-        if (!BroadcastMessage.TryRead(delivery.Payload.Span, out var message)) return;
-        if (_topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic)) is not { } topic) return;
+        if (!BroadcastMessage.TryRead(delivery.Payload.Span, out var message))
+            return;
+        if (_topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic)) is not { } topic)
+            return;
         long missed = message.Number == 0 ? 0 : topic.MissedBefore(delivery.Source, delivery.Incarnation, message.Number);
         var name = new MessageId(delivery.Source.Value, delivery.Incarnation, delivery.Number);
         Deliver(topic, new QueuedMessage(delivery.Payload[message.Start..], message.Time, Missed: missed, Name: name));

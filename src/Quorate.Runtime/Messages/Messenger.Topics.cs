@@ -21,7 +21,8 @@ internal sealed partial class Messenger
     private readonly List<MessagePeer> _others = []; // by their ids
     private readonly List<Topic> _changed = [];
     private readonly Queue<PendingSubscription> _pendingSubscriptions = new();
-    private readonly bool[] _isLinked = new bool[256], _supportsMessages = new bool[256];
+    private readonly bool[] _isLinked = new bool[256],
+        _supportsMessages = new bool[256];
     private long _change = 1;
 
     private long NextTopics
@@ -51,7 +52,8 @@ internal sealed partial class Messenger
         if (wanted.Begins)
         {
             _pendingSubscriptions.Enqueue(
-                new PendingSubscription(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros));
+                new PendingSubscription(listener, query, _changed.Count > 0 ? _change + 1 : _change, _now.Micros + BeginMicros)
+            );
             return;
         }
         listener.Ask(query, wanted.MaxMessages);
@@ -85,7 +87,8 @@ internal sealed partial class Messenger
     public void OnLinkDown(ReplicaId peer)
     {
         _isLinked[peer.Value] = _supportsMessages[peer.Value] = false;
-        if (_others.RemoveAll(o => o.Id == peer) == 0) return;
+        if (_others.RemoveAll(o => o.Id == peer) == 0)
+            return;
         _topics.Forget(peer);
         FailRequestsOf(peer);
         _tree.Down(_now, peer, _treeOutbox);
@@ -96,7 +99,8 @@ internal sealed partial class Messenger
     {
         bool isAble = _supportsMessages[peer.Value];
         Mutants.Swap(Mutant.MessageToStranger, ref isAble, true);
-        if (!_isLinked[peer.Value] || !isAble || _others.Exists(o => o.Id == peer)) return;
+        if (!_isLinked[peer.Value] || !isAble || _others.Exists(o => o.Id == peer))
+            return;
         int at = _others.FindIndex(o => o.Id > peer);
         _others.Insert(at < 0 ? _others.Count : at, new MessagePeer(peer));
         _tree.Up(_now, peer, _treeOutbox);
@@ -125,14 +129,17 @@ internal sealed partial class Messenger
             _queued -= unread.Value.Length;
             var end = MessageOutcome.Nobody; // another listener may answer it
             Mutants.Swap(Mutant.MessageUnseenLost, ref end, MessageOutcome.Gone);
-            if (unread.Ticket != 0) CompleteReply(unread.Ticket, end, default);
+            if (unread.Ticket != 0)
+                CompleteReply(unread.Ticket, end, default);
         }
-        foreach (ulong ticket in listener.Tickets.ToArray()) CompleteReply(ticket, MessageOutcome.Gone, default);
+        foreach (ulong ticket in listener.Tickets.ToArray())
+            CompleteReply(ticket, MessageOutcome.Gone, default);
     }
 
     private void Changed(Topic topic)
     {
-        if (topic.IsChanged) return;
+        if (topic.IsChanged)
+            return;
         topic.IsChanged = true;
         _changed.Add(topic);
     }
@@ -143,7 +150,8 @@ internal sealed partial class Messenger
         {
             _change++;
             foreach (var other in _others)
-                if (!other.NeedsAllTopics) other.NeedsAllTopics = !TrySendTopics(other.Id, _changed, isAll: false);
+                if (!other.NeedsAllTopics)
+                    other.NeedsAllTopics = !TrySendTopics(other.Id, _changed, isAll: false);
             foreach (var topic in _changed)
             {
                 (topic.AnnouncedCount, topic.IsChanged) = (topic.LocalListeners.Count, false);
@@ -153,20 +161,24 @@ internal sealed partial class Messenger
         }
         foreach (var other in _others)
         {
-            if (other.NeedsAllTopics) other.NeedsAllTopics = !TrySendTopics(other.Id, _topics.All, isAll: true);
-            if (other.Known > 0) Confirm(other);
+            if (other.NeedsAllTopics)
+                other.NeedsAllTopics = !TrySendTopics(other.Id, _topics.All, isAll: true);
+            if (other.Known > 0)
+                Confirm(other);
         }
         while (_pendingSubscriptions.TryPeek(out var first) && (first.Until <= _now.Micros || AllKnow(first.Change)))
         {
             _pendingSubscriptions.Dequeue();
-            if (!first.Listener.IsGone) first.Listener.Begun(first.Query);
+            if (!first.Listener.IsGone)
+                first.Listener.Begun(first.Query);
         }
     }
 
     /// <summary>Confirms a peer's topic changes, for which its new subscriptions are waiting.</summary>
     private void Confirm(MessagePeer other)
     {
-        if (_routes.Begin(other.Id) is not { } w) return;
+        if (_routes.Begin(other.Id) is not { } w)
+            return;
         w.Byte((byte)MessageFrame.Known);
         w.Int64(other.Known);
         _routes.End(other.Id);
@@ -185,9 +197,11 @@ internal sealed partial class Messenger
         int next = 0;
         do
         {
-            if (_routes.Begin(to) is not { } w) return false;
+            if (_routes.Begin(to) is not { } w)
+                return false;
             w.Byte((byte)MessageFrame.Topics);
-            int change = w.Length, count = 0;
+            int change = w.Length,
+                count = 0;
             w.Int64(0);
             w.Bool(isAll && next == 0);
             int counted = w.Length;
@@ -195,43 +209,50 @@ internal sealed partial class Messenger
             for (; next < topics.Count && w.Length - change < TopicsBytes; next++)
             {
                 var topic = topics[next];
-                if (isAll && topic.LocalListeners.Count == 0) continue;
+                if (isAll && topic.LocalListeners.Count == 0)
+                    continue;
                 w.Byte((byte)topic.Key.Role);
                 w.Text(topic.Key.Name);
                 w.Int32(topic.LocalListeners.Count);
                 count++;
             }
             w.PatchInt32(counted, count);
-            if (next == topics.Count) w.PatchInt64(change, _change);
+            if (next == topics.Count)
+                w.PatchInt64(change, _change);
             _routes.End(to);
-        }
-        while (next < topics.Count);
+        } while (next < topics.Count);
         return true;
     }
 
     private bool ReceiveTopics(ReplicaId from, ref ByteReader r)
     {
         long change = r.Int64();
-        if (r.Bool()) _topics.Forget(from);
+        if (r.Bool())
+            _topics.Forget(from);
         for (int left = r.Count(9); left > 0 && r.Ok; left--)
         {
             var key = new TopicKey((TopicRole)r.Byte(), r.Text());
             int count = r.Int32();
-            if (r.Failed) return false;
+            if (r.Failed)
+                return false;
             var topic = _topics.Get(key);
             topic.Set(from, count);
             _topics.RemoveIfEmpty(topic);
         }
-        if (r.Failed || !r.AtEnd) return false;
-        if (change == 0) return true; // more of it follows
-        if (_others.Find(o => o.Id == from) is { } other) (other.HasAnnounced, other.Known) = (true, change);
+        if (r.Failed || !r.AtEnd)
+            return false;
+        if (change == 0)
+            return true; // more of it follows
+        if (_others.Find(o => o.Id == from) is { } other)
+            (other.HasAnnounced, other.Known) = (true, change);
         return true;
     }
 
     private bool ReceiveKnown(ReplicaId from, ref ByteReader r)
     {
         long change = r.Int64();
-        if (_others.Find(o => o.Id == from) is { } other) other.Knows = Math.Max(other.Knows, change);
+        if (_others.Find(o => o.Id == from) is { } other)
+            other.Knows = Math.Max(other.Knows, change);
         return r.Ok && r.AtEnd;
     }
 

@@ -30,7 +30,8 @@ internal sealed partial class Messenger
     private readonly Queue<OutgoingMessage> _outgoing = new();
     private readonly List<Listener> _toFlush = [];
     private Instant _now;
-    private long _queued, _written;
+    private long _queued,
+        _written;
 
     /// <summary>The memory of client messages that are not forwarded or answered yet.</summary>
     private long _sending;
@@ -57,11 +58,13 @@ internal sealed partial class Messenger
     {
         get
         {
-            if (_treeOutbox.Messages.Count > 0 || (_outgoing.Count > 0 && _written >= TurnBytes)) return 0;
+            if (_treeOutbox.Messages.Count > 0 || (_outgoing.Count > 0 && _written >= TurnBytes))
+                return 0;
             long wake = Math.Min(Math.Min(NextTopics, NextExpiry), _tree.NextWake);
             if (_outgoing.Count > 0)
                 foreach (var other in _others)
-                    if (other.FullSince != Instant.Never) wake = Math.Min(wake, other.FullSince + SlowPeerTimeoutMicros);
+                    if (other.FullSince != Instant.Never)
+                        wake = Math.Min(wake, other.FullSince + SlowPeerTimeoutMicros);
             return wake;
         }
     }
@@ -69,7 +72,8 @@ internal sealed partial class Messenger
     /// <summary>Publishes a message to all subscribers. The client gets its response when the message has been forwarded.</summary>
     public void Publish(MessageClient client, long query, string topic, ReadOnlySpan<byte> value)
     {
-        if (!Admits(client, query, value.Length)) return;
+        if (!Admits(client, query, value.Length))
+            return;
         byte[] message = BroadcastMessage.Write(topic, _now.WallMillis, value);
         _outgoing.Enqueue(new OutgoingMessage(client, query, topic, message, message.Length - value.Length, null));
     }
@@ -85,30 +89,37 @@ internal sealed partial class Messenger
         {
             _outgoing.Dequeue();
             Passed++;
-            if (next.Unicast is { } one) Send(one);
-            else Forward(next);
+            if (next.Unicast is { } one)
+                Send(one);
+            else
+                Forward(next);
         }
         ExpireRequests();
         AnnounceTopics();
         PollTree();
         SendReports();
-        if (_checks) _tree.CheckInvariants();
-        for (int i = 0; i < _toFlush.Count; i++) Flush(_toFlush[i]); // flushing one listener may add others
+        if (_checks)
+            _tree.CheckInvariants();
+        for (int i = 0; i < _toFlush.Count; i++)
+            Flush(_toFlush[i]); // flushing one listener may add others
         _toFlush.Clear();
     }
 
     /// <summary>Resumes delivery to a client that can take output again.</summary>
     public void Resume(MessageClient client)
     {
-        foreach (var listener in client.Listeners.Values) Flush(listener);
+        foreach (var listener in client.Listeners.Values)
+            Flush(listener);
     }
 
     /// <summary>Removes a client that has disconnected.</summary>
     public void Forget(MessageClient client)
     {
         client.IsGone = true;
-        foreach (var listener in client.Listeners.Values) Detach(listener); // before any request looks for another listener
-        foreach (var listener in client.Listeners.Values) EndQueriesOf(listener);
+        foreach (var listener in client.Listeners.Values)
+            Detach(listener); // before any request looks for another listener
+        foreach (var listener in client.Listeners.Values)
+            EndQueriesOf(listener);
         client.Listeners.Clear();
     }
 
@@ -116,7 +127,8 @@ internal sealed partial class Messenger
     {
         if (bytes > MessageLimits.MaxBytes)
             client.Refuse(query, $"a message can have at most {MessageLimits.MaxBytes} bytes, but this one has {bytes}");
-        else if (client.Bytes > MaxClientBytes) client.Refuse(query, "this client has too many pending messages");
+        else if (client.Bytes > MaxClientBytes)
+            client.Refuse(query, "this client has too many pending messages");
         else if (_sending + bytes > Math.Max(QueueBudget, MaxClientBytes) * (bytes + client.Bytes <= ClientMemory.ModestBytes ? 2 : 1))
             client.Refuse(query, "this member's memory for messages is used up: send less at once, or raise clientMemoryBudget");
         else
@@ -142,8 +154,10 @@ internal sealed partial class Messenger
         Mutants.Swap(Mutant.MessageWaitsForEver, ref timeout, Instant.Never);
         foreach (var other in _others)
         {
-            if (_routes.HasCapacity(other.Id)) other.FullSince = Instant.Never;
-            else if (other.FullSince == Instant.Never) other.FullSince = _now.Micros;
+            if (_routes.HasCapacity(other.Id))
+                other.FullSince = Instant.Never;
+            else if (other.FullSince == Instant.Never)
+                other.FullSince = _now.Micros;
             may &= other.FullSince == Instant.Never || _now.Micros - other.FullSince >= timeout;
         }
         return may;
@@ -154,27 +168,33 @@ internal sealed partial class Messenger
         Release(message.Client, message.Value.Length);
         var topic = _topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic));
         var name = IsWantedElsewhere(topic) ? Broadcast(topic, message.Message, message.Start) : default;
-        if (name != default) topic?.LastBroadcast = (name, _now.Micros);
-        if (topic is not null) Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
+        if (name != default)
+            topic?.LastBroadcast = (name, _now.Micros);
+        if (topic is not null)
+            Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
         message.Client.Answer(message.Query);
     }
 
     private void Deliver(Topic topic, in QueuedMessage message)
     {
-        foreach (var listener in topic.LocalListeners) Add(listener, message);
+        foreach (var listener in topic.LocalListeners)
+            Add(listener, message);
     }
 
     private void Add(Listener listener, in QueuedMessage message)
     {
         int bytes = message.Value.Length;
         long budget = Math.Min(QueueBudget, MaxQueuedBytes);
-        while (!listener.HasCapacityFor(bytes) || (_queued + bytes > budget && listener.HasQueue)) DropOldest(listener);
+        while (!listener.HasCapacityFor(bytes) || (_queued + bytes > budget && listener.HasQueue))
+            DropOldest(listener);
         listener.Add(message);
         _queued += bytes;
         _written += bytes;
         // One message for each of thousands of listeners that take none would exceed any budget.
-        if (_queued > 2 * budget && listener.PendingQuery == 0) DropOldest(listener);
-        if (listener.NeedsFlush) return;
+        if (_queued > 2 * budget && listener.PendingQuery == 0)
+            DropOldest(listener);
+        if (listener.NeedsFlush)
+            return;
         listener.NeedsFlush = true;
         _toFlush.Add(listener);
     }
@@ -184,13 +204,15 @@ internal sealed partial class Messenger
         var lost = listener.Drop();
         _queued -= lost.Value.Length;
         Lost++;
-        if (lost.Ticket != 0) CompleteReply(lost.Ticket, MessageOutcome.Crowded, default);
+        if (lost.Ticket != 0)
+            CompleteReply(lost.Ticket, MessageOutcome.Crowded, default);
     }
 
     private void Flush(Listener listener)
     {
         listener.NeedsFlush = false;
-        if (listener.IsGone) return;
+        if (listener.IsGone)
+            return;
         long before = listener.Bytes;
         listener.TryFlush(this);
         _queued -= before - listener.Bytes;
@@ -199,8 +221,14 @@ internal sealed partial class Messenger
     /// <summary>A client's message that waits to be forwarded.</summary>
     /// <param name="Start">The offset of the payload.</param>
     /// <param name="Unicast">The request if it goes to a single listener, or <see langword="null"/>.</param>
-    private readonly record struct OutgoingMessage(MessageClient Client, long Query, string Topic, byte[] Message, int Start,
-        UnicastRequest? Unicast)
+    private readonly record struct OutgoingMessage(
+        MessageClient Client,
+        long Query,
+        string Topic,
+        byte[] Message,
+        int Start,
+        UnicastRequest? Unicast
+    )
     {
         public ReadOnlyMemory<byte> Value => Message.AsMemory(Start);
     }

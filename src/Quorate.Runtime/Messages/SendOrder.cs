@@ -23,7 +23,8 @@ internal sealed class SendOrder
         {
             long wake = Instant.Never;
             foreach (var source in _sources)
-                if (source.Waiting.TryPeek(out var first)) wake = Math.Min(wake, first.Until);
+                if (source.Waiting.TryPeek(out var first))
+                    wake = Math.Min(wake, first.Until);
             return wake;
         }
     }
@@ -31,7 +32,8 @@ internal sealed class SendOrder
     /// <summary>Sends <see cref="MessageFrame.After"/> if a published message of the topic may still be on its way.</summary>
     public static void Announce(IMessageRoutes routes, ReplicaId to, Topic? topic, Instant now)
     {
-        if (topic?.LastBroadcast is not var (id, at) || now.Micros - at >= MaxWaitMicros || routes.Begin(to) is not { } w) return;
+        if (topic?.LastBroadcast is not var (id, at) || now.Micros - at >= MaxWaitMicros || routes.Begin(to) is not { } w)
+            return;
         w.Byte((byte)MessageFrame.After);
         w.UInt64(id.Incarnation);
         w.Int64(id.Number);
@@ -53,7 +55,8 @@ internal sealed class SendOrder
         var source = SourceOf(message.From);
         var after = source.Announced;
         source.Announced = default;
-        if (message.Key.Role != TopicRole.Subscriber || (source.Waiting.Count == 0 && source.HasDelivered(after))) return false;
+        if (message.Key.Role != TopicRole.Subscriber || (source.Waiting.Count == 0 && source.HasDelivered(after)))
+            return false;
         source.Waiting.Enqueue((message, after, now.Micros + MaxWaitMicros));
         _bytes += message.Bytes;
         return true;
@@ -64,8 +67,10 @@ internal sealed class SendOrder
     {
         for (int i = 0; _bytes > 0 && i < _sources.Count; i++)
         {
-            if (!_sources[i].Waiting.TryPeek(out var first)) continue;
-            if (!_sources[i].HasDelivered(first.After) && now.Micros < first.Until && _bytes <= MaxBytes) continue;
+            if (!_sources[i].Waiting.TryPeek(out var first))
+                continue;
+            if (!_sources[i].HasDelivered(first.After) && now.Micros < first.Until && _bytes <= MaxBytes)
+                continue;
             message = _sources[i].Waiting.Dequeue().Message;
             _bytes -= message.Bytes;
             return true;
@@ -77,7 +82,8 @@ internal sealed class SendOrder
     private Source SourceOf(ReplicaId member)
     {
         foreach (var source in _sources)
-            if (source.Member == member) return source;
+            if (source.Member == member)
+                return source;
         _sources.Add(new Source(member));
         return _sources[^1];
     }

@@ -10,7 +10,8 @@ internal sealed class Topic(TopicKey key)
 {
     private readonly List<(ReplicaId Member, int Count)> _others = []; // by their ids
     private readonly List<(ReplicaId Source, ulong Life, long Last)> _lastReceived = [];
-    private uint _turn, _turnHere;
+    private uint _turn,
+        _turnHere;
 
     public TopicKey Key => key;
     public List<Listener> LocalListeners { get; } = [];
@@ -39,7 +40,8 @@ internal sealed class Topic(TopicKey key)
         for (int i = 0; i < _lastReceived.Count; i++)
         {
             var (known, its, last) = _lastReceived[i];
-            if (known != source) continue;
+            if (known != source)
+                continue;
             _lastReceived[i] = (source, life, number);
             return its == life && number > last ? number - last - 1 : 0;
         }
@@ -50,22 +52,29 @@ internal sealed class Topic(TopicKey key)
     public void Set(ReplicaId member, int count)
     {
         int at = _others.FindIndex(o => o.Member >= member);
-        if (at < 0) at = _others.Count;
+        if (at < 0)
+            at = _others.Count;
         bool isKnown = at < _others.Count && _others[at].Member == member;
-        if (isKnown) _others.RemoveAt(at);
-        if (count > 0) _others.Insert(at, (member, count));
+        if (isKnown)
+            _others.RemoveAt(at);
+        if (count > 0)
+            _others.Insert(at, (member, count));
     }
 
     /// <summary>Chooses the member of the next listener in round-robin order, or returns <see langword="null"/> if there is none.</summary>
     public ReplicaId? Next(ReplicaId self)
     {
         long all = LocalListeners.Count;
-        foreach (var (_, count) in _others) all += count;
-        if (all == 0) return null;
+        foreach (var (_, count) in _others)
+            all += count;
+        if (all == 0)
+            return null;
         long turn = _turn++ % all - LocalListeners.Count;
-        if (turn < 0) return self;
+        if (turn < 0)
+            return self;
         foreach (var (member, count) in _others)
-            if ((turn -= count) < 0) return member;
+            if ((turn -= count) < 0)
+                return member;
         return null;
     }
 
@@ -79,9 +88,12 @@ internal sealed class Topic(TopicKey key)
         for (int i = 0; i < LocalListeners.Count; i++)
         {
             var listener = LocalListeners[(int)((first + i) % LocalListeners.Count)];
-            if (client > byte.MaxValue && listener.Client.Connection.Peer != client) continue;
-            if (next is null || listener.IsIdle) (next, _turnHere) = (listener, (uint)((first + i + 1) % LocalListeners.Count));
-            if (next.IsIdle) break;
+            if (client > byte.MaxValue && listener.Client.Connection.Peer != client)
+                continue;
+            if (next is null || listener.IsIdle)
+                (next, _turnHere) = (listener, (uint)((first + i + 1) % LocalListeners.Count));
+            if (next.IsIdle)
+                break;
         }
         return next;
     }
@@ -99,7 +111,8 @@ internal sealed class TopicTable
 
     public Topic Get(in TopicKey key)
     {
-        if (_byKey.TryGetValue(key, out var known)) return known;
+        if (_byKey.TryGetValue(key, out var known))
+            return known;
         var topic = new Topic(key) { TableIndex = _all.Count };
         _all.Add(topic);
         _byKey.Add(key, topic);
@@ -108,7 +121,8 @@ internal sealed class TopicTable
 
     public void RemoveIfEmpty(Topic topic)
     {
-        if (!topic.IsEmpty) return;
+        if (!topic.IsEmpty)
+            return;
         _byKey.Remove(topic.Key);
         var last = _all[^1];
         _all[topic.TableIndex] = last;

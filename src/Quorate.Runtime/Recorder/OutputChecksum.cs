@@ -10,11 +10,15 @@ namespace Quorate.Runtime.Recorder;
 internal struct OutputChecksum
 {
     public const int Bytes = 12;
-    private uint _first, _second, _third;
+    private uint _first,
+        _second,
+        _third;
 
     public void Add(long connection, ReadOnlySpan<byte> bytes)
     {
-        uint a = BitOperations.Crc32C(_first, (ulong)connection), b = _second, c = BitOperations.Crc32C(_third, (ulong)bytes.Length);
+        uint a = BitOperations.Crc32C(_first, (ulong)connection),
+            b = _second,
+            c = BitOperations.Crc32C(_third, (ulong)bytes.Length);
         while (bytes.Length >= 24)
         {
             a = BitOperations.Crc32C(a, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
@@ -22,7 +26,8 @@ internal struct OutputChecksum
             c = BitOperations.Crc32C(c, BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..]));
             bytes = bytes[24..];
         }
-        foreach (byte rest in bytes) a = BitOperations.Crc32C(a, rest);
+        foreach (byte rest in bytes)
+            a = BitOperations.Crc32C(a, rest);
         (_first, _second, _third) = (a, b, c);
     }
 

@@ -9,14 +9,19 @@ namespace Quorate.Runtime.Recorder;
 /// </summary>
 internal struct PasswordMask
 {
-    private const int Auth = 100, Sasl = 102;
+    private const int Auth = 100,
+        Sasl = 102;
     private const byte MaskByte = (byte)'*';
 
     /// <summary>The size of a frame's header: length, xid and operation.</summary>
     private const int HeadBytes = 12;
 
-    private bool _handshaken, _lost;
-    private int _length, _at, _operation, _proofAt;
+    private bool _handshaken,
+        _lost;
+    private int _length,
+        _at,
+        _operation,
+        _proofAt;
     private uint _number; // the four bytes that were read last, big-endian
 
     /// <summary>Creates a mask at the start of a frame, before or after the handshake.</summary>
@@ -24,18 +29,22 @@ internal struct PasswordMask
 
     public void Apply(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length && !_lost;)
+        for (int i = 0; i < bytes.Length && !_lost; )
         {
-            if (_at == 0 && TryPass(bytes[i..], out int frame)) i += frame;
-            else if (_at < HeadBytes || (_operation is Auth or Sasl && _at < _proofAt)) Head(bytes[i++]);
+            if (_at == 0 && TryPass(bytes[i..], out int frame))
+                i += frame;
+            else if (_at < HeadBytes || (_operation is Auth or Sasl && _at < _proofAt))
+                Head(bytes[i++]);
             else
             {
                 int rest = Math.Min(_length + 4 - _at, bytes.Length - i);
-                if (_handshaken && _operation is Auth or Sasl) bytes.Slice(i, rest).Fill(MaskByte);
+                if (_handshaken && _operation is Auth or Sasl)
+                    bytes.Slice(i, rest).Fill(MaskByte);
                 i += rest;
                 _at += rest;
             }
-            if (_at >= 4 && _at == _length + 4) Next();
+            if (_at >= 4 && _at == _length + 4)
+                Next();
         }
     }
 
@@ -43,9 +52,15 @@ internal struct PasswordMask
     private readonly bool TryPass(ReadOnlySpan<byte> bytes, out int frame)
     {
         frame = 0;
-        if (!_handshaken || bytes.Length < HeadBytes) return false;
+        if (!_handshaken || bytes.Length < HeadBytes)
+            return false;
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (length < HeadBytes - 4 || length > bytes.Length - 4 || BinaryPrimitives.ReadInt32BigEndian(bytes[(HeadBytes - 4)..]) is Auth or Sasl) return false;
+        if (
+            length < HeadBytes - 4
+            || length > bytes.Length - 4
+            || BinaryPrimitives.ReadInt32BigEndian(bytes[(HeadBytes - 4)..]) is Auth or Sasl
+        )
+            return false;
         frame = length + 4;
         return true;
     }

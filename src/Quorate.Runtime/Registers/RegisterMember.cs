@@ -24,7 +24,8 @@ public sealed class RegisterMember : IMemberKind
     private Member? _member;
     private ReplicaHost? _host;
     private ClusterConfiguration? _dialled;
-    private bool _linksNotified, _oldRemoved;
+    private bool _linksNotified,
+        _oldRemoved;
 
     internal RegisterState Registers { get; } = new();
 
@@ -40,8 +41,10 @@ public sealed class RegisterMember : IMemberKind
     private ReplicaId Self => _member!.Options.Self;
 
     /// <summary>Gets a member's directory id, or 0 if it is unreachable.</summary>
-    private ulong DirectoryOf(ReplicaId id) => id == Self ? _member!.Store.Identity.Directory
-        : _member!.Mesh.IsUp(id) ? _member.Linked.DirectoryOf(id) : 0;
+    private ulong DirectoryOf(ReplicaId id) =>
+        id == Self ? _member!.Store.Identity.Directory
+        : _member!.Mesh.IsUp(id) ? _member.Linked.DirectoryOf(id)
+        : 0;
 
     ReplicaHost? IMemberKind.Host => _host;
     IReplicaState IMemberKind.State => Registers;
@@ -53,13 +56,17 @@ public sealed class RegisterMember : IMemberKind
     {
         get
         {
-            if (Group is not { InactiveReason: null }) return false;
-            int voters = 0, here = 0;
+            if (Group is not { InactiveReason: null })
+                return false;
+            int voters = 0,
+                here = 0;
             foreach (var m in Configuration.Members)
             {
-                if (!m.Voter) continue;
+                if (!m.Voter)
+                    continue;
                 voters++;
-                if (DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory) here++;
+                if (DirectoryOf(m.Id) is var directory and not 0 && directory == m.Directory)
+                    here++;
             }
             return here > voters / 2;
         }
@@ -68,7 +75,8 @@ public sealed class RegisterMember : IMemberKind
     /// <summary>Adds a member that joined after bootstrap. Its address is in its records, which are loaded later.</summary>
     ClusterConfiguration? IMemberKind.Recorded(MemberStore store, BootstrapRecord? stored) =>
         stored?.Configuration is { } formed && formed.Find(store.Identity.Self) is null
-            ? formed.With(new ConfiguredMember(store.Identity.Self, store.Identity.Directory, false, "")) : stored?.Configuration;
+            ? formed.With(new ConfiguredMember(store.Identity.Self, store.Identity.Directory, false, ""))
+            : stored?.Configuration;
 
     void IMemberKind.Open(Instant now, Member member, BootstrapRecord? stored, string ownAddress) => _member = member;
 
@@ -82,9 +90,11 @@ public sealed class RegisterMember : IMemberKind
     {
         _host!.Poll(now);
         _linksNotified = _linksNotified || _member!.Linked.TryNotifyLinks(now, _host);
-        if (Group is not { } group) return;
+        if (Group is not { } group)
+            return;
         Dial(now);
-        if (_oldRemoved || !group.Votes) return;
+        if (_oldRemoved || !group.Votes)
+            return;
         _oldRemoved = true;
         _member!.Store.RemoveOldDirectories(); // not needed any more once this one votes (storage.md §2.1)
     }
@@ -109,27 +119,30 @@ public sealed class RegisterMember : IMemberKind
             answer(wrong);
             return;
         }
-        var next = change == MembershipChange.Remove ? Configuration.Without(id)
-            : Configuration.With(new ConfiguredMember(id, DirectoryOf(id), false, address, Returning: true));
-        _host!.Ask(ProposalKind.Configuration, next, default,
-            (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
+        var next =
+            change == MembershipChange.Remove
+                ? Configuration.Without(id)
+                : Configuration.With(new ConfiguredMember(id, DirectoryOf(id), false, address, Returning: true));
+        _host!.Ask(ProposalKind.Configuration, next, default, (outcome, reason) => answer(ChangeOutcome.ErrorOf(outcome, reason)));
     }
 
     private string? Validate(MembershipChange change, ReplicaId id, string address)
     {
         var present = Configuration;
-        return Group is null ? "this member has not begun yet" : change switch
-        {
-            MembershipChange.Promote =>
-                "nobody is promoted here: a member of this group takes its vote by itself when it has caught up",
-            MembershipChange.Add when present.Find(id) is not null => $"member {id.Value} is in the group already",
-            MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
-            MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other =>
-                $"{address} is the address of member {other.Id.Value}",
-            MembershipChange.Add when _member!.PeerAddress.Length == 0 => Membership.Membership.WithoutAddress(Self),
-            MembershipChange.Remove when present.Find(id) is null => $"member {id.Value} is not in the group",
-            _ => null,
-        };
+        return Group is null
+            ? "this member has not begun yet"
+            : change switch
+            {
+                MembershipChange.Promote =>
+                    "nobody is promoted here: a member of this group takes its vote by itself when it has caught up",
+                MembershipChange.Add when present.Find(id) is not null => $"member {id.Value} is in the group already",
+                MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
+                MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other =>
+                    $"{address} is the address of member {other.Id.Value}",
+                MembershipChange.Add when _member!.PeerAddress.Length == 0 => Membership.Membership.WithoutAddress(Self),
+                MembershipChange.Remove when present.Find(id) is null => $"member {id.Value} is not in the group",
+                _ => null,
+            };
     }
 
     /// <summary>Gets a description of the membership change in progress, or an empty string.</summary>
@@ -137,18 +150,28 @@ public sealed class RegisterMember : IMemberKind
     {
         get
         {
-            if (Group is not { } group) return "";
-            if (group.InactiveReason is { } aside) return "not participating: " + aside;
+            if (Group is not { } group)
+                return "";
+            if (group.InactiveReason is { } aside)
+                return "not participating: " + aside;
             var parts = new List<string>();
-            if (group.Change is { } change) parts.Add(change.Decides ? "the next configuration is being decided"
-                : string.Create(CultureInfo.InvariantCulture,
-                    $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Scanned:#,0} "
-                        + $"so far"));
+            if (group.Change is { } change)
+                parts.Add(
+                    change.Decides
+                        ? "the next configuration is being decided"
+                        : string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"scanning the registers before {(group.Votes ? "the group changes" : "this member votes")}: {change.Scanned:#,0} "
+                                + $"so far"
+                        )
+                );
             foreach (var m in group.Epoch.Configuration.Members)
             {
-                if (m.Voter || m.Id == Self) continue;
-                parts.Add($"member {m.Id.Value} "
-                    + (m.Directory == 0 ? "was added but has not connected yet" : "is catching up before it votes"));
+                if (m.Voter || m.Id == Self)
+                    continue;
+                parts.Add(
+                    $"member {m.Id.Value} " + (m.Directory == 0 ? "was added but has not connected yet" : "is catching up before it votes")
+                );
             }
             return string.Join("; ", parts);
         }
@@ -160,9 +183,11 @@ public sealed class RegisterMember : IMemberKind
     private void Dial(Instant now)
     {
         var present = Configuration;
-        if (ReferenceEquals(present, _dialled) && _gone.RemoveAll(g => now.Micros >= g.Until) == 0) return;
+        if (ReferenceEquals(present, _dialled) && _gone.RemoveAll(g => now.Micros >= g.Until) == 0)
+            return;
         foreach (var m in _dialled?.Members ?? [])
-            if (m.Id != Self && present.Find(m.Id) is null) _gone.Add((m, now.Micros + DialRemovedMicros));
+            if (m.Id != Self && present.Find(m.Id) is null)
+                _gone.Add((m, now.Micros + DialRemovedMicros));
         _gone.RemoveAll(g => present.Find(g.Member.Id) is not null);
         _dialled = present;
         _member!.Mesh.SetPeers(PeerAddresses.Of(Self, present.Members, _gone, _member.Options.Members));

@@ -9,7 +9,8 @@ namespace Quorate.Runtime.Registers;
 /// </summary>
 internal sealed class RegisterState : IReplicaState
 {
-    private const byte HostSlice = 1, RecordSlice = 2;
+    private const byte HostSlice = 1,
+        RecordSlice = 2;
     private readonly SortedDictionary<long, Action<AnswerKind, Payload>> _waiting = [];
     private ConfigurationAt _configuration = new(0, ClusterConfiguration.None);
     private long _lastProposal;
@@ -46,14 +47,16 @@ internal sealed class RegisterState : IReplicaState
         Invariant.That(entry.Index == AppliedIndex + 1, "ApplyInOrder", $"record {entry.Index} after {AppliedIndex}");
         AppliedIndex = entry.Index;
         AppliedTerm = entry.Term;
-        if (entry.Kind == EntryKind.Command) Table.Put(entry.Payload);
+        if (entry.Kind == EntryKind.Command)
+            Table.Put(entry.Payload);
         else if (entry.Kind == EntryKind.Configuration)
             _configuration = new ConfigurationAt(entry.Index, ClusterConfiguration.Decode(entry.Payload)!);
     }
 
     public void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result)
     {
-        if (!_waiting.Remove(proposal, out var waiting)) return;
+        if (!_waiting.Remove(proposal, out var waiting))
+            return;
         Answered++;
         waiting(answer, result);
     }
@@ -87,12 +90,15 @@ internal sealed class RegisterState : IReplicaState
 
     public bool RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration)
     {
-        if (slice.Length == 0) return false;
-        if (slice[0] == RecordSlice) return Table.RestoreSlice(slice[1..]);
+        if (slice.Length == 0)
+            return false;
+        if (slice[0] == RecordSlice)
+            return Table.RestoreSlice(slice[1..]);
         var r = new ByteReader(slice[1..]);
         long index = r.Int64();
         var members = ClusterConfiguration.Decode(r.Sized());
-        if (slice[0] != HostSlice || r.Failed || members is null) return false;
+        if (slice[0] != HostSlice || r.Failed || members is null)
+            return false;
         configuration = _configuration = new ConfigurationAt(index, members);
         return true;
     }
@@ -108,6 +114,7 @@ internal sealed class RegisterState : IReplicaState
     {
         var waiting = _waiting.Values.ToArray();
         _waiting.Clear();
-        foreach (var answer in waiting) answer(AnswerKind.Unknown, Payload.Empty);
+        foreach (var answer in waiting)
+            answer(AnswerKind.Unknown, Payload.Empty);
     }
 }

@@ -12,9 +12,12 @@ internal sealed class CommitTimer(LogMap log)
     /// <summary>Runs after each turn of the replica.</summary>
     public void Observe(Instant now, bool leads, long commit)
     {
-        if (!leads) _pending.Clear();
-        else if (log.Last > _last && _pending.Count < MaxPending) _pending.Enqueue((log.Last, now.Micros));
+        if (!leads)
+            _pending.Clear();
+        else if (log.Last > _last && _pending.Count < MaxPending)
+            _pending.Enqueue((log.Last, now.Micros));
         _last = log.Last;
-        while (_pending.Count > 0 && _pending.Peek().Last <= commit) TurnParts.Complete(TimedOperation.Commit, _pending.Dequeue().Since);
+        while (_pending.Count > 0 && _pending.Peek().Last <= commit)
+            TurnParts.Complete(TimedOperation.Commit, _pending.Dequeue().Since);
     }
 }

@@ -14,7 +14,8 @@ internal sealed class DelayedSends(PartitionLog log)
     private readonly List<Waiting> _waiting = [];
     private readonly EntryFetch[] _fetches = [.. Enumerable.Range(0, MaxConcurrentFetches).Select(_ => new EntryFetch(log))];
     private readonly Waiting?[] _owners = new Waiting?[MaxConcurrentFetches];
-    private readonly List<ReplicaId> _pendingNotifications = [], _notified = [];
+    private readonly List<ReplicaId> _pendingNotifications = [],
+        _notified = [];
 
     private sealed class Waiting(ReplicaId to, ProtocolMessage message, bool reads)
     {
@@ -37,14 +38,16 @@ internal sealed class DelayedSends(PartitionLog log)
     public int FetchedFor(ReplicaId to)
     {
         int count = 0;
-        foreach (var owner in _owners) count += owner?.To == to ? 1 : 0;
+        foreach (var owner in _owners)
+            count += owner?.To == to ? 1 : 0;
         return count;
     }
 
     public void TrimBuffers(int max)
     {
         for (int i = 0; i < MaxConcurrentFetches; i++)
-            if (_owners[i] is null) _fetches[i].Trim(max);
+            if (_owners[i] is null)
+                _fetches[i].Trim(max);
     }
 
     /// <summary>Gets a value indicating whether no message and no notification is pending.</summary>
@@ -54,7 +57,8 @@ internal sealed class DelayedSends(PartitionLog log)
     public bool Has(ReplicaId to)
     {
         foreach (var w in _waiting)
-            if (w.To == to) return true;
+            if (w.To == to)
+                return true;
         return false;
     }
 
@@ -69,14 +73,16 @@ internal sealed class DelayedSends(PartitionLog log)
     public void Add(ReplicaId to, ProtocolMessage message, bool reads = true)
     {
         _waiting.Add(new Waiting(to, message, reads));
-        if (!_pendingNotifications.Contains(to)) _pendingNotifications.Add(to);
+        if (!_pendingNotifications.Contains(to))
+            _pendingNotifications.Add(to);
     }
 
     /// <summary>Drops the messages for a peer, because its link changed or the core restarts replication to it.</summary>
     public void Drop(ReplicaId to)
     {
         for (int i = _waiting.Count - 1; i >= 0; i--)
-            if (_waiting[i].To == to) Remove(i);
+            if (_waiting[i].To == to)
+                Remove(i);
     }
 
     /// <summary>
@@ -90,7 +96,8 @@ internal sealed class DelayedSends(PartitionLog log)
         {
             var first = _waiting[i];
             int at = Array.IndexOf(_owners, first);
-            if ((first.Reads && (at < 0 || _fetches[at].IsReading)) || !IsFirst(i) || IsBusy(first.To)) continue;
+            if ((first.Reads && (at < 0 || _fetches[at].IsReading)) || !IsFirst(i) || IsBusy(first.To))
+                continue;
             if (!first.Reads && !log.HasInMemory(first.Message.Range.First, first.Message.Range.Last))
             {
                 first.Reads = true; // it waited so long that its entries left the memory
@@ -114,14 +121,17 @@ internal sealed class DelayedSends(PartitionLog log)
         {
             var to = _pendingNotifications[^1];
             _pendingNotifications.RemoveAt(_pendingNotifications.Count - 1);
-            if (!Has(to)) continue;
-            if (!_notified.Contains(to)) _notified.Add(to);
+            if (!Has(to))
+                continue;
+            if (!_notified.Contains(to))
+                _notified.Add(to);
             return new Delayed(to, waits: true);
         }
         for (int i = 0; i < _notified.Count; i++)
         {
             var to = _notified[i];
-            if (Has(to)) continue;
+            if (Has(to))
+                continue;
             _notified.RemoveAt(i);
             return new Delayed(to, waits: false);
         }
@@ -132,11 +142,15 @@ internal sealed class DelayedSends(PartitionLog log)
     {
         foreach (var w in _waiting)
         {
-            if (!w.Reads || Array.IndexOf(_owners, w) >= 0) continue;
+            if (!w.Reads || Array.IndexOf(_owners, w) >= 0)
+                continue;
             int free = 0;
-            while (free < MaxConcurrentFetches && (_owners[free] is not null || _fetches[free].IsReading)) free++;
-            if (free == MaxConcurrentFetches) return;
-            if (!MayRead(this, w.To)) continue;
+            while (free < MaxConcurrentFetches && (_owners[free] is not null || _fetches[free].IsReading))
+                free++;
+            if (free == MaxConcurrentFetches)
+                return;
+            if (!MayRead(this, w.To))
+                continue;
             _owners[free] = w;
             _fetches[free].Begin(w.Message.Range.First, w.Message.Range.Last);
         }
@@ -145,14 +159,16 @@ internal sealed class DelayedSends(PartitionLog log)
     private bool IsFirst(int at)
     {
         for (int i = 0; i < at; i++)
-            if (_waiting[i].To == _waiting[at].To) return false;
+            if (_waiting[i].To == _waiting[at].To)
+                return false;
         return true;
     }
 
     private void Remove(int at)
     {
         int fetch = Array.IndexOf(_owners, _waiting[at]);
-        if (fetch >= 0) _owners[fetch] = null;
+        if (fetch >= 0)
+            _owners[fetch] = null;
         _waiting.RemoveAt(at);
     }
 }

@@ -20,7 +20,8 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
 
     public ByteWriter? Begin(ReplicaId to, FrameKind kind)
     {
-        if (partition == 0) return mesh.Begin(to, kind);
+        if (partition == 0)
+            return mesh.Begin(to, kind);
         var w = mesh.Begin(to, FrameKind.Partition);
         w?.Int32(partition);
         if (incarnation > 0)
@@ -54,7 +55,8 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
     public ByteWriter BeginHeader()
     {
         var header = new ByteWriter(256);
-        if (partition == 0) return header;
+        if (partition == 0)
+            return header;
         header.Byte(BulkMark);
         header.Int32(partition);
         return header;
@@ -63,7 +65,8 @@ internal sealed class PeerFrames(Mesh mesh, int partition = 0, uint incarnation 
     /// <summary>Reads the partition number from a snapshot header, and leaves the message in <paramref name="header"/>.</summary>
     public static int PartitionOf(ref ReadOnlySpan<byte> header)
     {
-        if (header.Length < BulkHeadBytes || header[0] != BulkMark) return 0;
+        if (header.Length < BulkHeadBytes || header[0] != BulkMark)
+            return 0;
         int partition = System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(header[1..]);
         header = header[BulkHeadBytes..];
         return partition;

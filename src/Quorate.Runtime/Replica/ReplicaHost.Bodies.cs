@@ -21,8 +21,12 @@ internal partial class ReplicaHost
     {
         var body = _store.Snapshots.Newest(Partition);
         var header = _mesh.BeginHeader();
-        if (!_mesh.IsUp(to) || body.Snapshot.IsNone || body.Snapshot.Index != message.Body.Snapshot.Index
-            || _codec.Encode(message, _log, header) != EntryRead.Here)
+        if (
+            !_mesh.IsUp(to)
+            || body.Snapshot.IsNone
+            || body.Snapshot.Index != message.Body.Snapshot.Index
+            || _codec.Encode(message, _log, header) != EntryRead.Here
+        )
         {
             MarkUndelivered(to);
             return false;
@@ -42,10 +46,13 @@ internal partial class ReplicaHost
     private void WithdrawWaiting()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.WaitingSnapshotGrowsOld)) return;
+        if (Mutants.On(Mutant.WaitingSnapshotGrowsOld))
+            return;
 #endif
-        if (_queuedBodies.Count == 0) return;
-        foreach (var waiting in _queuedBodies) MarkUndelivered(waiting.To);
+        if (_queuedBodies.Count == 0)
+            return;
+        foreach (var waiting in _queuedBodies)
+            MarkUndelivered(waiting.To);
         NotifyUndelivered();
     }
 
@@ -58,9 +65,11 @@ internal partial class ReplicaHost
         {
             var (to, index, until) = _delivered[i];
             bool taken = Status.Role != Role.Leader || _state.HasApplied(to, index);
-            if (!taken && _now.Micros < until) continue;
+            if (!taken && _now.Micros < until)
+                continue;
             _delivered.RemoveAt(i);
-            if (!taken) MarkUndelivered(to);
+            if (!taken)
+                MarkUndelivered(to);
         }
     }
 
@@ -81,9 +90,11 @@ internal partial class ReplicaHost
         public bool TryBegin()
         {
             host._queuedBodies.Remove(this);
-            if (host._store.Snapshots.Newest(host.Partition).Snapshot != _named.Snapshot) return false;
+            if (host._store.Snapshots.Newest(host.Partition).Snapshot != _named.Snapshot)
+                return false;
             _stream = host._store.Snapshots.OpenBody(_named);
-            if (_stream is null) return false; // another file of the same snapshot has taken its place
+            if (_stream is null)
+                return false; // another file of the same snapshot has taken its place
             host._eventLog.Log(LogEvent.Snapshot, 1, $"sending the snapshot at index {_named.Snapshot.Index} ({Length} bytes) to {to}");
             return true;
         }
@@ -94,8 +105,10 @@ internal partial class ReplicaHost
         {
             host._queuedBodies.Remove(this);
             _stream?.End();
-            if (delivered) host._delivered.Add((to, _named.Snapshot.Index, host._now.Micros + InstallTimeoutMicros));
-            else host.MarkUndelivered(to);
+            if (delivered)
+                host._delivered.Add((to, _named.Snapshot.Index, host._now.Micros + InstallTimeoutMicros));
+            else
+                host.MarkUndelivered(to);
         }
     }
 }

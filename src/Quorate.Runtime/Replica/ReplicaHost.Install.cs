@@ -44,13 +44,16 @@ internal partial class ReplicaHost
         _state.BeginInstall();
         _unfinished = default;
         _deliverTo = body.Snapshot.Index;
-        if (InstallsInSlices) _installing = BeginRestore(body);
-        else EndInstall(body, Restore(body));
+        if (InstallsInSlices)
+            _installing = BeginRestore(body);
+        else
+            EndInstall(body, Restore(body));
     }
 
     private void ContinueInstalling()
     {
-        if (_installing is not { } installing || !RestoreSome(installing, RestoreBytesPerTurn)) return;
+        if (_installing is not { } installing || !RestoreSome(installing, RestoreBytesPerTurn))
+            return;
         _installing = null;
         EndInstall(installing.Body, installing.Configuration!);
     }
@@ -94,17 +97,22 @@ internal partial class ReplicaHost
             if (r.Taken == 0 && !r.Reader.ReadSlice(out _))
             {
                 whole = _state.EndRestore() && r.Configuration is not null && _state.Digest == r.Body.Snapshot.Digest;
-                if (whole) return true;
+                if (whole)
+                    return true;
                 break;
             }
             int before = r.Taken;
             whole = _state.RestoreSome(r.Reader.Slice, ref r.Taken, ref r.Configuration);
             max -= Math.Max(1, r.Taken - before);
-            if (r.Taken == r.Reader.Slice.Length) r.Taken = 0;
+            if (r.Taken == r.Reader.Slice.Length)
+                r.Taken = 0;
         }
-        if (whole) return false;
+        if (whole)
+            return false;
         long index = r.Body.Snapshot.Index;
-        throw new InvariantException("SnapshotRestores",
-            $"the snapshot at index {index} does not reproduce the state that it was taken from");
+        throw new InvariantException(
+            "SnapshotRestores",
+            $"the snapshot at index {index} does not reproduce the state that it was taken from"
+        );
     }
 }

@@ -30,8 +30,10 @@ internal partial class ReplicaHost
     /// <summary>Sends or queues a message. Returns true if the link must be flushed.</summary>
     private protected virtual bool Send(ReplicaId to, ProtocolMessage message)
     {
-        if (message is BodyMessage body) return SendBody(to, body);
-        if (!_delayed.HoldsUp(to, message)) return Write(to, message, _log);
+        if (message is BodyMessage body)
+            return SendBody(to, body);
+        if (!_delayed.HoldsUp(to, message))
+            return Write(to, message, _log);
         _delayed.Add(to, message, reads: false);
         return false;
     }
@@ -64,15 +66,18 @@ internal partial class ReplicaHost
     {
         NeedsPoll = true;
         _delayed.Drop(to); // the core resends from the peer's last acknowledgment
-        if (!_undelivered.Contains(to)) _undelivered.Add(to);
+        if (!_undelivered.Contains(to))
+            _undelivered.Add(to);
     }
 
     /// <summary>Notifies the core of undelivered messages, but only for links that are up. Otherwise LinkDown has covered them.</summary>
     private void NotifyUndelivered()
     {
-        if (_undelivered.Count == 0) return;
+        if (_undelivered.Count == 0)
+            return;
         foreach (var to in _undelivered)
-            if (_mesh.IsUp(to)) Notify(_now, new Undelivered(to));
+            if (_mesh.IsUp(to))
+                Notify(_now, new Undelivered(to));
         _undelivered.Clear();
     }
 }

@@ -28,13 +28,15 @@ internal partial class ReplicaHost
     public bool SendDelayed()
     {
         bool sent = false;
-        while (_delayed.Any && _delayed.TryTake(out var to, out var message, out var entries)) sent |= Write(to, message, entries);
+        while (_delayed.Any && _delayed.TryTake(out var to, out var message, out var entries))
+            sent |= Write(to, message, entries);
         return sent;
     }
 
     private void NotifyDelayed()
     {
-        while (_delayed.NextNotification() is { } news) Notify(_now, news);
+        while (_delayed.NextNotification() is { } news)
+            Notify(_now, news);
     }
 
     /// <summary>Gets the next entry to apply. Returns false while it is being read from the disk.</summary>

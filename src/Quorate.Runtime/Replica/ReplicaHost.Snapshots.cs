@@ -8,7 +8,8 @@ internal partial class ReplicaHost
     /// <summary>The bytes that one turn encodes, which takes well under a millisecond.</summary>
     private protected const int SliceBytes = 128 * 1024;
 
-    private readonly ByteWriter _slice = new(), _machineSlice = new();
+    private readonly ByteWriter _slice = new(),
+        _machineSlice = new();
     private readonly SnapshotTiming _timing = new();
     private readonly Incoming?[] _incoming = new Incoming?[256];
     private int _coming; // the number of incoming snapshots
@@ -16,14 +17,18 @@ internal partial class ReplicaHost
     private readonly List<(ReplicaId From, SnapshotIdentity Snapshot, long At)> _unstored = [];
     private SnapshotWriter? _writer;
     private SnapshotIdentity _writing;
-    private bool _snapshotAsked, _finished, _shortens, _awaitsWriter;
+    private bool _snapshotAsked,
+        _finished,
+        _shortens,
+        _awaitsWriter;
     private long _retrySnapshotAt;
 
     /// <summary>
     /// The first and the longest delay before a failed snapshot is retried. The delay doubles, because each attempt writes the whole state.
     /// A change in disk space retries immediately.
     /// </summary>
-    private const long RetrySnapshotMicros = 1_000_000, MaxRetrySnapshotMicros = 32_000_000;
+    private const long RetrySnapshotMicros = 1_000_000,
+        MaxRetrySnapshotMicros = 32_000_000;
     private long _snapshotPause = RetrySnapshotMicros;
     private string _snapshotFailure = "";
 
@@ -32,7 +37,8 @@ internal partial class ReplicaHost
     /// <summary>Slices per turn while memory waits for the snapshot: more bytes than a turn applies.</summary>
     private const int UrgentSlices = 8;
 
-    private long _keepFrom, _coverTo; // to save memory: where the log should begin, and the index that a snapshot should reach
+    private long _keepFrom,
+        _coverTo; // to save memory: where the log should begin, and the index that a snapshot should reach
 
     /// <summary>Gets the most memory that the state has needed since the newest snapshot.</summary>
     public ReplayPeak Peak { get; } = new();
@@ -43,16 +49,20 @@ internal partial class ReplicaHost
     /// <param name="trailingBytes">The bytes of journal to keep for followers that lag.</param>
     public void CompactLog(long trailingBytes)
     {
-        if (_writer is not null || IsBusy || IsSnapshotUrgent) return;
+        if (_writer is not null || IsBusy || IsSnapshotUrgent)
+            return;
         Shorten(_log.FirstWithin(trailingBytes));
         _coverTo = _state.AppliedIndex;
-        if (IsSnapshotUrgent) NeedsPoll = true;
-        else Peak.ResetToPresent();
+        if (IsSnapshotUrgent)
+            NeedsPoll = true;
+        else
+            Peak.ResetToPresent();
     }
 
     private void TakeWantedFirst()
     {
-        if (_log.WantedFirst > 0) Shorten(_log.WantedFirst);
+        if (_log.WantedFirst > 0)
+            Shorten(_log.WantedFirst);
         _log.WantedFirst = 0;
     }
 
@@ -82,20 +92,26 @@ internal partial class ReplicaHost
     {
         CheckDelivered();
         NotifyUnstored();
-        if (_log.ShouldDropTrailing || (_shortens && _keepFrom > _log.Map.First)) TrimTrailingLog();
+        if (_log.ShouldDropTrailing || (_shortens && _keepFrom > _log.Map.First))
+            TrimTrailingLog();
         _shortens = _awaitsWriter = false;
         if (_writer is not null)
         {
             _writer.IsUrgent = IsSnapshotUrgent || Status.WantsSnapshot;
-            for (int left = IsSnapshotUrgent ? UrgentSlices : 1; left > 0 && SnapshotWantsTurn; left--) WriteSlice(_writer);
+            for (int left = IsSnapshotUrgent ? UrgentSlices : 1; left > 0 && SnapshotWantsTurn; left--)
+                WriteSlice(_writer);
             return;
         }
-        if (IsBusy || !(_snapshotAsked || IsSnapshotDue())) return; // busy: between two positions
+        if (IsBusy || !(_snapshotAsked || IsSnapshotDue()))
+            return; // busy: between two positions
         _awaitsWriter = !_store.Snapshots.MayBeginWrite;
-        if (!_awaitsWriter) BeginSnapshot();
+        if (!_awaitsWriter)
+            BeginSnapshot();
     }
 
-    private bool IsSnapshotDue() => _now.Micros >= _retrySnapshotAt && _state.AppliedIndex > _log.Map.BeginIndex
+    private bool IsSnapshotDue() =>
+        _now.Micros >= _retrySnapshotAt
+        && _state.AppliedIndex > _log.Map.BeginIndex
         && (Status.WantsSnapshot || IsRoutineSnapshotDue() || IsSnapshotUrgent);
 
     private bool IsRoutineSnapshotDue() => _timing.IsDue(_log, _store.Journal, _now, _state.EncodedBytes, _state.AppliedIndex, _deliverTo);
@@ -103,8 +119,10 @@ internal partial class ReplicaHost
     private void WriteSlice(SnapshotWriter writer)
     {
         bool last = _state.WriteSnapshotSlice(SliceBytes, _slice);
-        if (_slice.Length > 1) writer.Append(_slice.Written);
-        if (!last) return;
+        if (_slice.Length > 1)
+            writer.Append(_slice.Written);
+        if (!last)
+            return;
         _finished = true;
         writer.Finish(_state.RowCount);
     }
@@ -133,7 +151,8 @@ internal partial class ReplicaHost
         var newest = _store.Snapshots.Newest(Partition).Snapshot;
         long keepFrom = _log.ShouldDropTrailing ? newest.Index + 1 : _keepFrom;
         _log.ShouldDropTrailing = false;
-        if (newest.Index > _log.Map.BeginIndex) Notify(_now, new SnapshotStored(newest, keepFrom));
+        if (newest.Index > _log.Map.BeginIndex)
+            Notify(_now, new SnapshotStored(newest, keepFrom));
     }
 
     private void AnswerSnapshot(string text)
@@ -161,13 +180,15 @@ internal partial class ReplicaHost
                     _retrySnapshotAt = _now.Micros + _snapshotPause;
                     _snapshotPause = Math.Min(2 * _snapshotPause, MaxRetrySnapshotMicros);
                     EndWriting();
-                    if (e.Reason != _snapshotFailure) _eventLog.Log(LogEvent.SnapshotFailed, 2,
-                        $"a snapshot failed: {e.Reason}; it will be retried");
+                    if (e.Reason != _snapshotFailure)
+                        _eventLog.Log(LogEvent.SnapshotFailed, 2, $"a snapshot failed: {e.Reason}; it will be retried");
                     _snapshotFailure = e.Reason;
                     AnswerSnapshot($"the snapshot failed: {e.Reason}");
                     Notify(_now, new SnapshotFailed());
                     break;
-                case SnapshotEventKind.Received: TakeReceived(e.Body); break;
+                case SnapshotEventKind.Received:
+                    TakeReceived(e.Body);
+                    break;
                 case SnapshotEventKind.ReceiveFailed:
                     MarkUnstored(e.Identity);
                     _eventLog.Log(LogEvent.SnapshotFailed, 2, $"a received snapshot was not usable: {e.Reason}");
@@ -188,7 +209,8 @@ internal partial class ReplicaHost
     {
         for (int i = _ended.Count - 1; i >= 0; i--)
         {
-            if (_ended[i].Identity != identity) continue;
+            if (_ended[i].Identity != identity)
+                continue;
             _unstored.Add((_ended[i].From.Id, identity, _now.Micros + Limits.ReceiveRetryMicros));
             _ended.RemoveAt(i);
         }
@@ -199,7 +221,8 @@ internal partial class ReplicaHost
         for (int i = _unstored.Count - 1; i >= 0; i--)
         {
             var (from, snapshot, at) = _unstored[i];
-            if (_now.Micros < at) continue;
+            if (_now.Micros < at)
+                continue;
             _unstored.RemoveAt(i);
             Notify(_now, new ReceiveFailed(from, snapshot));
         }
@@ -210,7 +233,8 @@ internal partial class ReplicaHost
 
     private void EndWriting()
     {
-        if (_writer is not null && !_finished) _state.AbandonSnapshot();
+        if (_writer is not null && !_finished)
+            _state.AbandonSnapshot();
         _writer = null;
     }
 
@@ -218,7 +242,8 @@ internal partial class ReplicaHost
     {
         AbandonIncoming(from.Id);
         ForgetUnstored(from.Id);
-        if (_codec.Decode(header, _chunks, default) is not BodyMessage message) return;
+        if (_codec.Decode(header, _chunks, default) is not BodyMessage message)
+            return;
         var identity = message.Body.Snapshot;
         if (identity.Index <= _state.AppliedIndex)
         {
@@ -228,7 +253,8 @@ internal partial class ReplicaHost
             Receive(from, message);
             return;
         }
-        if (EndedOf(header, identity)) return; // it was fully received before the link broke, and is being stored
+        if (EndedOf(header, identity))
+            return; // it was fully received before the link broke, and is being stored
         Expect(from.Id, new Incoming(header.ToArray(), from, _store.Snapshots.BeginReceive(Partition, identity, length), identity));
     }
 
@@ -236,7 +262,8 @@ internal partial class ReplicaHost
 
     public virtual void OnBulkEnd(in Sender from, bool whole)
     {
-        if (_incoming[from.Id.Value] is not { } incoming) return;
+        if (_incoming[from.Id.Value] is not { } incoming)
+            return;
         if (!whole)
         {
             AbandonIncoming(from.Id);
@@ -250,7 +277,8 @@ internal partial class ReplicaHost
     private bool EndedOf(ReadOnlySpan<byte> header, in SnapshotIdentity identity)
     {
         foreach (var i in _ended)
-            if (i.Identity == identity && header.SequenceEqual(i.Header)) return true;
+            if (i.Identity == identity && header.SequenceEqual(i.Header))
+                return true;
         return false;
     }
 
@@ -276,9 +304,11 @@ internal partial class ReplicaHost
         for (int i = 0; i < _ended.Count; i++)
         {
             var incoming = _ended[i];
-            if (incoming.Identity != body.Snapshot) continue;
+            if (incoming.Identity != body.Snapshot)
+                continue;
             _ended.RemoveAt(i);
-            if (_codec.Decode(incoming.Header, _chunks, body) is { } message) Receive(incoming.From, message);
+            if (_codec.Decode(incoming.Header, _chunks, body) is { } message)
+                Receive(incoming.From, message);
             return;
         }
     }

@@ -34,19 +34,32 @@ internal partial class ReplicaHost
     private readonly List<Proposal> _control = [];
     private IApplyObserver? _observer;
     private protected Instant _now;
-    private long _deliverTo, _lastProposal, _answeredUpTo, _applyUpTo, _turnAt = -1;
+    private long _deliverTo,
+        _lastProposal,
+        _answeredUpTo,
+        _applyUpTo,
+        _turnAt = -1;
     private Ticket _durable;
     private bool _needsPoll;
-    private bool _lowSpace, _lowSent;
+    private bool _lowSpace,
+        _lowSent;
     private Recovered? _recovered;
 
     /// <summary>Entries and payload bytes that one turn applies at most, so that a long catch-up does not hold up heartbeats.</summary>
-    private const int TurnEntries = 5_000, TurnBytes = 512 * 1024;
+    private const int TurnEntries = 5_000,
+        TurnBytes = 512 * 1024;
 
     private readonly record struct HeldSend(ReplicaId To, ProtocolMessage Message, Ticket After);
 
-    public ReplicaHost(IProtocolCore core, IProtocolCodec codec, INetwork network, PeerFrames mesh, MemberStore store, IReplicaState state,
-        IEventLog eventLog)
+    public ReplicaHost(
+        IProtocolCore core,
+        IProtocolCodec codec,
+        INetwork network,
+        PeerFrames mesh,
+        MemberStore store,
+        IReplicaState state,
+        IEventLog eventLog
+    )
     {
         _core = core;
         _codec = codec;
@@ -93,12 +106,18 @@ internal partial class ReplicaHost
         var recovered = _log.Recover(self, seed);
         var configurations = new List<ConfigurationAt> { new(0, formed) };
         _state.Begin(formed);
-        if (!recovered.Snapshot.IsNone && RestoreAtStart(recovered.Snapshot) is { Index: > 0 } restored) configurations.Add(restored);
+        if (!recovered.Snapshot.IsNone && RestoreAtStart(recovered.Snapshot) is { Index: > 0 } restored)
+            configurations.Add(restored);
         foreach (var c in recovered.Configurations)
-            if (c.Index > configurations[^1].Index) configurations.Add(c);
+            if (c.Index > configurations[^1].Index)
+                configurations.Add(c);
         // A lone voter has the only copy of damaged entries, so it stops before anything is delivered (storage.md §2.4).
-        if (configurations[^1].Configuration is { VoterCount: 1 } last && last.Find(self) is { Voter: true }
-            && _store.SoleVoterRefusal(Partition) is { } refusal) throw refusal;
+        if (
+            configurations[^1].Configuration is { VoterCount: 1 } last
+            && last.Find(self) is { Voter: true }
+            && _store.SoleVoterRefusal(Partition) is { } refusal
+        )
+            throw refusal;
         Recorded = configurations[^1];
         _recovered = recovered with { Configurations = configurations };
         // A core that keeps values gets them from the state after the whole log is applied. Reading it from disk takes several turns.
@@ -117,7 +136,8 @@ internal partial class ReplicaHost
 
     private void StartCoreWhenReady(Instant now)
     {
-        if (_recovered is not { } recovered || Unapplied > 0 || Held) return;
+        if (_recovered is not { } recovered || Unapplied > 0 || Held)
+            return;
         _recovered = null;
         _core.Start(now, FilterRecovered(_state.Records is { } records ? recovered with { Records = records } : recovered), _outbox);
         Notify(now, new Answered(0)); // no keep-alive has been reported yet
@@ -147,8 +167,16 @@ internal partial class ReplicaHost
     public bool IsWriting => _outbox.LastTicket > _durable;
 
     /// <summary>Gets a value indicating whether work is in progress that may advance in any turn without requesting one.</summary>
-    public virtual bool HasPendingWork => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay || _awaitsWriter
-        || Unapplied > 0 || !_outbox.IsEmpty || _undelivered.Count > 0;
+    public virtual bool HasPendingWork =>
+        !Begun
+        || ApplyWaits
+        || _delayed.Any
+        || IsBusy
+        || SnapshotUnderWay
+        || _awaitsWriter
+        || Unapplied > 0
+        || !_outbox.IsEmpty
+        || _undelivered.Count > 0;
 
     /// <summary>Gets a value indicating whether the state's memory use can change although no entry is applied.</summary>
     public bool IsReshaping => IsBusy || SnapshotUnderWay;
@@ -160,8 +188,10 @@ internal partial class ReplicaHost
     public bool OnFrame(Instant now, in Sender from, ReadOnlySpan<byte> body)
     {
         _now = now;
-        if (!Begun) return true;
-        if (_codec.Decode(body, _chunks, default) is not { } message) return false;
+        if (!Begun)
+            return true;
+        if (_codec.Decode(body, _chunks, default) is not { } message)
+            return false;
         OnPeerMessage(from, message);
         return true;
     }
@@ -180,12 +210,14 @@ internal partial class ReplicaHost
 
     private void PollStore()
     {
-        if (!SharesTurn) _store.Poll(_now);
+        if (!SharesTurn)
+            _store.Poll(_now);
     }
 
     private protected void FlushPeers()
     {
-        if (SharesTurn) return;
+        if (SharesTurn)
+            return;
         var before = TurnParts.Enter(TurnPart.Sending);
         _network.FlushPeers();
         TurnParts.Enter(before);
@@ -201,7 +233,8 @@ internal partial class ReplicaHost
     {
         _now = now;
         NeedsPoll = true;
-        if (Begun) Receive(Sender.Host, message);
+        if (Begun)
+            Receive(Sender.Host, message);
     }
 
     /// <summary>Proposes a configuration change or a leadership transfer. The answer is called once.</summary>
@@ -234,7 +267,8 @@ internal partial class ReplicaHost
     {
         _now = now;
         // A host may be polled several times in a turn.
-        if (now.Micros != _turnAt) (_turnAt, _applyUpTo) = (now.Micros, AppliedBytes + TurnBytes);
+        if (now.Micros != _turnAt)
+            (_turnAt, _applyUpTo) = (now.Micros, AppliedBytes + TurnBytes);
         TurnParts.Enter(TurnPart.Journal);
         PollStore();
         TurnParts.Enter(TurnPart.Applying);
@@ -247,7 +281,8 @@ internal partial class ReplicaHost
             TurnParts.Enter(TurnPart.Applying);
             ApplyDelivered(TurnEntries);
             StartCoreWhenReady(now);
-            if (!Begun) return;
+            if (!Begun)
+                return;
         }
         TakeDurable();
         TakeSnapshotEvents();
@@ -265,7 +300,8 @@ internal partial class ReplicaHost
         _state.OnStatus(Status);
         _state.EndTurn();
         Act();
-        if (BufferBytes < int.MaxValue) TrimBuffers(BufferBytes);
+        if (BufferBytes < int.MaxValue)
+            TrimBuffers(BufferBytes);
     }
 
     /// <summary>Gets or sets the size up to which this partition keeps a scratch buffer from one turn to the next.</summary>
@@ -273,14 +309,16 @@ internal partial class ReplicaHost
 
     private void TrimBuffers(int max)
     {
-        if (!_applying.Covers(_state.AppliedIndex + 1)) _applying.Trim(max);
+        if (!_applying.Covers(_state.AppliedIndex + 1))
+            _applying.Trim(max);
         _delayed.TrimBuffers(max);
         if (_writer is null)
         {
             _slice.Trim(max);
             _machineSlice.Trim(max);
         }
-        if (!IsBusy) _state.TrimBuffers(max);
+        if (!IsBusy)
+            _state.TrimBuffers(max);
     }
 
     /// <summary>Gets the next deadline in monotonic microseconds. It is in the past if work is pending.</summary>
@@ -288,9 +326,12 @@ internal partial class ReplicaHost
     {
         get
         {
-            if (IsBusy) return _now.Micros;
-            if (!Begun) return ApplyWaits || Unapplied == 0 ? _store.NextWake : _now.Micros;
-            if ((Unapplied > 0 && !ApplyWaits) || SnapshotWantsTurn || !_outbox.IsEmpty || _undelivered.Count > 0) return _now.Micros;
+            if (IsBusy)
+                return _now.Micros;
+            if (!Begun)
+                return ApplyWaits || Unapplied == 0 ? _store.NextWake : _now.Micros;
+            if ((Unapplied > 0 && !ApplyWaits) || SnapshotWantsTurn || !_outbox.IsEmpty || _undelivered.Count > 0)
+                return _now.Micros;
             return Math.Min(Math.Min(_core.NextWake, _state.NextWake), _store.NextWake);
         }
     }
@@ -304,28 +345,35 @@ internal partial class ReplicaHost
             TurnParts.Enter(TurnPart.Protocol);
             NotifyAnswered();
             ProposeAll();
-            if (ProcessOutbox()) FlushPeers();
+            if (ProcessOutbox())
+                FlushPeers();
             TurnParts.Enter(TurnPart.Journal);
             PollStore();
-            if (SendDelayed()) FlushPeers();
+            if (SendDelayed())
+                FlushPeers();
             TurnParts.Enter(TurnPart.Applying);
             int before = applied;
-            if (applied < TurnEntries) applied += ApplyDelivered(TurnEntries - applied);
+            if (applied < TurnEntries)
+                applied += ApplyDelivered(TurnEntries - applied);
             TurnParts.Enter(TurnPart.Protocol);
             bool durable = TakeDurable();
             NotifyUndelivered();
             NotifyDelayed();
-            if (applied == before && !durable && _outbox.IsEmpty && _state.Proposals.Count == 0) return;
+            if (applied == before && !durable && _outbox.IsEmpty && _state.Proposals.Count == 0)
+                return;
         }
     }
 
     private void ProposeAll()
     {
         _state.OnStatus(Status);
-        if (!IsBusy) _state.TakeProposals();
+        if (!IsBusy)
+            _state.TakeProposals();
         // Prepared commands go first. After a transfer or configuration change they would be refused (sessions.md §2.4).
-        if (_state.Proposals.Count > 0) ProposeThese(_state.Proposals);
-        if (_control.Count > 0) ProposeThese(_control);
+        if (_state.Proposals.Count > 0)
+            ProposeThese(_state.Proposals);
+        if (_control.Count > 0)
+            ProposeThese(_control);
     }
 
     private protected virtual void ProposeThese(List<Proposal> proposals)
@@ -345,8 +393,10 @@ internal partial class ReplicaHost
     {
         int marked = Status.Marked;
         Status = _core.StatusAt(_now);
-        if (Status.Marked != marked) CoreLogMessages.LogDamageChange(_eventLog, marked, Status);
-        if (CheckInvariants) _core.CheckInvariants();
+        if (Status.Marked != marked)
+            CoreLogMessages.LogDamageChange(_eventLog, marked, Status);
+        if (CheckInvariants)
+            _core.CheckInvariants();
     }
 
     /// <summary>
@@ -355,26 +405,39 @@ internal partial class ReplicaHost
     /// </summary>
     private protected bool ProcessOutbox()
     {
-        if (_outbox.IsEmpty) return false;
-        bool sent = false, hurries = false;
+        if (_outbox.IsEmpty)
+            return false;
+        bool sent = false,
+            hurries = false;
         foreach (ref readonly var v in _outbox.Actions)
         {
             hurries |= v.Kind is OutboxActionKind.Persist or OutboxActionKind.Deliver;
-            if (v.Kind == OutboxActionKind.Persist) _log.Gather(v, _outbox.EntriesOf(v));
+            if (v.Kind == OutboxActionKind.Persist)
+                _log.Gather(v, _outbox.EntriesOf(v));
         }
         foreach (ref readonly var v in _outbox.Actions)
         {
             switch (v.Kind)
             {
-                case OutboxActionKind.Send when v.Ticket <= _durable: sent |= Send(v.To, v.Message!); break;
+                case OutboxActionKind.Send when v.Ticket <= _durable:
+                    sent |= Send(v.To, v.Message!);
+                    break;
                 case OutboxActionKind.Send:
                     _held.Add(new HeldSend(v.To, v.Message!, v.Ticket));
                     MakeReady(v.Message!);
                     break;
-                case OutboxActionKind.Deliver: _deliverTo = Math.Max(_deliverTo, v.Last); break;
-                case OutboxActionKind.Install: Install(v.Body); break;
-                case OutboxActionKind.Answer: TakeAnswer(v); break;
-                case OutboxActionKind.Ask: Asks?.Invoke(v.Result); break;
+                case OutboxActionKind.Deliver:
+                    _deliverTo = Math.Max(_deliverTo, v.Last);
+                    break;
+                case OutboxActionKind.Install:
+                    Install(v.Body);
+                    break;
+                case OutboxActionKind.Answer:
+                    TakeAnswer(v);
+                    break;
+                case OutboxActionKind.Ask:
+                    Asks?.Invoke(v.Result);
+                    break;
                 case OutboxActionKind.Note:
                     var (kind, line) = CoreLogMessages.Of(v.Level, v.Text!, v.A, v.B, v.C);
                     _eventLog.Log(kind, v.Level, line);
@@ -392,18 +455,22 @@ internal partial class ReplicaHost
     private bool TakeDurable()
     {
         var durable = _log.Durable;
-        if (durable <= _durable) return false;
+        if (durable <= _durable)
+            return false;
         _durable = durable;
         int kept = 0;
         bool sent = false;
         for (int i = 0; i < _held.Count; i++)
         {
             var h = _held[i];
-            if (h.After <= durable) sent |= Send(h.To, h.Message);
-            else _held[kept++] = h;
+            if (h.After <= durable)
+                sent |= Send(h.To, h.Message);
+            else
+                _held[kept++] = h;
         }
         _held.RemoveRange(kept, _held.Count - kept);
-        if (sent) FlushPeers();
+        if (sent)
+            FlushPeers();
         _core.Durable(_now, durable, _outbox);
         Stepped();
         return true;
@@ -415,10 +482,19 @@ internal partial class ReplicaHost
     /// <summary>Continues an entry that takes several turns. It counts as applied after its last slice.</summary>
     private void ContinueApplying()
     {
-        if (!_state.IsBusy || !_state.Continue() || _unfinished.Index == 0) return;
+        if (!_state.IsBusy || !_state.Continue() || _unfinished.Index == 0)
+            return;
         var (index, term, kind, checksum) = _unfinished;
         _unfinished = default;
-        _observer?.OnApplied(new EntryView { Index = index, Term = term, Kind = kind, Checksum = checksum });
+        _observer?.OnApplied(
+            new EntryView
+            {
+                Index = index,
+                Term = term,
+                Kind = kind,
+                Checksum = checksum,
+            }
+        );
         EndApply();
     }
 
@@ -430,11 +506,13 @@ internal partial class ReplicaHost
 
     private int ApplyDelivered(int max)
     {
-        if (IsBusy) return 0;
+        if (IsBusy)
+            return 0;
         int count = 0;
         while (count < max && AppliedBytes < _applyUpTo && _state.AppliedIndex < _deliverTo)
         {
-            if (!TryNext(out var entry)) break;
+            if (!TryNext(out var entry))
+                break;
             Apply(entry);
             AppliedBytes += entry.Payload.Length;
             if (_state.IsBusy)
@@ -445,7 +523,8 @@ internal partial class ReplicaHost
             _observer?.OnApplied(entry);
             count++;
         }
-        if (count > 0) EndApply();
+        if (count > 0)
+            EndApply();
         return count;
     }
 
@@ -455,8 +534,10 @@ internal partial class ReplicaHost
     {
         // A refusal would leave the pending changes of a transaction that is in no log.
         Invariant.That(v.Proposal != ProposalIds.Command, "PreparedNeverRefused", $"a prepared command was answered {v.Answer}: {v.Text}");
-        if (ProposalIds.IsOfState(v.Proposal)) _state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
-        else if (ProposalIds.IsOfOperator(v.Proposal) && _asked.Remove(v.Proposal, out var answer)) answer(v.Answer, v.Text);
+        if (ProposalIds.IsOfState(v.Proposal))
+            _state.OnAnswer(v.Proposal, v.Answer, v.A, v.Result);
+        else if (ProposalIds.IsOfOperator(v.Proposal) && _asked.Remove(v.Proposal, out var answer))
+            answer(v.Answer, v.Text);
     }
 
     /// <summary>
@@ -470,7 +551,8 @@ internal partial class ReplicaHost
 
     private void NotifyAnswered()
     {
-        if (_state.AnsweredUpTo == _answeredUpTo) return;
+        if (_state.AnsweredUpTo == _answeredUpTo)
+            return;
         _answeredUpTo = _state.AnsweredUpTo;
         Notify(_now, new Answered(_answeredUpTo));
     }
@@ -479,11 +561,17 @@ internal partial class ReplicaHost
     {
         _state.LowSpace = _lowSpace = _log.LowSpace;
         _state.MayPrepare = !_log.FirstSpareUsedUp;
-        if (_lowSpace == _lowSent) return;
+        if (_lowSpace == _lowSent)
+            return;
         _retrySnapshotAt = 0;
-        if (Partition == 0) _eventLog.Log(_lowSpace ? LogEvent.NoRoom : LogEvent.RoomAgain, _lowSpace ? 2 : 1, _lowSpace
-            ? $"the disk of this member is full: free up space in {_store.DataDirectory}. The member then resumes automatically"
-            : "the disk of this member has free space again");
+        if (Partition == 0)
+            _eventLog.Log(
+                _lowSpace ? LogEvent.NoRoom : LogEvent.RoomAgain,
+                _lowSpace ? 2 : 1,
+                _lowSpace
+                    ? $"the disk of this member is full: free up space in {_store.DataDirectory}. The member then resumes automatically"
+                    : "the disk of this member has free space again"
+            );
         _lowSent = _lowSpace;
         _log.ShouldDropTrailing |= _lowSpace;
         Notify(_now, new LogSpace(_lowSpace));

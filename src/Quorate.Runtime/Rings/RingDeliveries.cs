@@ -45,8 +45,10 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
     public void Listen(Action<RingDelivery> listener)
     {
         _listeners.Add(listener);
-        if (Ring is { } ring) listener(ring);
-        if (_transitional is { } goingOn) listener(goingOn);
+        if (Ring is { } ring)
+            listener(ring);
+        if (_transitional is { } goingOn)
+            listener(goingOn);
     }
 
     public void Leave(Action<RingDelivery> listener) => _listeners.Remove(listener);
@@ -55,13 +57,16 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
     {
         Invariant.That(entry.Index == AppliedIndex + 1, "ApplyInOrder", $"delivery {entry.Index} after {AppliedIndex}");
         (AppliedIndex, AppliedTerm) = (entry.Index, entry.Term);
-        if (entry.Kind == EntryKind.Configuration) Change(entry);
-        else if (entry.Payload.Length >= HeadBytes) Deliver(entry.Payload);
+        if (entry.Kind == EntryKind.Configuration)
+            Change(entry);
+        else if (entry.Payload.Length >= HeadBytes)
+            Deliver(entry.Payload);
     }
 
     public void OnAnswer(long proposal, AnswerKind answer, long position, in Payload result)
     {
-        if (_waiting.Remove(-proposal, out var waiting)) waiting(false);
+        if (_waiting.Remove(-proposal, out var waiting))
+            waiting(false);
     }
 
     private void Change(in EntryView entry)
@@ -85,13 +90,16 @@ internal sealed class RingDeliveries(ReplicaId self) : IReplicaState
         var from = new ReplicaId(r.Byte());
         long number = r.Int64();
         Messages++;
-        if (_listeners.Count > 0) Notify(new RingDelivery(DeliveryKind.Message, Ring!.Ring, [], from, payload[HeadBytes..].ToArray()));
-        if (from == self && _waiting.Remove(number, out var answer)) answer(true);
+        if (_listeners.Count > 0)
+            Notify(new RingDelivery(DeliveryKind.Message, Ring!.Ring, [], from, payload[HeadBytes..].ToArray()));
+        if (from == self && _waiting.Remove(number, out var answer))
+            answer(true);
     }
 
     private void Notify(RingDelivery delivery)
     {
-        foreach (var listener in _listeners) listener(delivery);
+        foreach (var listener in _listeners)
+            listener(delivery);
     }
 
     public void Begin(ClusterConfiguration formed) { }

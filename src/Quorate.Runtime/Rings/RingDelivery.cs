@@ -34,5 +34,10 @@ public readonly record struct RingName(ReplicaId Lowest, ulong Directory, ulong 
 /// <param name="Members">The members of a ring or of a transitional configuration.</param>
 /// <param name="From">The sender of a message.</param>
 /// <param name="Message">The content of a message.</param>
-public sealed record RingDelivery(DeliveryKind Kind, RingName Ring, IReadOnlyList<ReplicaId> Members, ReplicaId From = default,
-    ReadOnlyMemory<byte> Message = default);
+public sealed record RingDelivery(
+    DeliveryKind Kind,
+    RingName Ring,
+    IReadOnlyList<ReplicaId> Members,
+    ReplicaId From = default,
+    ReadOnlyMemory<byte> Message = default
+);

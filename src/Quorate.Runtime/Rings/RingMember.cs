@@ -47,12 +47,17 @@ public sealed class RingMember : IMemberKind
 
     bool IMemberKind.OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (kind == FrameKind.Protocol) return _host is null || _host.OnFrame(now, from, body);
+        if (kind == FrameKind.Protocol)
+            return _host is null || _host.OnFrame(now, from, body);
         if (kind == FrameKind.Formation && !_mismatchLogged)
         {
             _mismatchLogged = true;
-            _member!.Notes.Log(LogEvent.Waiting, 2, $"member {from.Id.Value} is trying to form a cluster because it was started without "
-                + "--totem agreed; this member ignores the attempt");
+            _member!.Notes.Log(
+                LogEvent.Waiting,
+                2,
+                $"member {from.Id.Value} is trying to form a cluster because it was started without "
+                    + "--totem agreed; this member ignores the attempt"
+            );
         }
         return true;
     }

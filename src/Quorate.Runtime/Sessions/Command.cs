@@ -80,7 +80,8 @@ internal ref struct Command
     /// <summary>
     /// Returns whether the kind takes a zxid. All transactions do, even failed ones, opens and closes (sessions.md §3.3).
     /// </summary>
-    public static bool TakesZxid(CommandKind kind) => kind is CommandKind.Open or CommandKind.Write or CommandKind.Close or CommandKind.Expire or CommandKind.Sweep;
+    public static bool TakesZxid(CommandKind kind) =>
+        kind is CommandKind.Open or CommandKind.Write or CommandKind.Close or CommandKind.Expire or CommandKind.Sweep;
 
     /// <summary>Writes the header; the caller appends the body.</summary>
     public readonly void WriteHeader(ByteWriter w)

@@ -33,12 +33,17 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
     {
         var heartbeat = SessionHeartbeat.Read(ref r);
         int stale = r.Count(24);
-        if (r.Failed || heartbeat.Term != context.Status.Term || from.Id != context.Status.Leader || from.Id == context.Self) return;
-        if (context.Status.OrdersRequests) return; // no correct member sends it then, and the leader may be Byzantine
-        for (int i = 0; i < stale; i++) CloseStale(r.Int64(), r.UInt64(), r.Int64());
-        if (r.Failed) return;
+        if (r.Failed || heartbeat.Term != context.Status.Term || from.Id != context.Status.Leader || from.Id == context.Self)
+            return;
+        if (context.Status.OrdersRequests)
+            return; // no correct member sends it then, and the leader may be Byzantine
+        for (int i = 0; i < stale; i++)
+            CloseStale(r.Int64(), r.UInt64(), r.Int64());
+        if (r.Failed)
+            return;
         (LeaderIsLowOnSpace, LeaderRefusesSessions) = (heartbeat.LowSpace, heartbeat.RefusesSessions);
-        if (!from.Old && context.IsOwn(heartbeat.Received)) reports.OnLeaderEcho(heartbeat.ReportEcho);
+        if (!from.Old && context.IsOwn(heartbeat.Received))
+            reports.OnLeaderEcho(heartbeat.ReportEcho);
         RewindIfLost(heartbeat);
         SendReport(from.Id);
         Send();
@@ -46,7 +51,8 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
 
     private void CloseStale(long session, ulong run, long connection)
     {
-        if (run == context.Origin.Run && clients.ConnectionOf(session) is { } c && c.Number == connection) clients.DisconnectStale(c);
+        if (run == context.Origin.Run && clients.ConnectionOf(session) is { } c && c.Number == connection)
+            clients.DisconnectStale(c);
     }
 
     /// <summary>Goes back to the first request that the leader lacks, if it echoes a frame that was sent with it or later.</summary>
@@ -61,22 +67,27 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         }
         bool lost = received + 1 < _nextToSend && heartbeat.Echo >= window[received + 1].SentIn;
         Rules.Reached(Rule.NumbersSentAgain, heartbeat.Echo > _channelStart && lost);
-        if (heartbeat.Echo <= _channelStart) return;
+        if (heartbeat.Echo <= _channelStart)
+            return;
         FrameEchoed = Math.Max(FrameEchoed, heartbeat.Echo);
         Mutants.Swap(Mutant.ResendOnlyOnLeaderChange, ref lost, false);
-        if (lost) _nextToSend = received + 1;
+        if (lost)
+            _nextToSend = received + 1;
     }
 
     public void Send()
     {
         var leader = context.Status.Leader;
-        if (!_channelKnown || leader.IsNone || leader == context.Self) return;
-        if (_nextToSend < window.FirstNumber) _nextToSend = window.FirstNumber;
+        if (!_channelKnown || leader.IsNone || leader == context.Self)
+            return;
+        if (_nextToSend < window.FirstNumber)
+            _nextToSend = window.FirstNumber;
         // Stops while the link is busy, so that acknowledgements and reports do not queue behind a whole window.
         while (_nextToSend < window.NextNumber && !context.Mesh.IsBusy(leader))
         {
             var w = context.Mesh.Begin(leader, FrameKind.Session);
-            if (w is null) return; // the link is full or down; a later turn tries again
+            if (w is null)
+                return; // the link is full or down; a later turn tries again
             WriteFrame(w);
             context.Mesh.End(leader);
         }
@@ -90,10 +101,13 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         w.UInt64(context.Status.Term);
         w.UInt64(context.Origin.Run);
         w.Int64(_nextToSend);
-        int countAt = w.Length, count = 0;
+        int countAt = w.Length,
+            count = 0;
         w.Int32(0);
-        while (_nextToSend < window.NextNumber
-            && (count == 0 || w.Length - countAt + window[_nextToSend].Length <= context.Options.StreamFrameBytes))
+        while (
+            _nextToSend < window.NextNumber
+            && (count == 0 || w.Length - countAt + window[_nextToSend].Length <= context.Options.StreamFrameBytes)
+        )
         {
             ref var slot = ref window[_nextToSend++];
             window.EmptyIfAbandoned(ref slot);
@@ -115,13 +129,15 @@ internal sealed class FollowerStream(SessionContext context, RequestWindow windo
         for (int part = 0; part == 0 || at < reports.Count; part++)
         {
             var w = context.Mesh.Begin(leader, FrameKind.Session);
-            if (w is null) return;
+            if (w is null)
+                return;
             at = reports.WritePart(w, part, at);
             context.Mesh.End(leader);
         }
         ReportedUpTo = context.NowMicros;
 #if MUTANTS
-        if (Mutants.On(Mutant.TouchesSentOnce)) reports.Clear();
+        if (Mutants.On(Mutant.TouchesSentOnce))
+            reports.Clear();
 #endif
     }
 }

@@ -35,7 +35,8 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
 
     public void Touch(SessionConnection connection)
     {
-        if (connection.Session == 0) return;
+        if (connection.Session == 0)
+            return;
         // Keeps two times of activity at least ServeWithoutLeader apart. However recent the last proof of serving is, one of the two is
         // then known to every member that could expire the session.
         if (context.NowMicros - connection.TouchedAt >= context.Options.ServeWithoutLeaderMicros)
@@ -46,7 +47,8 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     private void Include(SessionConnection connection)
     {
         connection.TouchedIn = Number + 1;
-        if (connection.InTouched) return;
+        if (connection.InTouched)
+            return;
         connection.InTouched = true;
         _pending.Add(connection);
     }
@@ -58,20 +60,24 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
         foreach (var c in clients.Live)
         {
             long idle = (Number - c.TouchedIn) * 4 * context.Options.HeartbeatMicros;
-            if (c.Session != 0 && !c.InTouched && idle <= c.TimeoutMillis * Instant.MicrosPerMilli) Include(c);
+            if (c.Session != 0 && !c.InTouched && idle <= c.TimeoutMillis * Instant.MicrosPerMilli)
+                Include(c);
         }
     }
 
     /// <summary>Drops the keep-alives that have been echoed, and starts the next report.</summary>
     public void BeginReport()
     {
-        if (context.Status.OrdersRequests) Echoed = EchoedByAll();
+        if (context.Status.OrdersRequests)
+            Echoed = EchoedByAll();
         int kept = 0;
         for (int i = 0; i < _pending.Count; i++)
         {
             var c = _pending[i];
-            if (c.TouchedIn > Echoed) _pending[kept++] = c;
-            else c.InTouched = false;
+            if (c.TouchedIn > Echoed)
+                _pending[kept++] = c;
+            else
+                c.InTouched = false;
         }
         _pending.RemoveRange(kept, _pending.Count - kept);
         Number++;
@@ -81,18 +87,27 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     {
         long min = Number;
         foreach (var m in context.Configuration.Members)
-            if (m.Id != context.Self && context.Mesh.IsUp(m.Id)) min = Math.Min(min, EchoedBy(m.Id));
+            if (m.Id != context.Self && context.Mesh.IsUp(m.Id))
+                min = Math.Min(min, EchoedBy(m.Id));
         return min;
     }
 
     /// <summary>Writes one frame of the current report, starting at keep-alive <paramref name="at"/>. Returns where it ended.</summary>
     public int WritePart(ByteWriter w, int part, int at)
     {
-        int count = Math.Min(_pending.Count - at, context.Options.KeepAlivesPerFrame), end = at + count;
+        int count = Math.Min(_pending.Count - at, context.Options.KeepAlivesPerFrame),
+            end = at + count;
         new KeepAliveReport
         {
-            Frame = NextFrame(), Term = context.Status.Term, Run = context.Origin.Run, Number = Number, Applied = context.AppliedIndex,
-            ServeMicros = context.Options.ServeWithoutLeaderMicros, LowSpace = context.LowSpace, Part = part, Last = end == _pending.Count,
+            Frame = NextFrame(),
+            Term = context.Status.Term,
+            Run = context.Origin.Run,
+            Number = Number,
+            Applied = context.AppliedIndex,
+            ServeMicros = context.Options.ServeWithoutLeaderMicros,
+            LowSpace = context.LowSpace,
+            Part = part,
+            Last = end == _pending.Count,
         }.Write(w);
         w.Int32(count);
         for (; at < end; at++)
@@ -107,7 +122,8 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
     public void RenewReported()
     {
         foreach (var c in _pending)
-            if (c.TouchedIn >= Number) context.TryRenew(c.Session, context.AttachmentOf(c));
+            if (c.TouchedIn >= Number)
+                context.TryRenew(c.Session, context.AttachmentOf(c));
     }
 
     /// <summary>Consumes the keep-alives at the leader, whose own clients need no report, and closes stale connections.</summary>
@@ -116,17 +132,20 @@ internal sealed class KeepAliveReports(SessionContext context, SessionClients cl
         foreach (var c in _pending)
         {
             c.InTouched = false;
-            if (!context.TryRenew(c.Session, context.AttachmentOf(c)) && !c.IsGone) _stale.Add(c);
+            if (!context.TryRenew(c.Session, context.AttachmentOf(c)) && !c.IsGone)
+                _stale.Add(c);
         }
         _pending.Clear();
-        foreach (var c in _stale) clients.DisconnectStale(c);
+        foreach (var c in _stale)
+            clients.DisconnectStale(c);
         _stale.Clear();
     }
 #if MUTANTS
 
     public void Clear()
     {
-        foreach (var c in _pending) c.InTouched = false;
+        foreach (var c in _pending)
+            c.InTouched = false;
         _pending.Clear();
     }
 #endif

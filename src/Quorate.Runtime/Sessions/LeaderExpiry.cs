@@ -1,15 +1,23 @@
 namespace Quorate.Runtime.Sessions;
 
 /// <summary>Proposes the transactions that a leader starts by itself: session expiry (sessions.md §6.1), new epochs and sweeps.</summary>
-internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepare, MemberStreams streams, KeepAliveReports reports,
-    SessionProposals proposals, RecoveryHoldBack holdBack)
+internal sealed class LeaderExpiry(
+    SessionContext context,
+    SessionPrepare prepare,
+    MemberStreams streams,
+    KeepAliveReports reports,
+    SessionProposals proposals,
+    RecoveryHoldBack holdBack
+)
 {
     /// <summary>The number of sessions from which the leader omits the checks that cannot find an expired session.</summary>
     internal const int ManySessions = 100;
 
     private readonly SweepCollector _sweeps = new(context);
-    private long _nextCheck, _othersServeUntil;
-    private bool _epochProposed, _endsAllSessions;
+    private long _nextCheck,
+        _othersServeUntil;
+    private bool _epochProposed,
+        _endsAllSessions;
 
     public long ExpiredCount { get; private set; }
 
@@ -23,7 +31,7 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
 #if MUTANTS
         if (!Mutants.On(Mutant.SpanKeptAcrossLeaders))
 #endif
-        context.RenewAll();
+            context.RenewAll();
     }
 
     public void OnEpochApplied() => _epochProposed = false;
@@ -36,7 +44,8 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
     {
         bool isLast = context.Configuration.Members.Length > 1 && next.Members.Length == 1;
         Mutants.Swap(Mutant.LastOneLeavesAtOnce, ref isLast, false);
-        if (isLast) _othersServeUntil = context.ExpiryMicros + streams.LongestServing;
+        if (isLast)
+            _othersServeUntil = context.ExpiryMicros + streams.LongestServing;
     }
 
     /// <summary>
@@ -45,32 +54,42 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
     /// </summary>
     public bool EndSessionsAfterLoss(ref long budget)
     {
-        if (!_endsAllSessions) return true;
+        if (!_endsAllSessions)
+            return true;
         foreach (var s in context.Table.Sessions)
         {
-            if (!proposals.Fits(budget)) return false;
-            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand())) continue; // it is already ending
+            if (!proposals.Fits(budget))
+                return false;
+            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand()))
+                continue; // it is already ending
             budget -= proposals.ProposeCommand();
-            if (prepare.IsEnding) return false;
+            if (prepare.IsEnding)
+                return false;
         }
-        if (context.Table.Sessions.Count > 0) return false;
+        if (context.Table.Sessions.Count > 0)
+            return false;
         _endsAllSessions = false;
         return true;
     }
 
     public void Propose(ref long budget)
     {
-        if (!proposals.Fits(budget)) return;
+        if (!proposals.Fits(budget))
+            return;
         if (context.Table.Counter >= context.Options.EpochCounterLimit && !_epochProposed)
         {
             _epochProposed = true;
             prepare.PrepareEpoch(context.WallMillis, proposals.BeginCommand());
             budget -= proposals.ProposeCommand();
         }
-        if (context.NowMicros >= _nextCheck) ExpireSilent(ref budget);
-        if (prepare.IsEnding) return;
-        if (_sweeps.IsSweepDue) ProposeSweeps(_sweeps.CollectSweep(), ref budget);
-        if (!proposals.IsTurnFull) ProposeSweeps(_sweeps.CollectDue(SweepCollector.MaxDuePerTurn), ref budget);
+        if (context.NowMicros >= _nextCheck)
+            ExpireSilent(ref budget);
+        if (prepare.IsEnding)
+            return;
+        if (_sweeps.IsSweepDue)
+            ProposeSweeps(_sweeps.CollectSweep(), ref budget);
+        if (!proposals.IsTurnFull)
+            ProposeSweeps(_sweeps.CollectDue(SweepCollector.MaxDuePerTurn), ref budget);
     }
 
     private void ExpireSilent(ref long budget)
@@ -85,15 +104,20 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
         long untilFirstExpiry = mayOmitChecks ? extra : 0;
         foreach (var s in context.Table.Sessions)
         {
-            if (!proposals.Fits(budget)) return;
+            if (!proposals.Fits(budget))
+                return;
             long remaining = holdBack.TimeoutOf(s) + (s.TouchedAt >= aloneSince ? 0 : extra) - (context.ExpiryMicros - s.TouchedAt);
             untilFirstExpiry = Math.Min(untilFirstExpiry, remaining);
-            if (remaining >= 0) continue;
-            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand())) continue;
+            if (remaining >= 0)
+                continue;
+            if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand()))
+                continue;
             ExpiredCount++;
-            if (s != context.Table.HoldBack) context.Log.Log(LogEvent.SessionExpired, 1, $"session 0x{s.Id:x} expires");
+            if (s != context.Table.HoldBack)
+                context.Log.Log(LogEvent.SessionExpired, 1, $"session 0x{s.Id:x} expires");
             budget -= proposals.ProposeCommand();
-            if (!prepare.IsEnding) continue;
+            if (!prepare.IsEnding)
+                continue;
             _nextCheck = 0; // the others follow as soon as this one is done
             return;
         }
@@ -104,7 +128,8 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
     {
         foreach (var request in requests)
         {
-            if (!proposals.Fits(budget)) return;
+            if (!proposals.Fits(budget))
+                return;
             prepare.PrepareSweep(request, context.WallMillis, proposals.BeginCommand());
             budget -= proposals.ProposeCommand();
         }

@@ -6,14 +6,22 @@ namespace Quorate.Runtime.Sessions;
 /// The session work of a trusted leader: it queues each member's requests and prepares them in order, processes reports and sends
 /// heartbeats (sessions.md §2, §4.3, §6). It is active while <paramref name="prepare"/> is open.
 /// </summary>
-internal sealed class LeaderSessions(SessionContext context, SessionPrepare prepare, RequestWindow window, MemberStreams streams,
-    KeepAliveReports reports, SessionProposals proposals, LeaderExpiry expiry)
+internal sealed class LeaderSessions(
+    SessionContext context,
+    SessionPrepare prepare,
+    RequestWindow window,
+    MemberStreams streams,
+    KeepAliveReports reports,
+    SessionProposals proposals,
+    LeaderExpiry expiry
+)
 {
     /// <summary>The stale connections that one heartbeat lists. Further ones wait for the next report.</summary>
     private const int MaxStaleConnections = 10_000;
 
     private int _nextStream;
-    private long _nextOwn, _nextHeartbeat;
+    private long _nextOwn,
+        _nextHeartbeat;
     private long _coreWokeAt; // the turn in which the core sends its heartbeats
 
     /// <summary>Gets the fallback time for a heartbeat. The core's own heartbeat comes sooner if there are other members.</summary>
@@ -51,12 +59,15 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     public void OnStream(in Sender from, ref ByteReader r)
     {
         long frame = r.Int64();
-        ulong term = r.UInt64(), run = r.UInt64();
+        ulong term = r.UInt64(),
+            run = r.UInt64();
         long first = r.Int64();
         int count = r.Count(4);
-        if (r.Failed || !prepare.IsOpen || term != prepare.Term || from.Id == context.Self) return;
+        if (r.Failed || !prepare.IsOpen || term != prepare.Term || from.Id == context.Self)
+            return;
         var stream = streams.ForSender(from, run);
-        if (stream is null) return;
+        if (stream is null)
+            return;
 #if MUTANTS
         if (Mutants.On(Mutant.LaterNumberFirst) && count > 1 && stream.Queue.Count == 0 && stream.Received.Number + 1 == first)
             stream.Received = stream.Received with { Number = first + count - 2 };
@@ -64,15 +75,20 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         for (long n = first; n < first + count; n++)
         {
             var bytes = r.Sized();
-            if (r.Failed || bytes.IsEmpty) return;
-            if ((CommandKind)bytes[0] == CommandKind.Attach) RenewByAttach(bytes);
+            if (r.Failed || bytes.IsEmpty)
+                return;
+            if ((CommandKind)bytes[0] == CommandKind.Attach)
+                RenewByAttach(bytes);
 #if MUTANTS
             if (Mutants.On(Mutant.StreamNumberTwice) && n <= stream.Received.Number && stream.Queue.Count == 0)
                 stream.Received = stream.Received with { Number = n - 1 };
 #endif
-            if (n != stream.Received.Number + 1) continue;
-            if (stream.Queue.Count > 0 && stream.Queue.Bytes + bytes.Length > context.Options.StreamWindowBytes) continue;
-            if (stream.Queue.Count == 0) stream.Queue.Reset(n);
+            if (n != stream.Received.Number + 1)
+                continue;
+            if (stream.Queue.Count > 0 && stream.Queue.Bytes + bytes.Length > context.Options.StreamWindowBytes)
+                continue;
+            if (stream.Queue.Count == 0)
+                stream.Queue.Reset(n);
             stream.Queue.Add((CommandKind)bytes[0], bytes, default, null);
             stream.Received = stream.Received with { Number = n };
         }
@@ -82,13 +98,16 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     /// <summary>Counts an attach with the right password as a keep-alive, even if it is not queued (sessions.md §6.1).</summary>
     private void RenewByAttach(ReadOnlySpan<byte> bytes)
     {
-        if (!StreamRequest.TryRead(bytes, out var request)) return;
+        if (!StreamRequest.TryRead(bytes, out var request))
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.AttachDoesNotTouch)) return;
+        if (Mutants.On(Mutant.AttachDoesNotTouch))
+            return;
 #endif
         var r = new ByteReader(request.Body);
         r.Int32();
-        ulong low = r.UInt64(), high = r.UInt64();
+        ulong low = r.UInt64(),
+            high = r.UInt64();
         if (context.Table.Find(request.Session) is { IsRevoked: false } s && s.Password == new UInt128(high, low))
             s.TouchedAt = context.ExpiryMicros;
     }
@@ -108,11 +127,14 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     {
         var report = KeepAliveReport.Read(ref r);
         int count = r.Count(KeepAlive.Bytes);
-        if (r.Failed || !prepare.IsOpen || report.Term != prepare.Term) return;
+        if (r.Failed || !prepare.IsOpen || report.Term != prepare.Term)
+            return;
         var stream = streams.ForSender(from, report.Run);
-        if (stream is null) return;
+        if (stream is null)
+            return;
         bool processed = true;
-        for (int i = 0; i < count; i++) processed &= TryProcess(stream, KeepAlive.Read(ref r), report);
+        for (int i = 0; i < count; i++)
+            processed &= TryProcess(stream, KeepAlive.Read(ref r), report);
         RecordFrame(stream, from, report.Frame);
         Rules.Reached(Rule.OldReportNotEchoed, from.Old);
         bool old = from.Old;
@@ -124,13 +146,16 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     private bool TryProcess(MemberStream stream, in KeepAlive keepAlive, in KeepAliveReport report)
     {
         long reporterApplied = report.Applied;
-        if (context.TryRenew(keepAlive.Session, new Attachment(stream.Member.Value, report.Run, keepAlive.Connection))) return true;
+        if (context.TryRenew(keepAlive.Session, new Attachment(stream.Member.Value, report.Run, keepAlive.Connection)))
+            return true;
         // There is nothing to close. An attach that is not applied here yet loses nothing, because applying it renews the session.
-        if (keepAlive.IsGone) return true;
+        if (keepAlive.IsGone)
+            return true;
         if (context.Table.Find(keepAlive.Session) is { IsRevoked: true } revoked)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.RevokedReportEchoed)) return true;
+            if (Mutants.On(Mutant.RevokedReportEchoed))
+                return true;
 #endif
             // The member lags. Its pings stay unanswered until it reports that the connection is closed (sessions.md §9.1).
             revoked.TouchedAt = context.ExpiryMicros;
@@ -139,10 +164,13 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
             return false;
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.VerdictsLeftOut)) return true;
-        if (Mutants.On(Mutant.VerdictOfWhoLags)) reporterApplied = 0;
+        if (Mutants.On(Mutant.VerdictsLeftOut))
+            return true;
+        if (Mutants.On(Mutant.VerdictOfWhoLags))
+            reporterApplied = 0;
 #endif
-        if (context.AppliedIndex < reporterApplied || stream.StaleConnections.Count >= MaxStaleConnections) return false;
+        if (context.AppliedIndex < reporterApplied || stream.StaleConnections.Count >= MaxStaleConnections)
+            return false;
         Rules.Reached(Rule.VerdictGiven);
         stream.StaleConnections.Add((keepAlive.Session, report.Run, keepAlive.Connection));
         return true;
@@ -157,18 +185,23 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     /// <summary>Prepares and proposes waiting requests while the core accepts an entry of the largest size (sessions.md §2.4).</summary>
     public void ProposeRequests()
     {
-        if (!prepare.IsOpen || !context.MayPrepare) return;
+        if (!prepare.IsOpen || !context.MayPrepare)
+            return;
         Rules.Reached(Rule.NothingPreparedOverConfiguration, context.Status.ConfigurationIndex > context.AppliedIndex);
         long budget = Budget;
 #if MUTANTS
-        if (Mutants.On(Mutant.ExpireBeforeQueuedAttach)) expiry.Propose(ref budget);
+        if (Mutants.On(Mutant.ExpireBeforeQueuedAttach))
+            expiry.Propose(ref budget);
         if (!Mutants.On(Mutant.PreparedOverConfiguration))
 #endif
-        if (context.Status.ConfigurationIndex > context.AppliedIndex) return;
+            if (context.Status.ConfigurationIndex > context.AppliedIndex)
+                return;
         Rules.Reached(Rule.NumbersTaken);
-        if (!expiry.EndSessionsAfterLoss(ref budget)) return;
+        if (!expiry.EndSessionsAfterLoss(ref budget))
+            return;
         bool more = ProposeOwn(ref budget) | ProposeStreams(ref budget);
-        if (!more) expiry.Propose(ref budget); // queued attaches go before any expiry
+        if (!more)
+            expiry.Propose(ref budget); // queued attaches go before any expiry
     }
 
     /// <summary>Proposes the other members' requests. In a large cluster they take turns, so that high ids do not starve.</summary>
@@ -178,10 +211,12 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         bool more = false;
         for (int i = 0, first = HasSmallWindows ? _nextStream : 0; i < known.Length && !prepare.IsEnding; i++)
         {
-            if (known[(first + i) % known.Length] is not { Queue.Count: > 0 } stream) continue;
+            if (known[(first + i) % known.Length] is not { Queue.Count: > 0 } stream)
+                continue;
             long before = budget;
             more |= ProposeQueued(stream, ref budget);
-            if (budget < before) _nextStream = stream.Member.Value + 1;
+            if (budget < before)
+                _nextStream = stream.Member.Value + 1;
         }
         return more;
     }
@@ -189,17 +224,21 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     /// <summary>Proposes the leader's own requests straight from its window. Returns true if it had to stop early.</summary>
     private bool ProposeOwn(ref long budget)
     {
-        if (_nextOwn < window.FirstNumber) _nextOwn = window.FirstNumber;
+        if (_nextOwn < window.FirstNumber)
+            _nextOwn = window.FirstNumber;
         while (_nextOwn < window.NextNumber)
         {
-            if (!proposals.Fits(budget) || proposals.IsTurnFull) return true;
+            if (!proposals.Fits(budget) || proposals.IsTurnFull)
+                return true;
             ref var slot = ref window[_nextOwn];
             window.EmptyIfAbandoned(ref slot);
             var position = context.Origin with { Number = _nextOwn };
-            if (!prepare.IsNextInStream(context.Self.Value, position, context.Configuration)) return false;
+            if (!prepare.IsNextInStream(context.Self.Value, position, context.Configuration))
+                return false;
             budget -= PrepareRequest(context.Self.Value, position, window.BytesOf(slot));
             _nextOwn++;
-            if (prepare.IsEnding) return true;
+            if (prepare.IsEnding)
+                return true;
         }
         return false;
     }
@@ -208,7 +247,8 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     {
         while (stream.Queue.Count > 0)
         {
-            if (!proposals.Fits(budget) || proposals.IsTurnFull) return true;
+            if (!proposals.Fits(budget) || proposals.IsTurnFull)
+                return true;
             var position = stream.Received with { Number = stream.Queue.FirstNumber };
             if (!prepare.IsNextInStream(stream.Member.Value, position, context.Configuration))
             {
@@ -217,7 +257,8 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
             }
             budget -= PrepareRequest(stream.Member.Value, position, stream.Queue.BytesOf(stream.Queue[position.Number]));
             stream.Queue.RemoveFirst();
-            if (prepare.IsEnding) return true;
+            if (prepare.IsEnding)
+                return true;
         }
         return false;
     }
@@ -236,7 +277,8 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
 
     private int PrepareRequest(byte member, in StreamPosition position, ReadOnlySpan<byte> bytes)
     {
-        if (!StreamRequest.TryRead(bytes, out var request)) request = new StreamRequest { Kind = CommandKind.Empty };
+        if (!StreamRequest.TryRead(bytes, out var request))
+            request = new StreamRequest { Kind = CommandKind.Empty };
         prepare.Prepare(member, position, request, context.WallMillis, proposals.BeginCommand());
         return proposals.ProposeCommand();
     }
@@ -245,30 +287,49 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     public void OnCoreWoke()
     {
         _coreWokeAt = context.NowMicros;
-        if (prepare.IsOpen) SendHeartbeats();
+        if (prepare.IsOpen)
+            SendHeartbeats();
     }
 
     /// <summary>Sends heartbeats if they are due: in the same turn as the core's, so that both cost one wakeup and one packet.</summary>
     public void SendHeartbeats()
     {
-        long now = context.NowMicros, interval = context.Options.HeartbeatMicros;
+        long now = context.NowMicros,
+            interval = context.Options.HeartbeatMicros;
         // A member with several partitions runs turns all the time, so it waits for the turn of the core's heartbeat timer.
-        if (now < _nextHeartbeat + (window.Share is null ? 0 : _coreWokeAt == now ? -interval / 2 : interval)) return;
+        if (
+            now
+            < _nextHeartbeat
+                + (
+                    window.Share is null ? 0
+                    : _coreWokeAt == now ? -interval / 2
+                    : interval
+                )
+        )
+            return;
         _nextHeartbeat = now + interval * 15 / 16;
         reports.RenewAsLeader();
         bool lowSpace = streams.IsClusterLowOnSpace;
         foreach (var m in context.Configuration.Members)
-            if (m.Id != context.Self) SendHeartbeat(m.Id, lowSpace);
+            if (m.Id != context.Self)
+                SendHeartbeat(m.Id, lowSpace);
     }
 
     private void SendHeartbeat(ReplicaId member, bool lowSpace)
     {
         var w = context.Mesh.Begin(member, FrameKind.Session);
-        if (w is null) return;
+        if (w is null)
+            return;
         var stream = streams.GetOrAdd(member);
-        new SessionHeartbeat { Term = prepare.Term, Echo = stream.Echo, ReportEcho = stream.ReportEcho, Received = stream.Received,
+        new SessionHeartbeat
+        {
+            Term = prepare.Term,
+            Echo = stream.Echo,
+            ReportEcho = stream.ReportEcho,
+            Received = stream.Received,
             LowSpace = lowSpace,
-            RefusesSessions = !context.MayPrepare }.Write(w);
+            RefusesSessions = !context.MayPrepare,
+        }.Write(w);
         w.Int32(stream.StaleConnections.Count);
         foreach (var (session, run, connection) in stream.StaleConnections)
         {

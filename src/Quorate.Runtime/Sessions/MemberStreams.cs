@@ -12,7 +12,9 @@ internal sealed class MemberStream(ReplicaId member)
     public readonly List<(long Session, ulong Run, long Connection)> StaleConnections = [];
 
     public StreamPosition Received;
-    public long Echo, ReportEcho, Link;
+    public long Echo,
+        ReportEcho,
+        Link;
     public bool LowSpace;
     public long LastContact;
     public long Applied;
@@ -26,11 +28,13 @@ internal sealed class MemberStream(ReplicaId member)
     public void OnReportPart(in KeepAliveReport part, bool processed)
     {
         (Applied, ServeMicros, LowSpace) = (part.Applied, part.ServeMicros, part.LowSpace);
-        if (part.Part == 0) (_report, _nextPart, _processed) = (part.Number, 0, true);
+        if (part.Part == 0)
+            (_report, _nextPart, _processed) = (part.Number, 0, true);
         _processed &= processed && part.Number == _report && part.Part == _nextPart++;
         bool complete = part.Last && _processed;
         Mutants.Swap(Mutant.ReportEchoedByPart, ref complete, processed);
-        if (complete) ReportEcho = Math.Max(ReportEcho, part.Number);
+        if (complete)
+            ReportEcho = Math.Max(ReportEcho, part.Number);
     }
 
     public void ForgetReports()
@@ -67,10 +71,13 @@ internal sealed class MemberStreams(SessionContext context, SessionPrepare prepa
         get
         {
             long longest = context.Options.ServeWithoutLeaderMicros;
-            long max = context.Configuration.Rule.Kind == QuorumKind.Byzantine ? Limits.ServeWithoutLeaderMicros
-                : int.MaxValue * Instant.MicrosPerMilli;
+            long max =
+                context.Configuration.Rule.Kind == QuorumKind.Byzantine
+                    ? Limits.ServeWithoutLeaderMicros
+                    : int.MaxValue * Instant.MicrosPerMilli;
             Mutants.Swap(Mutant.PbftServingTimeTrusted, ref max, long.MaxValue);
-            foreach (var stream in Known) longest = Math.Max(longest, Math.Min(stream?.ServeMicros ?? 0, max));
+            foreach (var stream in Known)
+                longest = Math.Max(longest, Math.Min(stream?.ServeMicros ?? 0, max));
             return longest;
         }
     }
@@ -80,7 +87,7 @@ internal sealed class MemberStreams(SessionContext context, SessionPrepare prepa
 #if MUTANTS
         if (!Mutants.On(Mutant.QueueKeptAcrossTerms))
 #endif
-        Array.Clear(_streams);
+            Array.Clear(_streams);
     }
 
     /// <summary>Returns a member's stream. A new one starts at the last number that was applied or prepared.</summary>
@@ -93,10 +100,13 @@ internal sealed class MemberStreams(SessionContext context, SessionPrepare prepa
     /// <summary>Returns the sender's stream, or null if its run is outdated or the configuration does not list its directory.</summary>
     public MemberStream? ForSender(in Sender from, ulong run)
     {
-        if (!context.Configuration.Names(from.Id, from.Directory)) return null;
+        if (!context.Configuration.Names(from.Id, from.Directory))
+            return null;
         var stream = GetOrAdd(from.Id);
-        if (stream.Received.Directory == from.Directory && stream.Received.Run == run) return stream;
-        if (stream.Received.Directory == from.Directory && run < stream.Received.Run) return null;
+        if (stream.Received.Directory == from.Directory && stream.Received.Run == run)
+            return stream;
+        if (stream.Received.Directory == from.Directory && run < stream.Received.Run)
+            return null;
         stream.Received = new StreamPosition(from.Directory, run, 0); // a new directory or run starts at number 0
         stream.Queue.Reset(1);
         stream.StaleConnections.Clear();
@@ -112,14 +122,18 @@ internal sealed class MemberStreams(SessionContext context, SessionPrepare prepa
     public ReplicaId BestVoterWithSpace()
     {
         var best = ReplicaId.None;
-        if (QuorumSystem.Reached(context.Configuration, QuorumPhase.Write, new OthersWithSpace(this)) < 1) return best;
+        if (QuorumSystem.Reached(context.Configuration, QuorumPhase.Write, new OthersWithSpace(this)) < 1)
+            return best;
         foreach (var m in context.Configuration.Members)
-            if (m.Voter && ReportedSpace(m) && (best.IsNone || this[m.Id]!.Applied > this[best]!.Applied)) best = m.Id;
+            if (m.Voter && ReportedSpace(m) && (best.IsNone || this[m.Id]!.Applied > this[best]!.Applied))
+                best = m.Id;
         return best;
     }
 
     private bool ReportedSpace(ConfiguredMember member) =>
-        member.Id != context.Self && this[member.Id] is { LowSpace: false } stream && stream.Received.Directory == member.Directory
+        member.Id != context.Self
+        && this[member.Id] is { LowSpace: false } stream
+        && stream.Received.Directory == member.Directory
         && context.NowMicros - stream.LastContact < context.Options.ServeWithoutLeaderMicros;
 
     private readonly struct NotLowOnSpace(MemberStream?[] streams) : IVoterValues

@@ -7,33 +7,49 @@ namespace Quorate.Runtime.Sessions;
 /// The request itself is ordered. Every member prepares it at apply, as a leader would but without pending changes, and then applies
 /// the resulting command like any other.
 /// </summary>
-internal sealed class OrderedSessions(SessionContext context, SessionPrepare prepare, RequestWindow window, SessionProposals proposals,
-    SessionApplier applier, OrderedSettings settings, SilenceVoting voting, SessionVouching vouching)
+internal sealed class OrderedSessions(
+    SessionContext context,
+    SessionPrepare prepare,
+    RequestWindow window,
+    SessionProposals proposals,
+    SessionApplier applier,
+    OrderedSettings settings,
+    SilenceVoting voting,
+    SessionVouching vouching
+)
 {
     /// <summary>The time without progress after which a proposal is repeated. A core can lose one without reporting it.</summary>
     public const long ProposeAgainMicros = 2_000_000;
 
-    private const int MinDirectTimeoutMillis = 4_000, MaxDirectTimeoutMillis = 60_000;
+    private const int MinDirectTimeoutMillis = 4_000,
+        MaxDirectTimeoutMillis = 60_000;
 
     private readonly SessionTable _table = context.Table;
     private readonly SweepCollector _sweeps = new(context);
     private readonly ByteWriter _prepared = new(1024);
     private long _nextToPropose = 1;
     private long _round; // grows when the window is proposed again; a skipped request of an earlier round needs no action
-    private long _progressAt, _nextDue;
+    private long _progressAt,
+        _nextDue;
 
     public long ExpiredCount => voting.ExpiredCount;
 
     public void ProposeRequests()
     {
-        long budget = context.Status.MayPropose, now = context.NowMicros;
-        if (!context.MayPrepare || !proposals.Fits(budget) || !context.IsConfigured || !settings.EnsureAgreed(ref budget)) return;
-        if (_nextToPropose < window.FirstNumber) _nextToPropose = window.FirstNumber;
-        if (_nextToPropose == window.FirstNumber) _progressAt = now;
-        else if (now - _progressAt > ProposeAgainMicros) ProposeAgain();
+        long budget = context.Status.MayPropose,
+            now = context.NowMicros;
+        if (!context.MayPrepare || !proposals.Fits(budget) || !context.IsConfigured || !settings.EnsureAgreed(ref budget))
+            return;
+        if (_nextToPropose < window.FirstNumber)
+            _nextToPropose = window.FirstNumber;
+        if (_nextToPropose == window.FirstNumber)
+            _progressAt = now;
+        else if (now - _progressAt > ProposeAgainMicros)
+            ProposeAgain();
         while (_nextToPropose < window.NextNumber)
         {
-            if (!proposals.Fits(budget) || proposals.IsTurnFull) return;
+            if (!proposals.Fits(budget) || proposals.IsTurnFull)
+                return;
             ref var slot = ref window[_nextToPropose];
             window.EmptyIfAbandoned(ref slot);
             slot.SentIn = _round;
@@ -43,9 +59,11 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
         vouching.ProposeVouches(ref budget);
         voting.ProposeVotes(ref budget);
         bool leads = context.Status.Leader == context.Self;
-        if (leads && _sweeps.IsSweepDue) ProposeSweeps(_sweeps.CollectSweep(), ref budget);
+        if (leads && _sweeps.IsSweepDue)
+            ProposeSweeps(_sweeps.CollectSweep(), ref budget);
         // In a Byzantine group every member reports how much time has passed.
-        if (!(leads || context.NeedsWitnesses) || now < _nextDue) return;
+        if (!(leads || context.NeedsWitnesses) || now < _nextDue)
+            return;
         _nextDue = now + context.Options.HeartbeatMicros; // items stay due until they are applied; proposing one twice is harmless
         ProposeSweeps(_sweeps.CollectDue(leads ? SweepCollector.MaxDuePerTurn : 0), ref budget);
     }
@@ -62,7 +80,8 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
     {
         foreach (var request in requests)
         {
-            if (!proposals.Fits(budget)) return;
+            if (!proposals.Fits(budget))
+                return;
             budget -= proposals.ProposeOrdered(new Command { Kind = CommandKind.SweepRequest }, request);
         }
     }
@@ -76,30 +95,40 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
     /// <summary>Takes stream positions and settings from the state of an installed snapshot.</summary>
     public void OnSnapshotInstalled()
     {
-        if (prepare.IsOpen) OpenPrepare();
+        if (prepare.IsOpen)
+            OpenPrepare();
     }
 
     private void OpenPrepare()
     {
         prepare.Open(0);
-        if (_table.Settings.Length > 0) settings.Activate(_table.Settings);
+        if (_table.Settings.Length > 0)
+            settings.Activate(_table.Settings);
     }
 
     public void Apply(in Command command)
     {
         applier.EndsAtOnce = true;
-        if (!prepare.IsOpen) OpenPrepare();
+        if (!prepare.IsOpen)
+            OpenPrepare();
         switch (command.Kind)
         {
-            case CommandKind.Request: ApplyRequest(command); break;
-            case CommandKind.Vote: voting.Apply(command); break;
-            case CommandKind.Settings: settings.Apply(command); break;
+            case CommandKind.Request:
+                ApplyRequest(command);
+                break;
+            case CommandKind.Vote:
+                voting.Apply(command);
+                break;
+            case CommandKind.Settings:
+                settings.Apply(command);
+                break;
             case CommandKind.Vouch:
                 if (vouching.ApplyVouch(command) is { } claim)
                     applier.MoveSession(_table.Find(command.Session)!, claim.For, claim.TimeoutMillis, vouching.ConnectionOf(claim));
                 break;
             default:
-                if (_table.Settings.Length == 0) break;
+                if (_table.Settings.Length == 0)
+                    break;
                 _table.Stamp(command.Stamp);
                 _prepared.Clear();
                 int witnesses = QuorumSystem.Witnesses(context.Configuration);
@@ -119,19 +148,23 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
             return;
         }
         _table.Stamp(command.Stamp);
-        if (!StreamRequest.TryRead(command.Body, out var request)) request = new StreamRequest { Kind = CommandKind.Empty };
+        if (!StreamRequest.TryRead(command.Body, out var request))
+            request = new StreamRequest { Kind = CommandKind.Empty };
         _prepared.Clear();
         prepare.Prepare(command.Member, command.Position, request, command.Stamp, _prepared);
         applier.ApplyRequest(Command.Read(_prepared.Written));
         prepare.OnApplied();
-        if (command.Member == context.Self.Value) _progressAt = context.NowMicros;
+        if (command.Member == context.Self.Value)
+            _progressAt = context.NowMicros;
     }
 
     private void OnSkipped(in Command command)
     {
-        if (command.Member != context.Self.Value || !context.IsOwn(command.Position)) return;
+        if (command.Member != context.Self.Value || !context.IsOwn(command.Position))
+            return;
         long n = command.Position.Number;
-        if (n < window.FirstNumber || n >= _nextToPropose || window[n].SentIn < _round) return; // a duplicate, or already handled
+        if (n < window.FirstNumber || n >= _nextToPropose || window[n].SentIn < _round)
+            return; // a duplicate, or already handled
         ProposeAgain();
     }
 
@@ -141,7 +174,8 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
     /// </summary>
     public long OpenDirect(int timeoutMillis, long stamp)
     {
-        if (_table.Settings.Length == 0) return 0;
+        if (_table.Settings.Length == 0)
+            return 0;
         _table.Stamp(stamp);
         var session = _table.Add(0, Math.Clamp(timeoutMillis, MinDirectTimeoutMillis, MaxDirectTimeoutMillis), 0, default);
         session.TouchedAt = context.ExpiryMicros;
@@ -158,7 +192,8 @@ internal sealed class OrderedSessions(SessionContext context, SessionPrepare pre
     /// <summary>Prepares and applies a direct client's write at the current position. Appends the result and returns the zxid.</summary>
     public long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp, ByteWriter result)
     {
-        if (!prepare.IsOpen) OpenPrepare();
+        if (!prepare.IsOpen)
+            OpenPrepare();
         _prepared.Clear();
         prepare.PrepareSweep(request, stamp, _prepared, session, key);
         long zxid = applier.ApplyToMachine(Command.Read(_prepared.Written), wantsResult: true);

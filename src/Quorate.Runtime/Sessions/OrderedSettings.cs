@@ -30,7 +30,8 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
     {
         get
         {
-            if (_own is not null) return _own;
+            if (_own is not null)
+                return _own;
             var w = new ByteWriter(32);
             w.Int32(context.Options.MaxEntryBytes);
             w.UInt32(context.Options.EpochCounterLimit);
@@ -43,7 +44,8 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
     public bool EnsureAgreed(ref long budget)
     {
         bool none = _table.Settings.Length == 0;
-        if (!none && _table.Settings.AsSpan().SequenceEqual(Own)) return true;
+        if (!none && _table.Settings.AsSpan().SequenceEqual(Own))
+            return true;
         if (none || ((context.Status.Leader == context.Self || context.NeedsWitnesses) && AllMembersHave(OwnFingerprint)))
         {
             if (context.NowMicros >= _nextProposal)
@@ -57,8 +59,12 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
             return !none;
         }
         if (!_differenceLogged)
-            context.Log.Log(LogEvent.Setting, 2, "this member's settings for the ZooKeeper tree differ from the cluster's: " +
-                "the cluster's settings apply until every member is restarted with the same new settings");
+            context.Log.Log(
+                LogEvent.Setting,
+                2,
+                "this member's settings for the ZooKeeper tree differ from the cluster's: "
+                    + "the cluster's settings apply until every member is restarted with the same new settings"
+            );
         _differenceLogged = true;
         return true;
     }
@@ -66,8 +72,15 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
     private bool AllMembersHave(ulong fingerprint)
     {
         foreach (var m in context.Configuration.Members)
-            if (m.Id != context.Self && (streams[m.Id] is not { } stream || stream.Settings != fingerprint
-                || context.NowMicros - stream.LastContact > context.Options.ServeWithoutLeaderMicros)) return false;
+            if (
+                m.Id != context.Self
+                && (
+                    streams[m.Id] is not { } stream
+                    || stream.Settings != fingerprint
+                    || context.NowMicros - stream.LastContact > context.Options.ServeWithoutLeaderMicros
+                )
+            )
+                return false;
         return true;
     }
 
@@ -75,11 +88,14 @@ internal sealed class OrderedSettings(SessionContext context, SessionPrepare pre
     {
         _table.Stamp(command.Stamp);
         var r = new ByteReader(command.Body);
-        if (!r.Sized().SequenceEqual(_table.Settings) || r.Failed) return; // another change was applied first
+        if (!r.Sized().SequenceEqual(_table.Settings) || r.Failed)
+            return; // another change was applied first
         byte[] next = r.Bytes(r.Remaining).ToArray();
-        if (next.Length < MinBytes) return;
+        if (next.Length < MinBytes)
+            return;
         // one member may be Byzantine
-        if (_table.ProposeSettings(command.Member, next) < QuorumSystem.Witnesses(context.Configuration)) return;
+        if (_table.ProposeSettings(command.Member, next) < QuorumSystem.Witnesses(context.Configuration))
+            return;
         Activate(next);
         _table.SetSettings(next, BitConverter.ToUInt32(next, 4));
         context.Log.Log(LogEvent.Setting, 1, $"the cluster now uses the ZooKeeper settings of member {command.Member}");

@@ -29,7 +29,8 @@ internal sealed class PendingPings(SessionContext context, KeepAliveReports repo
         while (_pings.TryPeek(out var p) && (p.Connection.IsGone || p.ReceivedAt < receivedBefore || p.FirstReport <= echoedReport))
         {
             _pings.Dequeue();
-            if (!p.Connection.IsGone) p.Connection.OnKept(p.Token);
+            if (!p.Connection.IsGone)
+                p.Connection.OnKept(p.Token);
         }
     }
 
@@ -40,12 +41,14 @@ internal sealed class PendingPings(SessionContext context, KeepAliveReports repo
     public void ReportAgain()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.PingForgottenByNextLeader)) return;
+        if (Mutants.On(Mutant.PingForgottenByNextLeader))
+            return;
 #endif
         for (int left = _pings.Count; left > 0; left--)
         {
             var ping = _pings.Dequeue();
-            if (ping.Connection.IsGone) continue;
+            if (ping.Connection.IsGone)
+                continue;
             reports.Touch(ping.Connection);
             _pings.Enqueue(ping with { FirstReport = reports.Number + 1 });
         }

@@ -12,14 +12,21 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
     public bool AdmitsClients()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.NewClusterLetsInAtOnce)) return true;
+        if (Mutants.On(Mutant.NewClusterLetsInAtOnce))
+            return true;
 #endif
-        if (context.Table.HoldBack is not { } holdBack) return true;
+        if (context.Table.HoldBack is not { } holdBack)
+            return true;
         long seconds = (Duration(holdBack) - _waitedWithoutLeader) / 1_000_000;
-        if (_logged || seconds <= 0) return false;
+        if (_logged || seconds <= 0)
+            return false;
         _logged = true;
-        context.Log.Log(LogEvent.NotServing, 2, $"the cluster was restored or recovered: clients are refused for " +
-            $"{seconds} s, until every lock that the lost members may have granted has timed out");
+        context.Log.Log(
+            LogEvent.NotServing,
+            2,
+            $"the cluster was restored or recovered: clients are refused for "
+                + $"{seconds} s, until every lock that the lost members may have granted has timed out"
+        );
         return false;
     }
 
@@ -31,7 +38,8 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
     {
         var holdBack = context.Table.HoldBack;
         long waited = holdBack is null ? 0 : _waitedWithoutLeader;
-        if (!ReferenceEquals(session, holdBack)) return session.TimeoutMillis * Instant.MicrosPerMilli - waited;
+        if (!ReferenceEquals(session, holdBack))
+            return session.TimeoutMillis * Instant.MicrosPerMilli - waited;
         return context.Table.Sessions.Count > 1 ? long.MaxValue / 4 : Duration(session) - waited;
     }
 
@@ -40,9 +48,14 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
     /// A primary-backup partition gets its first leader only after the root's wait, and would otherwise wait a second time.
     /// Call this before the term is opened.
     /// </summary>
-    public void CountWaitWithoutLeader(HistoryLoss loss) => _waitedWithoutLeader =
-        context.Mesh.Partition != 0 && context.Table.OpenedTerm == 0 && loss == HistoryLoss.None && context.Table.HoldBack is { } holdBack
-            ? context.ExpiryMicros - holdBack.TouchedAt : 0;
+    public void CountWaitWithoutLeader(HistoryLoss loss) =>
+        _waitedWithoutLeader =
+            context.Mesh.Partition != 0
+            && context.Table.OpenedTerm == 0
+            && loss == HistoryLoss.None
+            && context.Table.HoldBack is { } holdBack
+                ? context.ExpiryMicros - holdBack.TouchedAt
+                : 0;
 
     private long Duration(Session holdBack) =>
         Math.Max(holdBack.TimeoutMillis, context.Options.MaxTimeoutMillis) * Instant.MicrosPerMilli + 2 * streams.LongestServing;

@@ -3,7 +3,8 @@ namespace Quorate.Runtime.Sessions;
 /// <summary>A request that waits in a <see cref="RequestRing"/>.</summary>
 internal struct RequestSlot
 {
-    public int Offset, Length;
+    public int Offset,
+        Length;
 
     /// <summary>The local connection that waits for the response, or null if there is none.</summary>
     public Frontends.SessionConnection? Connection;
@@ -23,11 +24,14 @@ internal struct RequestSlot
 /// </summary>
 internal class RequestRing
 {
-    private const int InitialBytes = 16 * 1024, InitialSlots = 256, SlotBytes = 32;
+    private const int InitialBytes = 16 * 1024,
+        InitialSlots = 256,
+        SlotBytes = 32;
 
     private byte[] _bytes = new byte[InitialBytes];
     private RequestSlot[] _slots = new RequestSlot[InitialSlots];
-    private int _head, _tail;   // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
+    private int _head,
+        _tail; // of _bytes: live bytes are [head, tail) or, wrapped, [head, end) and [0, tail)
     private int _firstSlot;
 
     /// <summary>Gets the number of the oldest request, or the next number if the ring is empty.</summary>
@@ -65,11 +69,19 @@ internal class RequestRing
     /// <summary>Adds a request and returns its number.</summary>
     public long Add(CommandKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, Frontends.SessionConnection? connection)
     {
-        if (Count == _slots.Length) GrowSlots();
-        int length = first.Length + second.Length, offset = Allocate(length);
+        if (Count == _slots.Length)
+            GrowSlots();
+        int length = first.Length + second.Length,
+            offset = Allocate(length);
         first.CopyTo(_bytes.AsSpan(offset));
         second.CopyTo(_bytes.AsSpan(offset + first.Length));
-        _slots[(_firstSlot + Count) & (_slots.Length - 1)] = new RequestSlot { Offset = offset, Length = length, Kind = kind, Connection = connection };
+        _slots[(_firstSlot + Count) & (_slots.Length - 1)] = new RequestSlot
+        {
+            Offset = offset,
+            Length = length,
+            Kind = kind,
+            Connection = connection,
+        };
         Count++;
         Bytes += length;
         return NextNumber - 1;
@@ -83,24 +95,32 @@ internal class RequestRing
         _firstSlot = (_firstSlot + 1) & (_slots.Length - 1);
         FirstNumber++;
         Count--;
-        if (Count == 0) _head = _tail = 0;
-        else _head = _slots[_firstSlot].Offset;
+        if (Count == 0)
+            _head = _tail = 0;
+        else
+            _head = _slots[_firstSlot].Offset;
     }
 
     /// <summary>Releases the buffers if they are empty and have grown beyond the specified size.</summary>
     public void Trim(int max)
     {
-        if (Count > 0) return;
-        if (_bytes.Length > Math.Max(max, InitialBytes)) _bytes = new byte[InitialBytes];
-        if (_slots.Length > Math.Max(max / SlotBytes, InitialSlots)) (_slots, _firstSlot) = (new RequestSlot[InitialSlots], 0);
+        if (Count > 0)
+            return;
+        if (_bytes.Length > Math.Max(max, InitialBytes))
+            _bytes = new byte[InitialBytes];
+        if (_slots.Length > Math.Max(max / SlotBytes, InitialSlots))
+            (_slots, _firstSlot) = (new RequestSlot[InitialSlots], 0);
     }
 
     private int Allocate(int length)
     {
         bool wrapped = Count > 0 && _tail <= _head;
-        if (!wrapped && _bytes.Length - _tail >= length) return Take(_tail, length);
-        if (!wrapped && _head > length) return Take(0, length);
-        if (wrapped && _head - _tail > length) return Take(_tail, length);
+        if (!wrapped && _bytes.Length - _tail >= length)
+            return Take(_tail, length);
+        if (!wrapped && _head > length)
+            return Take(0, length);
+        if (wrapped && _head - _tail > length)
+            return Take(_tail, length);
         GrowBytes(length);
         return Take(_tail, length);
     }
@@ -114,7 +134,8 @@ internal class RequestRing
     private void GrowBytes(int length)
     {
         int size = _bytes.Length * 2;
-        while (size < Bytes + length + 1) size *= 2;
+        while (size < Bytes + length + 1)
+            size *= 2;
         var grown = new byte[size];
         int at = 0;
         for (int i = 0; i < Count; i++)
@@ -132,7 +153,8 @@ internal class RequestRing
     private void GrowSlots()
     {
         var grown = new RequestSlot[_slots.Length * 2];
-        for (int i = 0; i < Count; i++) grown[i] = _slots[(_firstSlot + i) & (_slots.Length - 1)];
+        for (int i = 0; i < Count; i++)
+            grown[i] = _slots[(_firstSlot + i) & (_slots.Length - 1)];
         _slots = grown;
         _firstSlot = 0;
     }

@@ -33,7 +33,8 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
 
     private long AllowedBytes(long others)
     {
-        long free = Capacity - others, share = Math.Max(1, free / 2);
+        long free = Capacity - others,
+            share = Math.Max(1, free / 2);
         Mutants.Swap(Mutant.WindowTakenWhole, ref share, free);
         return share;
     }
@@ -44,8 +45,10 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
         long number = Add(kind, header, body, connection);
         this[number].SubmittedAt = unchecked((uint)context.NowMicros);
         connection.Unapplied++;
-        if (Share is not null) Share.Used += header.Length + body.Length;
-        if (!IsOpen) WasFull = true;
+        if (Share is not null)
+            Share.Used += header.Length + body.Length;
+        if (!IsOpen)
+            WasFull = true;
     }
 
     /// <summary>Gets the time at which the oldest request was submitted, if that was within the last 71 minutes.</summary>
@@ -54,7 +57,8 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     /// <summary>Resumes waiting connections if there is space again, which another partition may also have freed.</summary>
     public void NotifyIfOpened()
     {
-        if (!WasFull || !IsOpen) return;
+        if (!WasFull || !IsOpen)
+            return;
         WasFull = false;
         context.Frontend.WindowOpened();
     }
@@ -65,9 +69,11 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     /// </summary>
     public void EmptyIfAbandoned(ref RequestSlot slot)
     {
-        if (slot.Kind is not (CommandKind.Open or CommandKind.Attach) || slot.Connection is not { IsGone: true }) return;
+        if (slot.Kind is not (CommandKind.Open or CommandKind.Attach) || slot.Connection is not { IsGone: true })
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.EmptiedAttachResentWhole)) return;
+        if (Mutants.On(Mutant.EmptiedAttachResentWhole))
+            return;
 #endif
         Rules.Reached(Rule.AttachSentEmpty);
         slot.Kind = CommandKind.Empty;
@@ -85,12 +91,14 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     public void EmptyAbandonedWrites()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.GoneWritesKeepRoom)) return;
+        if (Mutants.On(Mutant.GoneWritesKeepRoom))
+            return;
 #endif
         for (long n = FirstNumber; n < NextNumber; n++)
         {
             ref var slot = ref this[n];
-            if (slot is not { Kind: CommandKind.Write, Connection.IsGone: true }) continue;
+            if (slot is not { Kind: CommandKind.Write, Connection.IsGone: true })
+                continue;
             slot.Kind = CommandKind.Empty;
             SetFirstByte(slot, (byte)CommandKind.Empty);
             Shorten(ref slot, StreamRequest.HeaderBytes);
@@ -102,8 +110,10 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     {
         var position = context.Table.PositionOf(context.Self.Value);
         long covered = context.IsOwn(position) ? position.Number : 0;
-        while (Count > 0 && FirstNumber <= covered) RemoveFirst();
-        if (Count == 0 && FirstNumber <= covered) Reset(covered + 1);
+        while (Count > 0 && FirstNumber <= covered)
+            RemoveFirst();
+        if (Count == 0 && FirstNumber <= covered)
+            Reset(covered + 1);
         FillLostNumbers(covered);
     }
 
@@ -114,13 +124,16 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     private void FillLostNumbers(long covered)
     {
         long next = NextNumber;
-        if (FirstNumber <= covered + 1) return;
+        if (FirstNumber <= covered + 1)
+            return;
         bool fills = true;
         Mutants.Swap(Mutant.LostNumbersAwaited, ref fills, false);
-        if (!fills) return;
+        if (!fills)
+            return;
         Reset(covered + 1);
         Span<byte> empty = stackalloc byte[StreamRequest.HeaderBytes];
         StreamRequest.WriteHeader(empty, CommandKind.Empty, 0, 0);
-        while (NextNumber < next) Add(CommandKind.Empty, empty, default, null);
+        while (NextNumber < next)
+            Add(CommandKind.Empty, empty, default, null);
     }
 }

@@ -24,8 +24,14 @@ internal ref struct StreamRequest
     public static bool TryRead(ReadOnlySpan<byte> bytes, out StreamRequest request)
     {
         var r = new ByteReader(bytes);
-        request = new StreamRequest { Kind = (CommandKind)r.Byte(), Session = r.Int64(), Connection = r.Int64() };
+        request = new StreamRequest
+        {
+            Kind = (CommandKind)r.Byte(),
+            Session = r.Int64(),
+            Connection = r.Int64(),
+        };
         request.Body = r.Bytes(r.Remaining);
-        return r.Ok && request.Kind is CommandKind.Open or CommandKind.Attach or CommandKind.Write or CommandKind.Close or CommandKind.Empty;
+        return r.Ok
+            && request.Kind is CommandKind.Open or CommandKind.Attach or CommandKind.Write or CommandKind.Close or CommandKind.Empty;
     }
 }

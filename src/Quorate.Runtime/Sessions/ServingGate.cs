@@ -28,8 +28,13 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     public string NotServingReason =>
         context.Mesh.Partition == 0 ? ClosingReasons.NotServing : $"partition {context.Mesh.Partition} is not serving at this member";
 
-    public long NextWake => !Serving ? Instant.Never : Math.Min(context.NowMicros + context.Options.MaxApplyLagMicros / 4,
-        IsSilent ? Math.Min(ProvenUntil + SilentMicros, _nextCheck) : ProvenUntil);
+    public long NextWake =>
+        !Serving
+            ? Instant.Never
+            : Math.Min(
+                context.NowMicros + context.Options.MaxApplyLagMicros / 4,
+                IsSilent ? Math.Min(ProvenUntil + SilentMicros, _nextCheck) : ProvenUntil
+            );
 
     private long ProvenUntil => context.Status.MayServeUntilMicros;
     private bool HasProof => context.NowMicros < ProvenUntil;
@@ -44,7 +49,8 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     public void BeginReading()
     {
         IsSilent = Serving && context.Status.OrdersRequests && !HasProof;
-        if (!IsSilent) Update();
+        if (!IsSilent)
+            Update();
     }
 
     public void Update()
@@ -52,13 +58,18 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         SampleProof();
         bool serves = !_suspended && MayServe();
         IsSilent = !serves && Serving && MayBeSilent();
-        if (IsSilent) DisconnectEndangered();
-        if (serves == Serving || IsSilent) return;
+        if (IsSilent)
+            DisconnectEndangered();
+        if (serves == Serving || IsSilent)
+            return;
         Serving = serves;
         if (serves)
         {
-            context.Log.Log(LogEvent.Serving, 1,
-                $"serving clients: term {context.Status.Term}, leader {context.Status.Leader}, applied {context.AppliedIndex}");
+            context.Log.Log(
+                LogEvent.Serving,
+                1,
+                $"serving clients: term {context.Status.Term}, leader {context.Status.Leader}, applied {context.AppliedIndex}"
+            );
             return;
         }
         Rules.Reached(Rule.HungUpWithoutProof, !HasProof);
@@ -66,9 +77,11 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
         Rules.Reached(Rule.HungUpBehindItsProof, HasProof && context.IsConfigured && !_suspended);
         if (context.Mesh.Partition != 0 && context.Configuration.Members.All(member => member.Id != context.Self))
             context.Log.Log(LogEvent.NotServing, 1, "no longer serving: the replica on this member was removed by a move or a resize");
-        else context.Log.Log(LogEvent.NotServing, 2, $"not serving: {DescribeCause()}");
+        else
+            context.Log.Log(LogEvent.NotServing, 2, $"not serving: {DescribeCause()}");
         clients.DisconnectAll(NotServingReason);
-        if (window.Share is not null && !HasProof) window.EmptyAbandonedWrites();
+        if (window.Share is not null && !HasProof)
+            window.EmptyAbandonedWrites();
     }
 
     /// <summary>Disconnects every client before the state is replaced, because no snapshot holds their responses or events.</summary>
@@ -91,15 +104,22 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     private bool MayServe()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ServeForever)) return _caughtUpOnce || AppliedRecently();
-        if (Mutants.On(Mutant.ServedWithoutBeingNamed)) return HasProof && AppliedRecently();
+        if (Mutants.On(Mutant.ServeForever))
+            return _caughtUpOnce || AppliedRecently();
+        if (Mutants.On(Mutant.ServedWithoutBeingNamed))
+            return HasProof && AppliedRecently();
 #endif
         return HasProof && context.IsConfigured && AppliedRecently() && holdBack.AdmitsClients();
     }
 
     /// <summary>Returns whether only the proof is missing, and it may still arrive.</summary>
-    private bool MayBeSilent() => !_suspended && !HasProof && context.NowMicros < ProvenUntil + SilentMicros && context.IsConfigured
-        && AppliedRecently() && holdBack.AdmitsClients();
+    private bool MayBeSilent() =>
+        !_suspended
+        && !HasProof
+        && context.NowMicros < ProvenUntil + SilentMicros
+        && context.IsConfigured
+        && AppliedRecently()
+        && holdBack.AdmitsClients();
 
     /// <summary>
     /// Disconnects clients whose sessions could expire during the silence. A session expires its timeout plus twice ServeWithoutLeader
@@ -107,15 +127,18 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     /// </summary>
     private void DisconnectEndangered()
     {
-        if (context.NowMicros < _nextCheck) return;
+        if (context.NowMicros < _nextCheck)
+            return;
         _nextCheck = context.NowMicros + CheckMicros;
-        long span = context.Options.ServeWithoutLeaderMicros, proven = ProvenUntil - span;
+        long span = context.Options.ServeWithoutLeaderMicros,
+            proven = ProvenUntil - span;
         for (int i = clients.Live.Count - 1; i >= 0; i--)
         {
             var c = clients.Live[i];
             long reported = c.TouchedAt <= proven ? c.TouchedAt : c.TouchedBefore;
             long until = reported + c.TimeoutMillis * Instant.MicrosPerMilli + span;
-            if (c.Session != 0 && context.NowMicros >= until) clients.Disconnect(c, NotServingReason);
+            if (c.Session != 0 && context.NowMicros >= until)
+                clients.Disconnect(c, NotServingReason);
         }
     }
 
@@ -129,8 +152,10 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
     /// <summary>Records the proven commit index, once per sixteenth of MaxApplyLag.</summary>
     private void SampleProof()
     {
-        if (!HasProof) return;
-        if (_proofCount > 0 && context.NowMicros - _proofs[_proofCount - 1].At < context.Options.MaxApplyLagMicros / ProofSamples) return;
+        if (!HasProof)
+            return;
+        if (_proofCount > 0 && context.NowMicros - _proofs[_proofCount - 1].At < context.Options.MaxApplyLagMicros / ProofSamples)
+            return;
         if (_proofCount == ProofSamples)
         {
             Array.Copy(_proofs, 1, _proofs, 0, ProofSamples - 1);
@@ -141,17 +166,20 @@ internal sealed class ServingGate(SessionContext context, SessionClients clients
 
     private bool AppliedRecently()
     {
-        long applied = context.AppliedIndex, proven = context.Status.ProvenCommit;
+        long applied = context.AppliedIndex,
+            proven = context.Status.ProvenCommit;
         if (!_caughtUpOnce)
         {
             _caughtUpOnce = _proofCount > 0 && applied >= proven && (context.Table.OpenedTerm > 0 || context.Table.Settings.Length > 0);
             return _caughtUpOnce;
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.ApplyLagIgnored)) return true;
+        if (Mutants.On(Mutant.ApplyLagIgnored))
+            return true;
 #endif
         for (int i = 0; i < _proofCount; i++)
-            if (context.NowMicros - _proofs[i].At <= context.Options.MaxApplyLagMicros && applied >= _proofs[i].Commit) return true;
+            if (context.NowMicros - _proofs[i].At <= context.Options.MaxApplyLagMicros && applied >= _proofs[i].Commit)
+                return true;
         return applied >= proven;
     }
 }

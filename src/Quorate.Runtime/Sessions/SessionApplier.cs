@@ -37,20 +37,32 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         SessionConnection? connection = null;
         if (mine)
         {
-            Invariant.That(window.Count > 0 && window.FirstNumber == number, "NumbersInOrder",
-                $"number {number}, the window begins at {window.FirstNumber}");
+            Invariant.That(
+                window.Count > 0 && window.FirstNumber == number,
+                "NumbersInOrder",
+                $"number {number}, the window begins at {window.FirstNumber}"
+            );
             connection = window[number].Connection;
-            if (connection is { IsGone: true }) connection = null;
+            if (connection is { IsGone: true })
+                connection = null;
         }
         switch (command.Kind)
         {
-            case CommandKind.Open: ApplyOpen(command, mine, connection); break;
-            case CommandKind.Attach: ApplyAttach(command, mine, connection); break;
-            case CommandKind.Write or CommandKind.Close: ApplyWriteOrClose(command, mine, connection); break;
+            case CommandKind.Open:
+                ApplyOpen(command, mine, connection);
+                break;
+            case CommandKind.Attach:
+                ApplyAttach(command, mine, connection);
+                break;
+            case CommandKind.Write or CommandKind.Close:
+                ApplyWriteOrClose(command, mine, connection);
+                break;
             default:
-                if (mine) window.RemoveFirst();
+                if (mine)
+                    window.RemoveFirst();
                 Rules.Reached(Rule.StaleAttachmentClosed, connection is not null);
-                if (connection is not null) clients.DisconnectStale(connection);
+                if (connection is not null)
+                    clients.DisconnectStale(connection);
                 break;
         }
     }
@@ -61,12 +73,15 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     {
         var r = new ByteReader(command.Body);
         int timeout = r.Int32();
-        ulong low = r.UInt64(), high = r.UInt64();
+        ulong low = r.UInt64(),
+            high = r.UInt64();
         var session = _table.Add(command.Member, timeout, new UInt128(high, low), OriginOf(command), SessionKeys.ReadLocks(ref r));
         (session.TouchedAt, session.HasOnlyRead) = (context.ExpiryMicros, true);
         long zxid = _table.NextZxid();
-        if (mine) window.RemoveFirst();
-        if (connection is not null) clients.CompleteHandshake(connection, session, zxid);
+        if (mine)
+            window.RemoveFirst();
+        if (connection is not null)
+            clients.CompleteHandshake(connection, session, zxid);
     }
 
     private void ApplyAttach(in Command command, bool mine, SessionConnection? connection)
@@ -74,7 +89,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         var r = new ByteReader(command.Body);
         var result = (AttachStatus)r.Byte();
         int timeout = r.Int32();
-        if (mine) window.RemoveFirst();
+        if (mine)
+            window.RemoveFirst();
         var session = _table.Find(command.Session);
         if (result == AttachStatus.Claimed && session is not null)
         {
@@ -84,7 +100,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         if (result != AttachStatus.Attached)
         {
             Rules.Reached(Rule.HandshakeRefusedFromTheLog);
-            if (connection is null) return;
+            if (connection is null)
+                return;
             connection.Unapplied--;
             connection.Handshaking = false;
             connection.OnHandshake(new AttachResult { Status = result, Zxid = _table.Zxid });
@@ -102,8 +119,10 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         Rules.Reached(Rule.SessionMoved, older is not null);
         session.TouchedAt = context.ExpiryMicros;
         Mutants.Swap(Mutant.OlderConnectionStays, ref older, null);
-        if (older is not null) clients.Disconnect(older, "its session moved to another connection");
-        if (connection is not null) clients.CompleteHandshake(connection, session, _table.Zxid);
+        if (older is not null)
+            clients.Disconnect(older, "its session moved to another connection");
+        if (connection is not null)
+            clients.CompleteHandshake(connection, session, _table.Zxid);
     }
 
     private void ApplyWriteOrClose(in Command command, bool mine, SessionConnection? connection)
@@ -111,28 +130,33 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         connection?.WriteSubmittedAt = window.FirstSubmittedAt;
         connection?.BeforeApply();
         bool isWrite = command.Kind == CommandKind.Write;
-        if (context.Mesh.Partition != 0) _table.Find(command.Session)?.HasOnlyRead = false; // the root never skips heartbeats
+        if (context.Mesh.Partition != 0)
+            _table.Find(command.Session)?.HasOnlyRead = false; // the root never skips heartbeats
         long zxid = isWrite ? ApplyToMachine(command, connection is not null) : CloseSession(command.Session, connection);
-        if (mine) window.RemoveFirst();
+        if (mine)
+            window.RemoveFirst();
         if (connection is { IsGone: false })
         {
             connection.Unapplied--;
             connection.OnApplied(zxid, isWrite ? _result.Written : default);
         }
         // After the response, because a client may revoke its own session.
-        if (isWrite && _revoking?.RevokedBy(command.Body, zxid) is long revoked and not 0) Revoke(revoked);
+        if (isWrite && _revoking?.RevokedBy(command.Body, zxid) is long revoked and not 0)
+            Revoke(revoked);
     }
 
     /// <summary>Cuts a session off from its client, and starts its timeout for the last time (sessions.md §9.1).</summary>
     private void Revoke(long id)
     {
-        if (_table.Find(id) is not { IsRevoked: false } session) return;
+        if (_table.Find(id) is not { IsRevoked: false } session)
+            return;
         _table.Revoke(session);
         session.TouchedAt = context.ExpiryMicros;
         Mutants.Swap(Mutant.RevokedReleasedAtOnce, ref session.TouchedAt, long.MinValue / 2);
         var connection = clients.ConnectionOf(id);
         Mutants.Swap(Mutant.RevokedPingsAnswered, ref connection, null);
-        if (connection is not null) clients.Disconnect(connection, ClosingReasons.SessionRevoked);
+        if (connection is not null)
+            clients.Disconnect(connection, ClosingReasons.SessionRevoked);
     }
 
     /// <summary>Applies a transaction of the state machine, and returns its zxid.</summary>
@@ -152,17 +176,20 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     /// <summary>Removes a session and deletes what it owns at this position. The entry holds only its id (sessions.md §2.3).</summary>
     private long EndSession(long id, string reason, SessionConnection? closer)
     {
-        long index = context.AppliedIndex, zxid = _table.NextZxid();
+        long index = context.AppliedIndex,
+            zxid = _table.NextZxid();
         var session = _table.Find(id);
         Invariant.That(session is not null, "EndedSessionExists", $"session 0x{id:x} at {index}");
         _table.Remove(session!);
         SessionEnded?.Invoke(id);
         clients.OnSessionEnded(id, reason, closer);
 #if MUTANTS
-        if (Mutants.On(Mutant.EphemeralsOutliveTheirSession)) return zxid;
+        if (Mutants.On(Mutant.EphemeralsOutliveTheirSession))
+            return zxid;
 #endif
         var ending = new ApplyContext(index, zxid, _table.LogTimeMillis, id, false);
-        if (EndsAtOnce || context.Machine is not ISlicedMachine) context.Machine.ApplySessionEnd(ending, id, context.Frontend);
+        if (EndsAtOnce || context.Machine is not ISlicedMachine)
+            context.Machine.ApplySessionEnd(ending, id, context.Frontend);
         else
         {
             (_ending, IsEnding) = (ending, true);
@@ -174,7 +201,8 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
     /// <summary>Applies the next slice of a session's end. Returns true if none is left.</summary>
     public bool ContinueEnding()
     {
-        if (!IsEnding) return true;
+        if (!IsEnding)
+            return true;
         IsEnding = !((ISlicedMachine)context.Machine).ApplySessionEnd(_ending, _ending.Session, context.Frontend, context.Options.EndSlice);
         return !IsEnding;
     }

@@ -62,7 +62,8 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         BinaryPrimitives.WriteInt32LittleEndian(request[StreamRequest.HeaderBytes..], timeoutMillis);
         var into = request[(StreamRequest.HeaderBytes + 4)..];
         into.Clear();
-        if (password.Length == 16) password.CopyTo(into);
+        if (password.Length == 16)
+            password.CopyTo(into);
         if (context.NeedsWitnesses)
         {
             connection.Secret = BinaryPrimitives.ReadUInt128LittleEndian(into);
@@ -105,27 +106,36 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
         _attached[session.Id] = connection;
         Span<byte> password = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128LittleEndian(password, session.Locks.Length > 0 ? connection.Secret : session.Password);
-        connection.OnHandshake(new AttachResult
-        {
-            Status = AttachStatus.Attached, Session = session.Id, Password = password, TimeoutMillis = session.TimeoutMillis,
-            Zxid = zxid,
-        });
+        connection.OnHandshake(
+            new AttachResult
+            {
+                Status = AttachStatus.Attached,
+                Session = session.Id,
+                Password = password,
+                TimeoutMillis = session.TimeoutMillis,
+                Zxid = zxid,
+            }
+        );
     }
 
     /// <summary>Disconnects the client of an ended session, unless that connection asked for the close and awaits the response.</summary>
     public void OnSessionEnded(long session, string reason, SessionConnection? closer)
     {
-        if (ConnectionOf(session) is { } holder && !ReferenceEquals(holder, closer)) Disconnect(holder, reason);
+        if (ConnectionOf(session) is { } holder && !ReferenceEquals(holder, closer))
+            Disconnect(holder, reason);
         _attached.Remove(session);
     }
 
     /// <summary>Forgets a connection that has closed.</summary>
     public void Remove(SessionConnection connection)
     {
-        if (connection.IsGone) return;
+        if (connection.IsGone)
+            return;
         connection.IsGone = true;
-        if (connection.Session != 0 && ReferenceEquals(ConnectionOf(connection.Session), connection)) _attached.Remove(connection.Session);
-        if (connection.LiveSlot < 0) return;
+        if (connection.Session != 0 && ReferenceEquals(ConnectionOf(connection.Session), connection))
+            _attached.Remove(connection.Session);
+        if (connection.LiveSlot < 0)
+            return;
         var last = _live[^1];
         _live[connection.LiveSlot] = last;
         last.LiveSlot = connection.LiveSlot;
@@ -135,7 +145,8 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
 
     public void Disconnect(SessionConnection connection, string reason)
     {
-        if (connection.IsGone) return;
+        if (connection.IsGone)
+            return;
         Remove(connection);
         connection.Disconnect(reason);
     }
@@ -145,7 +156,8 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
 
     public void DisconnectAll(string reason)
     {
-        while (_live.Count > 0) Disconnect(_live[^1], reason);
+        while (_live.Count > 0)
+            Disconnect(_live[^1], reason);
         context.Frontend.DisconnectAll(reason);
     }
 }

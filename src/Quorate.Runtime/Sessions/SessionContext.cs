@@ -8,8 +8,14 @@ namespace Quorate.Runtime.Sessions;
 /// What all parts of one <see cref="SessionHost"/> read: the replica's identity, its applied state, its status and the time.
 /// Only the host sets these properties.
 /// </summary>
-internal sealed class SessionContext(ReplicaId self, StreamPosition origin, SessionOptions options, IStateMachine machine, PeerFrames mesh,
-    IEventLog eventLog)
+internal sealed class SessionContext(
+    ReplicaId self,
+    StreamPosition origin,
+    SessionOptions options,
+    IStateMachine machine,
+    PeerFrames mesh,
+    IEventLog eventLog
+)
 {
     /// <summary>The latest status of the consensus core. A field, so that reading one value does not copy the struct.</summary>
     public ReplicaStatus Status;
@@ -65,9 +71,11 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     public bool TryRenew(long session, in Attachment attached)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.RevokedPingsAnswered) && Table.IsRevoked(session)) return true;
+        if (Mutants.On(Mutant.RevokedPingsAnswered) && Table.IsRevoked(session))
+            return true;
 #endif
-        if (Table.Find(session) is not { IsRevoked: false } known || known.Attached != attached) return false;
+        if (Table.Find(session) is not { IsRevoked: false } known || known.Attached != attached)
+            return false;
         known.TouchedAt = ExpiryMicros;
         return true;
     }
@@ -78,7 +86,8 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
         foreach (var s in Table.Sessions)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.RevokedNotCountedAnew) && s.IsRevoked) continue;
+            if (Mutants.On(Mutant.RevokedNotCountedAnew) && s.IsRevoked)
+                continue;
 #endif
             s.TouchedAt = ExpiryMicros;
         }
@@ -89,10 +98,15 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     {
         public static readonly NoFrontend Instance = new();
         public long NextWake => Instant.Never;
+
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
+
         public IConnectionOwner? Accept(Connection connection) => null;
+
         public void DisconnectAll(string reason) { }
+
         public void Poll(Instant now) { }
+
         public void WindowOpened() { }
     }
 }

@@ -53,13 +53,22 @@ internal struct SessionHeartbeat
         w.UInt64(Received.Directory);
         w.UInt64(Received.Run);
         w.Int64(Received.Number);
-        w.Byte(RefusesSessions ? (byte)2 : LowSpace ? (byte)1 : (byte)0);
+        w.Byte(
+            RefusesSessions ? (byte)2
+            : LowSpace ? (byte)1
+            : (byte)0
+        );
     }
 
     public static SessionHeartbeat Read(ref ByteReader r)
     {
-        var heartbeat = new SessionHeartbeat { Term = r.UInt64(), Echo = r.Int64(), ReportEcho = r.Int64(),
-            Received = new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()) };
+        var heartbeat = new SessionHeartbeat
+        {
+            Term = r.UInt64(),
+            Echo = r.Int64(),
+            ReportEcho = r.Int64(),
+            Received = new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()),
+        };
         byte room = r.Byte();
         return heartbeat with { LowSpace = room != 0, RefusesSessions = room > 1 };
     }
@@ -83,7 +92,13 @@ internal struct Pulse
         w.UInt64(Settings);
     }
 
-    public static Pulse Read(ref ByteReader r) => new() { EchoRun = r.UInt64(), Echo = r.Int64(), Settings = r.UInt64() };
+    public static Pulse Read(ref ByteReader r) =>
+        new()
+        {
+            EchoRun = r.UInt64(),
+            Echo = r.Int64(),
+            Settings = r.UInt64(),
+        };
 }
 
 /// <summary>One item of a report: a client was active.</summary>
@@ -103,7 +118,8 @@ internal readonly record struct KeepAlive(long Session, long Connection, bool Is
 
     public static KeepAlive Read(ref ByteReader r)
     {
-        long session = r.Int64(), connection = r.Int64();
+        long session = r.Int64(),
+            connection = r.Int64();
         return new KeepAlive(session, connection < 0 ? -connection : connection, connection < 0); // Math.Abs could throw
     }
 }
@@ -142,16 +158,17 @@ internal struct KeepAliveReport
         w.Bool(Last);
     }
 
-    public static KeepAliveReport Read(ref ByteReader r) => new()
-    {
-        Frame = r.Int64(),
-        Term = r.UInt64(),
-        Run = r.UInt64(),
-        Number = r.Int64(),
-        Applied = r.Int64(),
-        ServeMicros = r.Int64(),
-        LowSpace = r.Bool(),
-        Part = r.Int32(),
-        Last = r.Bool(),
-    };
+    public static KeepAliveReport Read(ref ByteReader r) =>
+        new()
+        {
+            Frame = r.Int64(),
+            Term = r.UInt64(),
+            Run = r.UInt64(),
+            Number = r.Int64(),
+            Applied = r.Int64(),
+            ServeMicros = r.Int64(),
+            LowSpace = r.Bool(),
+            Part = r.Int32(),
+            Last = r.Bool(),
+        };
 }

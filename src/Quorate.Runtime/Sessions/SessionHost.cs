@@ -34,13 +34,22 @@ internal sealed class SessionHost : ISessions, IReplicaState
     private readonly SessionVouching _vouching;
     private SpareSessions? _spareSessions;
 
-    public SessionHost(ReplicaId self, ulong directory, ulong run, SessionOptions options, IStateMachine machine, PeerFrames mesh,
-        IRandomSource source, IEventLog eventLog)
+    public SessionHost(
+        ReplicaId self,
+        ulong directory,
+        ulong run,
+        SessionOptions options,
+        IStateMachine machine,
+        PeerFrames mesh,
+        IRandomSource source,
+        IEventLog eventLog
+    )
     {
         _context = new SessionContext(self, new StreamPosition(directory, run, 0), options, machine, mesh, eventLog);
         _prepare = new SessionPrepare(Table, machine, options.MaxEntryBytes)
         {
-            EndSlice = options.EndSlice, CheckInvariants = options.CheckInvariants,
+            EndSlice = options.EndSlice,
+            CheckInvariants = options.CheckInvariants,
         };
         _window = new RequestWindow(_context);
         _clients = new SessionClients(_context, _window, source);
@@ -86,18 +95,30 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public long ConfigurationIndex { get; private set; }
 
     /// <summary>Gets the time of the current turn. Other partitions share the root's instance.</summary>
-    public TurnTime Time { get => _context.Time; init => _context.Time = value; }
+    public TurnTime Time
+    {
+        get => _context.Time;
+        init => _context.Time = value;
+    }
 
     public Instant Now => Time.Now;
 
     /// <inheritdoc cref="RequestWindow.Share"/>
-    public WindowShare? Share { get => _window.Share; set => _window.Share = value; }
+    public WindowShare? Share
+    {
+        get => _window.Share;
+        set => _window.Share = value;
+    }
 
     /// <summary>Gets the boundary that contains failures of this partition, or null for the root.</summary>
     public Bulkhead? Bulkhead { get; init; }
 
     /// <summary>Gets the signal that makes the member visit this partition. The root is visited in every turn.</summary>
-    public WorkSignal Signal { get => _context.Signal; init => _context.Signal = value; }
+    public WorkSignal Signal
+    {
+        get => _context.Signal;
+        init => _context.Signal = value;
+    }
 
     /// <summary>Gets or sets the memory budget of the member, which sets this when it first measures the partition.</summary>
     public MemoryMonitor? Memory { get; set; }
@@ -129,22 +150,31 @@ internal sealed class SessionHost : ISessions, IReplicaState
     }
 
     /// <summary>Gets the time at which serving must be checked again before a client is read. A past time means every turn.</summary>
-    public long ServesUntil => OrdersRequests || _window.WasFull ? 0 : Serving ? _context.Status.MayServeUntilMicros : Instant.Never;
+    public long ServesUntil =>
+        OrdersRequests || _window.WasFull ? 0
+        : Serving ? _context.Status.MayServeUntilMicros
+        : Instant.Never;
 
     /// <summary>Gets a value indicating whether this member leads and no request waits for a message from another member.</summary>
     public bool IsIdleLeader
     {
         get
         {
-            if (!Serving || _gate.IsSilent || !_prepare.IsOpen || _pings.Count + _syncs.Count > 0) return false;
+            if (!Serving || _gate.IsSilent || !_prepare.IsOpen || _pings.Count + _syncs.Count > 0)
+                return false;
             foreach (var stream in _streams.Known)
-                if (stream is { Queue.Count: > 0 }) return false;
+                if (stream is { Queue.Count: > 0 })
+                    return false;
             return true;
         }
     }
 
     /// <inheritdoc cref="SessionClients.HasNewRequests"/>
-    public bool HasNewRequests { get => _clients.HasNewRequests; set => _clients.HasNewRequests = value; }
+    public bool HasNewRequests
+    {
+        get => _clients.HasNewRequests;
+        set => _clients.HasNewRequests = value;
+    }
 
     /// <summary>Gets the time, in microseconds, at which the current leadership or ordered term opened at this member.</summary>
     public long LeaderSince { get; private set; }
@@ -154,8 +184,11 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public long LastZxid => Table.Zxid;
     public int SessionCount => Table.Sessions.Count;
+
     public (long Id, int TimeoutMillis) SessionAt(int place) => (Table.Sessions[place].Id, Table.Sessions[place].TimeoutMillis);
+
     public bool Knows(long session) => Table.Find(session) is not null;
+
     public int PendingSyncs => _syncs.Count;
     public int ConnectionCount => _clients.Live.Count;
     public int PendingKeepAlives => _reports.Count;
@@ -173,21 +206,34 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     // ---- Admission (sessions.md §4.4, §4.5)
 
-    public bool LowSpace { get => _context.LowSpace; set => _context.LowSpace = value; }
-    public bool MayPrepare { get => _context.MayPrepare; set => _context.MayPrepare = value; }
+    public bool LowSpace
+    {
+        get => _context.LowSpace;
+        set => _context.LowSpace = value;
+    }
+    public bool MayPrepare
+    {
+        get => _context.MayPrepare;
+        set => _context.MayPrepare = value;
+    }
     public bool HasDiskSpace => !(IsFollower ? _follower.LeaderIsLowOnSpace : _streams.IsClusterLowOnSpace);
     public bool AcceptsSessions => IsFollower ? !_follower.LeaderRefusesSessions : MayPrepare;
     public bool WindowOpen => _window.CheckOpen();
+
     public bool HasWindowFor(int bytes) => _window.Accepts(bytes);
+
     public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;
     public bool HasMemory => Memory is not { IsAnyFull: true };
     public bool HasReserve => Memory is null || Memory.FullReplica(CapacityNeed.Reserve, Configuration).IsNone;
+
     public string? RefuseForMemory(CapacityNeed need) => Memory?.Refuse(need, Configuration);
+
     public long ExpandedBytesElsewhere => Memory?.ExpandedBytesExcept(this) ?? 0;
 
     public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
     {
-        if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator)) return null;
+        if (HasReserve || (_spareSessions ??= new SpareSessions(this)).TryTake(connection, timeoutMillis, isOperator))
+            return null;
         return $"no new sessions: {RefuseForMemory(CapacityNeed.Reserve)}. To free memory, connect to 127.0.0.1 on a member's machine: "
             + "a few extra sessions are reserved for local clients";
     }
@@ -200,11 +246,17 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _clients.Attach(connection, session, password, timeoutMillis);
 
     public void Write(SessionConnection connection, ReadOnlySpan<byte> request) => _clients.Request(connection, CommandKind.Write, request);
+
     public void CloseSession(SessionConnection connection) => _clients.Request(connection, CommandKind.Close, default);
+
     public SessionConnection? FindConnection(long number) => _clients.Live.FirstOrDefault(live => live.Number == number);
+
     public void Touch(SessionConnection connection) => _reports.Touch(connection);
+
     public void Gone(SessionConnection connection) => _clients.Remove(connection);
+
     void ISessions.OnFrontendWork() => Signal.Raise();
+
     bool ISessions.TryContain(Exception broken) => Bulkhead?.TryContain(broken) == true;
 
     public long Sync(SessionConnection connection)
@@ -224,10 +276,16 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public Func<Connection, IConnectionOwner>? Direct { get; internal set; }
 
     /// <summary>Gets or sets the callback that apply invokes for each session that ends.</summary>
-    internal Action<long>? SessionEnded { get => _applier.SessionEnded; set => _applier.SessionEnded = value; }
+    internal Action<long>? SessionEnded
+    {
+        get => _applier.SessionEnded;
+        set => _applier.SessionEnded = value;
+    }
 
     internal long OpenDirect(int timeoutMillis, long stamp) => _ordered.OpenDirect(timeoutMillis, stamp);
+
     internal void TouchDirect(long session, long stamp) => _ordered.TouchDirect(session, stamp);
+
     internal void CloseDirect(long session) => _applier.CloseSession(session, null);
 
     internal long WriteDirect(in PublicKey key, long session, ReadOnlySpan<byte> request, long stamp, ByteWriter result) =>
@@ -242,8 +300,14 @@ internal sealed class SessionHost : ISessions, IReplicaState
     {
         get
         {
-            if (_proposals.IsTurnFull) return Now.Micros;
-            long wake = Math.Min(_gate.NextWake, OrdersRequests ? _pulses.NextPulse : _prepare.IsOpen ? _leader.NextWake : Instant.Never);
+            if (_proposals.IsTurnFull)
+                return Now.Micros;
+            long wake = Math.Min(
+                _gate.NextWake,
+                OrdersRequests ? _pulses.NextPulse
+                    : _prepare.IsOpen ? _leader.NextWake
+                    : Instant.Never
+            );
             return _syncs.Count > 0 ? Math.Min(wake, Now.Micros + _context.Options.HeartbeatMicros) : wake;
         }
     }
@@ -281,17 +345,22 @@ internal sealed class SessionHost : ISessions, IReplicaState
         ref var status = ref _context.Status;
         bool changed = standing.Term != status.Term || standing.Leader != status.Leader || standing.Role != status.Role;
         status = standing.OrdersRequests ? _pulses.WithProof(standing) : standing;
-        if (!changed) return;
-        if (_prepare.IsOpen && (standing.Role != Role.Leader || standing.Term != _prepare.Term)) _leader.Close();
+        if (!changed)
+            return;
+        if (_prepare.IsOpen && (standing.Role != Role.Leader || standing.Term != _prepare.Term))
+            _leader.Close();
         OnLeaderChanged();
     }
 
     /// <summary>Handles a link that came up or went down, after which frames to that peer may be lost.</summary>
     public void OnLink(ReplicaId peer)
     {
-        if (OrdersRequests) _reports.RepeatFor(peer);
-        else if (peer == _context.Status.Leader) OnLeaderChanged();
-        if (_prepare.IsOpen) _leader.OnLink(peer);
+        if (OrdersRequests)
+            _reports.RepeatFor(peer);
+        else if (peer == _context.Status.Leader)
+            OnLeaderChanged();
+        if (_prepare.IsOpen)
+            _leader.OnLink(peer);
     }
 
     private void OnLeaderChanged()
@@ -307,14 +376,30 @@ internal sealed class SessionHost : ISessions, IReplicaState
         var r = new ByteReader(body);
         switch ((SessionFrame)r.Byte())
         {
-            case SessionFrame.Stream: _leader.OnStream(from, ref r); break;
-            case SessionFrame.Report: _leader.OnReport(from, ref r); break;
-            case SessionFrame.Beat: _follower.OnHeartbeat(from, ref r); break;
-            case SessionFrame.Pulse: _pulses.OnPulse(from, ref r); break;
-            case SessionFrame.Key: _vouching.OnKey(from, ref r); break;
-            case SessionFrame.Describe: Inspector.OnDescribe(from, ref r); break;
-            case SessionFrame.Described: Inspector.OnDescribed(from.Id, ref r); break;
-            default: r.Fail(); break;
+            case SessionFrame.Stream:
+                _leader.OnStream(from, ref r);
+                break;
+            case SessionFrame.Report:
+                _leader.OnReport(from, ref r);
+                break;
+            case SessionFrame.Beat:
+                _follower.OnHeartbeat(from, ref r);
+                break;
+            case SessionFrame.Pulse:
+                _pulses.OnPulse(from, ref r);
+                break;
+            case SessionFrame.Key:
+                _vouching.OnKey(from, ref r);
+                break;
+            case SessionFrame.Describe:
+                Inspector.OnDescribe(from, ref r);
+                break;
+            case SessionFrame.Described:
+                Inspector.OnDescribed(from.Id, ref r);
+                break;
+            default:
+                r.Fail();
+                break;
         }
         return !r.Failed;
     }
@@ -322,37 +407,50 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Turns waiting requests into <see cref="Proposals"/>. Called before the core runs, and again after apply.</summary>
     public void ProposeRequests()
     {
-        if (IsBusy) return;
-        if (OrdersRequests) _ordered.ProposeRequests();
-        else _leader.ProposeRequests();
+        if (IsBusy)
+            return;
+        if (OrdersRequests)
+            _ordered.ProposeRequests();
+        else
+            _leader.ProposeRequests();
     }
 
     /// <summary>Handles the core's answer to a read proposal.</summary>
     public void OnReadAnswer(long proposal, AnswerKind answer, long position)
     {
         _syncs.OnReadAnswer(proposal, answer, position);
-        if (answer == AnswerKind.ReadAt && !IsApplying) _syncs.AnswerApplied();
+        if (answer == AnswerKind.ReadAt && !IsApplying)
+            _syncs.AnswerApplied();
     }
 
     public void EndTurn()
     {
         _gate.Update();
         Inspector.Poll();
-        if (OrdersRequests) _pulses.Send();
-        else if (_prepare.IsOpen) _leader.SendHeartbeats();
-        else _follower.Send();
+        if (OrdersRequests)
+            _pulses.Send();
+        else if (_prepare.IsOpen)
+            _leader.SendHeartbeats();
+        else
+            _follower.Send();
         _syncs.RequestReadIndex(_reports.FramesSent, IsFollower ? _follower.FrameEchoed : long.MaxValue);
-        if (IsFollower) _pings.Answer(echoedReport: _reports.Echoed);
-        else if (OrdersRequests) _pings.Answer(receivedBefore: _pulses.ConfirmedBefore);
-        else _pings.Answer(receivedBefore: _context.Status.MayServeUntilMicros - _context.Options.ServeWithoutLeaderMicros);
+        if (IsFollower)
+            _pings.Answer(echoedReport: _reports.Echoed);
+        else if (OrdersRequests)
+            _pings.Answer(receivedBefore: _pulses.ConfirmedBefore);
+        else
+            _pings.Answer(receivedBefore: _context.Status.MayServeUntilMicros - _context.Options.ServeWithoutLeaderMicros);
     }
 
     /// <summary>Disconnects every client and stops serving.</summary>
     public void Stop() => _gate.Stop();
 
     void IReplicaState.TakeProposals() => ProposeRequests();
+
     void IReplicaState.OnCoreWoke() => _leader.OnCoreWoke();
+
     bool IReplicaState.HasClients => Table.Sessions.Count > 0;
+
     bool IReplicaState.HasApplied(ReplicaId member, long index) => ReportOf(member).Applied >= index;
 
     void IReplicaState.OnAnswer(long proposal, AnswerKind answer, long position, in Payload result) =>
@@ -361,7 +459,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     void IReplicaState.TrimBuffers(int max)
     {
         _window.Trim(max);
-        foreach (var stream in _streams.Known) stream?.Queue.Trim(max);
+        foreach (var stream in _streams.Known)
+            stream?.Queue.Trim(max);
         _proposals.Trim(max);
         _applier.Trim(max);
         (Machine as IMeasuredState)?.TrimBuffers(max);
@@ -382,13 +481,21 @@ internal sealed class SessionHost : ISessions, IReplicaState
         BeginEntry(entry.Index, entry.Term);
         switch (entry.Kind)
         {
-            case EntryKind.TermOpened: OpenTerm(entry); break;
-            case EntryKind.Noop: Table.CloseTerm(); break;
-            case EntryKind.Configuration:
-                ApplyConfiguration(ClusterConfiguration.Decode(entry.Payload)
-                    ?? throw new InvariantException("ConfigurationReadable", $"index {entry.Index}"));
+            case EntryKind.TermOpened:
+                OpenTerm(entry);
                 break;
-            default: ApplyCommand(Command.Read(entry.Payload)); break;
+            case EntryKind.Noop:
+                Table.CloseTerm();
+                break;
+            case EntryKind.Configuration:
+                ApplyConfiguration(
+                    ClusterConfiguration.Decode(entry.Payload)
+                        ?? throw new InvariantException("ConfigurationReadable", $"index {entry.Index}")
+                );
+                break;
+            default:
+                ApplyCommand(Command.Read(entry.Payload));
+                break;
         }
     }
 
@@ -411,9 +518,12 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _holdBack.CountWaitWithoutLeader(loss);
         Table.OpenTerm(term, raises);
         Table.ContinueAfterLoss(loss);
-        if (OrdersRequests) _ordered.BeginTerm();
-        else if (_context.Status.Role == Role.Leader && _context.Status.Term == term) _leader.Open(term, loss);
-        else return;
+        if (OrdersRequests)
+            _ordered.BeginTerm();
+        else if (_context.Status.Role == Role.Leader && _context.Status.Term == term)
+            _leader.Open(term, loss);
+        else
+            return;
         LeaderSince = Now.Micros;
         _syncs.RequestAgain();
     }
@@ -430,7 +540,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
 #if MUTANTS
         if (!Mutants.On(Mutant.FenceUnchecked))
 #endif
-        if (command.Term != Table.OpenedTerm) return; // the fence (sessions.md §3.2): every member skips it, and it takes no zxid or number
+            if (command.Term != Table.OpenedTerm)
+                return; // the fence (sessions.md §3.2): every member skips it, and it takes no zxid or number
         Table.Stamp(command.Stamp);
         switch (command.Kind)
         {
@@ -442,10 +553,15 @@ internal sealed class SessionHost : ISessions, IReplicaState
                 Rules.Reached(Rule.SessionExpired);
                 _applier.ExpireSession(command.Session);
                 break;
-            case CommandKind.Sweep: _applier.ApplyToMachine(command, false); break;
-            default: _applier.ApplyRequest(command); break;
+            case CommandKind.Sweep:
+                _applier.ApplyToMachine(command, false);
+                break;
+            default:
+                _applier.ApplyRequest(command);
+                break;
         }
-        if (prepared) _prepare.OnApplied();
+        if (prepared)
+            _prepare.OnApplied();
     }
 
     /// <summary>Validates and applies an ordered command at the current position (sessions.md §8).</summary>
@@ -459,7 +575,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
         Table.ForgetVotes();
 #if MUTANTS
         for (byte m = 1; m < 255 && Mutants.On(Mutant.PositionResetByRemoval); m++)
-            if (Configuration.Find(new ReplicaId(m)) is null) Table.Advance(m, default);
+            if (Configuration.Find(new ReplicaId(m)) is null)
+                Table.Advance(m, default);
 #endif
         _context.Log.Log(LogEvent.Configuration, 1, $"configuration at index {AppliedIndex}: {Configuration}");
     }
@@ -477,7 +594,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Ends a batch of applied entries: answers the syncs whose index was reached, and resumes waiting connections.</summary>
     public void EndApply()
     {
-        if (_syncs.Count > 0 && !IsApplying) _syncs.AnswerApplied();
+        if (_syncs.Count > 0 && !IsApplying)
+            _syncs.AnswerApplied();
         _window.NotifyIfOpened();
     }
 
@@ -486,7 +604,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public void BeginInstall()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.InstallWithConnectionsOpen)) return;
+        if (Mutants.On(Mutant.InstallWithConnectionsOpen))
+            return;
 #endif
         Rules.Reached(Rule.HungUpForASnapshot);
         _applier.AbandonEnding();
@@ -501,16 +620,22 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _gate.EndInstall();
         _context.RenewAll();
         _ordered.OnSnapshotInstalled();
-        if (OrdersRequests) _ordered.ProposeAgain(); // the core dropped its waiting proposals with the old state
+        if (OrdersRequests)
+            _ordered.ProposeAgain(); // the core dropped its waiting proposals with the old state
     }
 
     ulong IReplicaState.Digest => StateSnapshots.DigestOf(this);
     long IReplicaState.EncodedBytes => Machine.EncodedBytes;
     long IReplicaState.RowCount => Machine.RowCount;
+
     void IReplicaState.BeginSnapshot(ByteWriter first, ByteWriter second) => StateSnapshots.WriteFirst(this, first, second);
+
     bool IReplicaState.WriteSnapshotSlice(int bytes, ByteWriter into) => StateSnapshots.WriteNext(this, bytes, into);
+
     void IReplicaState.AbandonSnapshot() => Machine.AbandonSnapshot();
+
     void IReplicaState.BeginRestore() => Machine.BeginRestore();
+
     bool IReplicaState.EndRestore() => Machine.EndRestore();
 
     bool IReplicaState.RestoreSlice(ReadOnlySpan<byte> slice, ref ConfigurationAt? configuration)

@@ -23,9 +23,12 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
         var lowest = new PriorityQueue<Session, ulong>();
         foreach (var session in context.Table.Sessions)
         {
-            if ((ulong)session.Id < (ulong)from) continue;
-            if (lowest.Count < max) lowest.Enqueue(session, ~(ulong)session.Id);
-            else lowest.EnqueueDequeue(session, ~(ulong)session.Id);
+            if ((ulong)session.Id < (ulong)from)
+                continue;
+            if (lowest.Count < max)
+                lowest.Enqueue(session, ~(ulong)session.Id);
+            else
+                lowest.EnqueueDequeue(session, ~(ulong)session.Id);
         }
         return [.. lowest.UnorderedItems.Select(static item => item.Element).OrderBy(static s => (ulong)s.Id)];
     }
@@ -35,18 +38,24 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
     /// <summary>Describes the clients at a member, as in <see cref="SessionOperation.Clients"/>, now or in a later turn.</summary>
     public void Describe(ReplicaId member, ReadOnlySpan<byte> sessions, Action<byte[]> completed)
     {
-        if (member == context.Self) completed(DescribeLocal(sessions));
-        else if (_queries.Count < MaxQueries && context.Configuration.Find(member) is not null
-            && TrySend(member, SessionFrame.Describe, context.Origin.Run, ++_lastQuery, sessions))
+        if (member == context.Self)
+            completed(DescribeLocal(sessions));
+        else if (
+            _queries.Count < MaxQueries
+            && context.Configuration.Find(member) is not null
+            && TrySend(member, SessionFrame.Describe, context.Origin.Run, ++_lastQuery, sessions)
+        )
             _queries.Add(new(_lastQuery, member, context.NowMicros + TimeoutMicros, completed));
-        else completed([]);
+        else
+            completed([]);
     }
 
     public void OnDescribe(in Sender from, ref ByteReader r)
     {
         (ulong run, long id) = (r.UInt64(), r.Int64());
         var sessions = r.Sized();
-        if (sessions.Length > SessionLimits.SessionsPerPage * sizeof(long)) r.Fail();
+        if (sessions.Length > SessionLimits.SessionsPerPage * sizeof(long))
+            r.Fail();
         if (r.Ok && context.Configuration.Names(from.Id, from.Directory))
             TrySend(from.Id, SessionFrame.Described, run, id, DescribeLocal(sessions));
     }
@@ -55,7 +64,8 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
     {
         (ulong run, long id) = (r.UInt64(), r.Int64());
         var descriptions = r.Sized();
-        if (descriptions.Length > SessionLimits.PageBytes) r.Fail();
+        if (descriptions.Length > SessionLimits.PageBytes)
+            r.Fail();
         if (r.Ok && run == context.Origin.Run && _queries.Find(q => q.Id == id && q.Member == from) is { } query)
             Complete(query, descriptions.ToArray());
     }
@@ -63,7 +73,8 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
     /// <summary>Ends the queries that have timed out. Heartbeats cause enough turns for this.</summary>
     public void Poll()
     {
-        while (_queries.Count > 0 && _queries[0].Deadline <= context.NowMicros) Complete(_queries[0], []);
+        while (_queries.Count > 0 && _queries[0].Deadline <= context.NowMicros)
+            Complete(_queries[0], []);
     }
 
     private void Complete(Query query, byte[] descriptions)
@@ -75,9 +86,10 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
     private byte[] DescribeLocal(ReadOnlySpan<byte> sessions)
     {
         var w = new ByteWriter(256);
-        for (var r = new ByteReader(sessions); r.Remaining >= sizeof(long);)
+        for (var r = new ByteReader(sessions); r.Remaining >= sizeof(long); )
         {
-            if (clients.ConnectionOf(r.Int64()) is not { } connection) continue;
+            if (clients.ConnectionOf(r.Int64()) is not { } connection)
+                continue;
             w.Int64(connection.Session);
             connection.Description.Write(w);
         }
@@ -86,7 +98,8 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
 
     private bool TrySend(ReplicaId to, SessionFrame frame, ulong run, long id, ReadOnlySpan<byte> body)
     {
-        if (context.Mesh.Begin(to, FrameKind.Session) is not { } w) return false;
+        if (context.Mesh.Begin(to, FrameKind.Session) is not { } w)
+            return false;
         w.Byte((byte)frame);
         w.UInt64(run);
         w.Int64(id);

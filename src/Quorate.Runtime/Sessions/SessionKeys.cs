@@ -21,7 +21,8 @@ internal static class SessionKeys
     public static bool Fits(Session session, byte member, UInt128 key)
     {
         foreach (var l in session.Locks)
-            if (l.Member == member) return l.Lock == LockOf(key);
+            if (l.Member == member)
+                return l.Lock == LockOf(key);
         return false;
     }
 
@@ -40,7 +41,8 @@ internal static class SessionKeys
     public static SessionLock[] ReadLocks(ref ByteReader r)
     {
         var locks = new SessionLock[r.Remaining / 17];
-        for (int i = 0; i < locks.Length; i++) locks[i] = new SessionLock(r.Byte(), BinaryPrimitives.ReadUInt128LittleEndian(r.Bytes(16)));
+        for (int i = 0; i < locks.Length; i++)
+            locks[i] = new SessionLock(r.Byte(), BinaryPrimitives.ReadUInt128LittleEndian(r.Bytes(16)));
         return locks;
     }
 

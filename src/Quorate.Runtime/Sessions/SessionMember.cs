@@ -26,7 +26,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private FailureDetectorHost? _peers;
     private Messenger? _messages;
     private long _peersIndex = -1;
-    private bool _peersCurrent, _listCompared;
+    private bool _peersCurrent,
+        _listCompared;
 
     public Partition Partition => _partition!;
     public GroupHost? Groups => _groups;
@@ -51,8 +52,10 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     public ClusterConfiguration Configuration => Sessions.Configuration;
 
     /// <summary>Gets the newer of the applied configuration and the latest one in this member's log.</summary>
-    public ClusterConfiguration Newest => Host is { } host && (host.Held || host.Recorded!.Index > Sessions.ConfigurationIndex)
-        ? host.Recorded!.Configuration : Configuration;
+    public ClusterConfiguration Newest =>
+        Host is { } host && (host.Held || host.Recorded!.Index > Sessions.ConfigurationIndex)
+            ? host.Recorded!.Configuration
+            : Configuration;
 
     private SessionHost Sessions => _partition!.Sessions;
     private MemberOptions Options => _member!.Options;
@@ -67,18 +70,28 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _member = member;
         if (Options.Group is { } group)
         {
-            if (ValidateDirectory(group, stored) is { } foreign) throw new StorageRefusal(foreign);
+            if (ValidateDirectory(group, stored) is { } foreign)
+                throw new StorageRefusal(foreign);
             foreach (var m in group.Formed.Members.Concat(group.Later.SelectMany(static e => e.Configuration.Members)))
                 Options.Signatures?.AddKey(new Signer(m.Id, m.Directory), m.Key);
         }
         var (identity, machine) = (member.Store.Identity, frontends.CreateMachine());
         var settings = Options.Sessions with
         {
-            MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes, TotalWindowBytes = Options.Windows.TotalBytes,
+            MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes,
+            TotalWindowBytes = Options.Windows.TotalBytes,
             CheckInvariants = Options.Sessions.CheckInvariants || Options.CheckInvariants,
         };
-        var sessions = new SessionHost(Options.Self, identity.Directory, identity.Run, settings, machine, new PeerFrames(member.Mesh),
-            member.Seed, member.Notes);
+        var sessions = new SessionHost(
+            Options.Self,
+            identity.Directory,
+            identity.Run,
+            settings,
+            machine,
+            new PeerFrames(member.Mesh),
+            member.Seed,
+            member.Notes
+        );
         var frontend = frontends.CreateFrontend(machine, sessions, member);
         sessions.SetFrontend(frontend);
         var membership = new Membership.Membership(sessions, member.Notes, Options.Windows, member.Store, ownAddress)
@@ -88,19 +101,22 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
-        if (Options.Release.Length == 0) return;
+        if (Options.Release.Length == 0)
+            return;
         _peers = new FailureDetectorHost(member.Mesh, Options.Self, Options.CheckInvariants);
-        _messages = new Messenger(
-            now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants);
+        _messages = new Messenger(now, new MeshRoutes(member.Mesh, _peers), Options.Self, (ulong)now.WallMillis, Options.CheckInvariants);
     }
 
     /// <summary>Returns why this data directory cannot be part of the group in the keys file, or null if it can.</summary>
     private string? ValidateDirectory(Signatures.KeyedGroup group, BootstrapRecord? stored)
     {
-        if (stored is not null) return stored.ClusterId == group.Formed.ClusterId ? null
-            : "this data directory belongs to a different cluster from the one in the keys file: check --data and the keys file";
+        if (stored is not null)
+            return stored.ClusterId == group.Formed.ClusterId
+                ? null
+                : "this data directory belongs to a different cluster from the one in the keys file: check --data and the keys file";
         ulong directory = _member!.Store.Identity.Directory;
-        if (group.Latest.Names(Options.Self, directory)) return null;
+        if (group.Latest.Names(Options.Self, directory))
+            return null;
         string there = group.Latest.Find(Options.Self) is { } named ? $"lists {named.Directory:x16}" : "has no entry for that member";
         return $"the keys file does not name this data directory: member {Options.Self.Value} has the directory id {directory:x16}, "
             + $"but the file {there}";
@@ -114,10 +130,14 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public PeerFact Listen(ulong life)
     {
-        if (Options.Windows.Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
-        if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
-        if (Options.ClientPortTls is { } shared) SecureClientAddress = shared.Listen(ClientAddress, AcceptSecure);
-        if (Options.SecureClients is { } secure) SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
+        if (Options.Windows.Validate(Configuration.Members.Length) is { } tooMany)
+            throw new StorageRefusal(tooMany);
+        if (Options.ClientAddress is { } clients)
+            ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
+        if (Options.ClientPortTls is { } shared)
+            SecureClientAddress = shared.Listen(ClientAddress, AcceptSecure);
+        if (Options.SecureClients is { } secure)
+            SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
         return new PeerFact(life, ClientAddress, frontends.Features) { Secure = SecureClientAddress };
     }
 
@@ -131,7 +151,8 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         var member = _member!;
         _diskSpace = new DiskSpaceMonitor(Sessions, member.Facts, member.Notes);
-        if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog) return;
+        if (Options.Group is not null || frontends.CatalogOf(Sessions.Machine) is not { } catalog)
+            return;
         _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
@@ -140,9 +161,11 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public void BeginReading(Instant now)
     {
-        if (Partition.BeginReading(now)) _member!.Network.FlushPeers();
+        if (Partition.BeginReading(now))
+            _member!.Network.FlushPeers();
         _groups?.BeginReading(now);
-        if (Sessions.Share is { } share) share.Members = Configuration.Members.Length;
+        if (Sessions.Share is { } share)
+            share.Members = Configuration.Members.Length;
         _messages?.BeginTurn(now);
         Partition.Frontend.BeginReading(); // last, when every partition knows whether it may still serve
     }
@@ -151,18 +174,23 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public void Poll(Instant now)
     {
-        if (!Partition.IsDue(now, 0)) _member!.Store.Poll(now); // completed disk I/O may make it due
-        if (Partition.IsDue(now, 0)) Partition.Poll(now);
+        if (!Partition.IsDue(now, 0))
+            _member!.Store.Poll(now); // completed disk I/O may make it due
+        if (Partition.IsDue(now, 0))
+            Partition.Poll(now);
         _diskSpace!.Poll(now, Host!);
-        if (_notifier!.Poll(now)) _peersCurrent = false;
+        if (_notifier!.Poll(now))
+            _peersCurrent = false;
         UpdatePeers();
         CheckMemberList();
         _groups?.Poll(now);
-        if (_groups is { All.Count: > 0 }) _member!.StaleDirectories.HoldsPartitions = true;
+        if (_groups is { All.Count: > 0 })
+            _member!.StaleDirectories.HoldsPartitions = true;
         Fences?.Poll(now);
         _member!.Health.Poll(now);
         _member.Hold.Poll(now);
-        if (_peers is { HasBegun: false }) BeginWatching(now);
+        if (_peers is { HasBegun: false })
+            BeginWatching(now);
         _peers?.Poll(now);
         _messages?.Poll(now);
     }
@@ -174,9 +202,12 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         get
         {
             long wake = Partition.Frontend.NextWake;
-            if (_groups is not null) wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
-            if (_peers is not null) wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
-            if (Host is null) return wake;
+            if (_groups is not null)
+                wake = Math.Min(wake, Math.Min(_groups.NextWake, Fences!.NextWake));
+            if (_peers is not null)
+                wake = Math.Min(wake, Math.Min(_peers.NextWake, _messages!.NextWake));
+            if (Host is null)
+                return wake;
             return Math.Min(Math.Min(wake, _diskSpace!.NextWake), Math.Min(Partition.NextWake(0), _notifier!.NextWake));
         }
     }
@@ -190,8 +221,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _messages?.OnLinkUp(peer);
     }
 
-    public void OnFacts(ReplicaId peer, in PeerFact fact) =>
-        _messages?.OnFacts(peer, (fact.Features & MemberFeatures.Messages) != 0);
+    public void OnFacts(ReplicaId peer, in PeerFact fact) => _messages?.OnFacts(peer, (fact.Features & MemberFeatures.Messages) != 0);
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
@@ -203,28 +233,30 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _messages?.OnLinkDown(peer);
     }
 
-    public bool OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body) => kind switch
-    {
-        FrameKind.Protocol or FrameKind.Session => Partition.OnFrame(now, from, kind, body),
-        FrameKind.Partition => _groups is null || _groups.OnFrame(now, from, body),
-        FrameKind.Reports => _groups is null || _groups.Primaries.OnFrame(now, body),
-        FrameKind.Losses => _groups is null || _groups.Losses.OnFrame(now, from.Id, body),
-        FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
-        FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
-        FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
-        FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
-        FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
-        FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
-        FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),
-        FrameKind.Formation => Host is null || _notifier!.OnFrame(from, body),
-        _ => true,
-    };
+    public bool OnFrame(Instant now, in Sender from, FrameKind kind, ReadOnlySpan<byte> body) =>
+        kind switch
+        {
+            FrameKind.Protocol or FrameKind.Session => Partition.OnFrame(now, from, kind, body),
+            FrameKind.Partition => _groups is null || _groups.OnFrame(now, from, body),
+            FrameKind.Reports => _groups is null || _groups.Primaries.OnFrame(now, body),
+            FrameKind.Losses => _groups is null || _groups.Losses.OnFrame(now, from.Id, body),
+            FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
+            FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
+            FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
+            FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
+            FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
+            FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
+            FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),
+            FrameKind.Formation => Host is null || _notifier!.OnFrame(from, body),
+            _ => true,
+        };
 
     public Partition? PartitionOf(int number) => number == 0 ? _partition : _groups?.Find(number);
 
     public bool Admits(ReplicaId peer, ulong directory)
     {
-        if (Options.Group is not { } group) return true;
+        if (Options.Group is not { } group)
+            return true;
         // The keys file of a member that joined late is at first newer than its applied configuration, and later older.
         var present = group.Later.Count > 0 && group.Later[^1].Above > Sessions.ConfigurationIndex ? group.Latest : Configuration;
         return present.Find(peer) is not { } configured || configured.Directory == directory;
@@ -237,18 +269,22 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _groups?.Retire(now);
     }
 
-    public bool Retired => (Partition.Status.Role != Role.Leader || Configuration.VoterCount <= 1)
-        && _groups is not { LeadsOthers: true } && _groups?.Gossip is not { IsHandedOver: false };
+    public bool Retired =>
+        (Partition.Status.Role != Role.Leader || Configuration.VoterCount <= 1)
+        && _groups is not { LeadsOthers: true }
+        && _groups?.Gossip is not { IsHandedOver: false };
 
     public void Stop()
     {
-        if (Host is not null) Sessions.Stop();
+        if (Host is not null)
+            Sessions.Stop();
         _groups?.Stop();
     }
 
     private void BeginWatching(Instant now)
     {
-        string client = ClientAddress.Length > 0 ? ClientAddress : SecureClientAddress, dialled = _member!.Mesh.Identity.Address;
+        string client = ClientAddress.Length > 0 ? ClientAddress : SecureClientAddress,
+            dialled = _member!.Mesh.Identity.Address;
         string reached = dialled.Length > 0 ? ClientEndpoints.Reachable(client, dialled, isSelf: true) : client;
         var own = new PeerProperties(PeerKind.Member, reached, Options.Release, FailureDetectorHost.Short(Options.Labels));
         ulong life = PeerFacts.NonceOf(now) ^ Options.Self.Value;
@@ -266,12 +302,14 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         long applied = Sessions.ConfigurationIndex;
         var logged = Host!.Recorded is { } r && r.Index > applied ? r : null;
         long index = logged?.Index ?? applied;
-        if (_peersCurrent && _peersIndex == index) return;
+        if (_peersCurrent && _peersIndex == index)
+            return;
         _peersCurrent = true;
         _peersIndex = index;
         var (mesh, configuration) = (_member!.Mesh, logged?.Configuration ?? Configuration);
         mesh.SetPeers(PeerAddresses.Of(Options.Self, configuration.Members, _notifier!.RecentlyRemoved, Options.Members));
-        if (!configuration.HasServerLines) return;
+        if (!configuration.HasServerLines)
+            return;
 
         // No older release can read this configuration, so an absent observer need not confirm the level.
         _member.Rules.OnApplied(RulesLevel.V8);
@@ -285,28 +323,46 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     /// </summary>
     private void CheckMemberList()
     {
-        if (_listCompared || !Sessions.Serving) return;
+        if (_listCompared || !Sessions.Serving)
+            return;
         _listCompared = true;
-        if (Options.Servers.Count > 0) CompareServers();
-        else if (Options.ListedAddress.Length > 0) CompareLists(); // otherwise it was started without a list
+        if (Options.Servers.Count > 0)
+            CompareServers();
+        else if (Options.ListedAddress.Length > 0)
+            CompareLists(); // otherwise it was started without a list
     }
 
     private void CompareServers()
     {
         var recorded = Array.ConvertAll(Configuration.Members, ServerLine.Of);
-        if (recorded.Length == Options.Servers.Count && Options.Servers.All(listed => Array.Exists(recorded,
-            s => s.MemberId == listed.MemberId && s.IsObserver == listed.IsObserver && (listed.IsWildcard || s.HasAddressOf(listed)))))
+        if (
+            recorded.Length == Options.Servers.Count
+            && Options.Servers.All(listed =>
+                Array.Exists(recorded, s =>
+                    s.MemberId == listed.MemberId && s.IsObserver == listed.IsObserver && (listed.IsWildcard || s.HasAddressOf(listed))
+                )
+            )
+        )
             return;
-        _member!.Notes.Log(LogEvent.Setting, 2, "server.N: the lines that this member was started with differ from the recorded "
-            + $"configuration, {string.Join(',', recorded.AsEnumerable())}. The recorded configuration applies; update the file");
+        _member!.Notes.Log(
+            LogEvent.Setting,
+            2,
+            "server.N: the lines that this member was started with differ from the recorded "
+                + $"configuration, {string.Join(',', recorded.AsEnumerable())}. The recorded configuration applies; update the file"
+        );
     }
 
     private void CompareLists()
     {
         var (recorded, listed) = (Configuration.Members, Options.Members);
-        if (recorded.Length == listed.Count && recorded.All(m => listed.Any(l => l.Id == m.Id && l.Address == m.Address))) return;
+        if (recorded.Length == listed.Count && recorded.All(m => listed.Any(l => l.Id == m.Id && l.Address == m.Address)))
+            return;
         string list = string.Join(",", listed.OrderBy(m => m.Id).Select(m => $"{m.Id.Value}={m.Address}"));
-        _member!.Notes.Log(LogEvent.Setting, 2, $"members: this member was started with the list {list}, but the recorded " +
-            $"configuration is {Configuration}. The recorded configuration applies, and the list only supplies addresses");
+        _member!.Notes.Log(
+            LogEvent.Setting,
+            2,
+            $"members: this member was started with the list {list}, but the recorded "
+                + $"configuration is {Configuration}. The recorded configuration applies, and the list only supplies addresses"
+        );
     }
 }

@@ -10,12 +10,16 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     private readonly Dictionary<long, PendingSession> _pending = [];
     private readonly Queue<(long Sequence, long Session)> _order = new();
     private readonly StreamPosition[] _positions = new StreamPosition[256];
-    private long _sequence, _applied, _stamp, _opened;
+    private long _sequence,
+        _applied,
+        _stamp,
+        _opened;
 
     private struct PendingSession
     {
         public long Sequence;
-        public bool Ended, Revoked;
+        public bool Ended,
+            Revoked;
         public Attachment Attached;
         public UInt128 Password;
         public int TimeoutMillis;
@@ -57,17 +61,20 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         Term = term;
         _stamp = table.LogTimeMillis;
         _opened = table.SessionCounter;
-        for (int m = 0; m < _positions.Length; m++) _positions[m] = table.PositionOf((byte)m);
+        for (int m = 0; m < _positions.Length; m++)
+            _positions[m] = table.PositionOf((byte)m);
     }
 
     /// <summary>Stops preparing and discards all pending changes.</summary>
     public void Close()
     {
-        if (!IsOpen) return;
+        if (!IsOpen)
+            return;
         IsOpen = false;
         _sequence = _applied = _ending = 0;
 #if MUTANTS
-        if (Mutants.On(Mutant.PendingKeptAcrossTerms)) return;
+        if (Mutants.On(Mutant.PendingKeptAcrossTerms))
+            return;
 #endif
         Rules.Reached(Rule.PendingThrownAway, _order.Count > 0);
         _predicted.Clear();
@@ -82,14 +89,18 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Returns whether a request is the next one in its member's current stream (sessions.md §4.2).</summary>
     public bool IsNextInStream(byte member, in StreamPosition position, ClusterConfiguration configuration)
     {
-        if (!configuration.Names(new ReplicaId(member), position.Directory)) return false;
+        if (!configuration.Names(new ReplicaId(member), position.Directory))
+            return false;
         var taken = _positions[member];
 #if MUTANTS
-        if (Mutants.On(Mutant.StreamNumberTwice)) return position.Number <= taken.Number + 1;
+        if (Mutants.On(Mutant.StreamNumberTwice))
+            return position.Number <= taken.Number + 1;
 #endif
         Rules.Reached(Rule.OldRunRefused, position.Directory == taken.Directory && position.Run < taken.Run);
-        if (position.Directory != taken.Directory) return position.Number == 1;
-        if (position.Run < taken.Run) return false;
+        if (position.Directory != taken.Directory)
+            return position.Number == 1;
+        if (position.Run < taken.Run)
+            return false;
         bool isNext = position.Number == taken.Number + 1;
         Mutants.Swap(Mutant.LaterNumberFirst, ref isNext, position.Number > taken.Number);
         return position.Run > taken.Run ? position.Number == 1 : isNext;
@@ -134,7 +145,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Writes an expiry. Returns false if the session has ended or moved, even by a pending change (sessions.md §6.1).</summary>
     public bool PrepareExpire(Session session, long wallMillis, ByteWriter into)
     {
-        if (!IsAttached(session.Id, session.Attached)) return false;
+        if (!IsAttached(session.Id, session.Attached))
+            return false;
         var command = Begin(CommandKind.Expire, wallMillis);
         command.Session = session.Id;
         command.WriteHeader(into);
@@ -173,22 +185,32 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         _applied++;
         if (_predicted.TryPeek(out var first) && first.Sequence == _applied)
-            Invariant.That(_predicted.Dequeue().Zxid == table.Zxid, "ZxidForeseen",
-                $"predicted 0x{first.Zxid:x}, assigned 0x{table.Zxid:x}");
+            Invariant.That(
+                _predicted.Dequeue().Zxid == table.Zxid,
+                "ZxidForeseen",
+                $"predicted 0x{first.Zxid:x}, assigned 0x{table.Zxid:x}"
+            );
         machine.ReleasePending(_applied);
         while (_order.Count > 0 && _order.Peek().Sequence <= _applied)
         {
             var (sequence, session) = _order.Dequeue();
-            if (_pending.TryGetValue(session, out var p) && p.Sequence == sequence) _pending.Remove(session);
+            if (_pending.TryGetValue(session, out var p) && p.Sequence == sequence)
+                _pending.Remove(session);
         }
     }
 
     private Command Begin(CommandKind kind, long wallMillis)
     {
-        if (InFlight == 0) _zxid = table.Zxid;
+        if (InFlight == 0)
+            _zxid = table.Zxid;
         _sequence++;
         _stamp = Math.Max(Math.Max(_stamp, table.LogTimeMillis), wallMillis);
-        return new Command { Kind = kind, Term = Term, Stamp = _stamp };
+        return new Command
+        {
+            Kind = kind,
+            Term = Term,
+            Stamp = _stamp,
+        };
     }
 
     private PrepareContext Context(long session, long stamp, PublicKey key = default) =>
@@ -203,7 +225,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 
     private long Predict(long zxid)
     {
-        if (CheckInvariants) _predicted.Enqueue((_sequence, zxid));
+        if (CheckInvariants)
+            _predicted.Enqueue((_sequence, zxid));
         return _zxid = zxid;
     }
 
@@ -211,7 +234,8 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         var r = new ByteReader(request.Body);
         int timeout = r.Int32();
-        ulong low = r.UInt64(), high = r.UInt64();
+        ulong low = r.UInt64(),
+            high = r.UInt64();
         var session = table.Find(request.Session);
         bool pending = _pending.TryGetValue(request.Session, out var p);
         // A direct client's session is bound to its key and cannot be attached to a member (pbft.md §17 H4).
@@ -220,17 +244,28 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         bool locked = session is { Locks.Length: > 0 };
         var password = session?.Password ?? p.Password;
         bool fits = locked ? SessionKeys.Fits(session!, connection.Member, given) : password == given;
-        var result = ended ? Frontends.AttachStatus.UnknownSession
+        var result =
+            ended ? Frontends.AttachStatus.UnknownSession
             : !fits ? Frontends.AttachStatus.WrongPassword
             : IsRevoked(request.Session) ? Frontends.AttachStatus.Revoked
             : locked && session!.Attached.Member != connection.Member ? Frontends.AttachStatus.Claimed
             : Frontends.AttachStatus.Attached;
-        if (timeout == 0) timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // 0 keeps the current timeout
+        if (timeout == 0)
+            timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // 0 keeps the current timeout
         command.WriteHeader(into);
         into.Byte((byte)result);
         into.Int32(timeout);
-        if (result != Frontends.AttachStatus.Attached) return;
-        AddPending(request.Session, new PendingSession { Attached = connection, Password = password, TimeoutMillis = timeout });
+        if (result != Frontends.AttachStatus.Attached)
+            return;
+        AddPending(
+            request.Session,
+            new PendingSession
+            {
+                Attached = connection,
+                Password = password,
+                TimeoutMillis = timeout,
+            }
+        );
     }
 
     /// <summary>
@@ -241,9 +276,17 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         var r = new ByteReader(body);
         int timeout = r.Int32();
-        ulong low = r.UInt64(), high = r.UInt64();
-        AddPending(SessionTable.IdOf(connection.Member, ++_opened),
-            new PendingSession { Attached = connection, Password = new UInt128(high, low), TimeoutMillis = timeout });
+        ulong low = r.UInt64(),
+            high = r.UInt64();
+        AddPending(
+            SessionTable.IdOf(connection.Member, ++_opened),
+            new PendingSession
+            {
+                Attached = connection,
+                Password = new UInt128(high, low),
+                TimeoutMillis = timeout,
+            }
+        );
     }
 
     private void PrepareWrite(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter into)
@@ -256,15 +299,24 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 
     public RevocationTarget? FindTarget(long session, long requester)
     {
-        if (StateOf(session) is not { Ended: false, Attached.Member: var member } target) return null;
-        if (target.Attached == SessionTable.Imported) return new(target.TimeoutMillis, member, IsPermitted: true);
+        if (StateOf(session) is not { Ended: false, Attached.Member: var member } target)
+            return null;
+        if (target.Attached == SessionTable.Imported)
+            return new(target.TimeoutMillis, member, IsPermitted: true);
         bool trustsOthers = table.Find(session) is not { Locks.Length: > 0 };
         return new(target.TimeoutMillis, member, member != 0 && (trustsOthers || StateOf(requester).Attached.Member == member));
     }
 
-    private PendingSession StateOf(long session) => _pending.TryGetValue(session, out var pending) ? pending
+    private PendingSession StateOf(long session) =>
+        _pending.TryGetValue(session, out var pending) ? pending
         : table.Find(session) is not { } s ? new() { Ended = true }
-        : new() { Attached = s.Attached, Password = s.Password, TimeoutMillis = s.TimeoutMillis, Revoked = s.IsRevoked };
+        : new()
+        {
+            Attached = s.Attached,
+            Password = s.Password,
+            TimeoutMillis = s.TimeoutMillis,
+            Revoked = s.IsRevoked,
+        };
 
     public bool IsRevoked(long session)
     {
@@ -275,9 +327,11 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
 
     private bool IsAttached(long session, in Attachment connection)
     {
-        if (_pending.TryGetValue(session, out var p)) return !p.Ended && p.Attached == connection;
+        if (_pending.TryGetValue(session, out var p))
+            return !p.Ended && p.Attached == connection;
 #if MUTANTS
-        if (Mutants.On(Mutant.StaleAttachmentServed)) return table.Find(session) is not null;
+        if (Mutants.On(Mutant.StaleAttachmentServed))
+            return table.Find(session) is not null;
 #endif
         return table.Find(session) is { } s && s.Attached == connection;
     }
@@ -293,8 +347,10 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     /// <summary>Prepares the next slice of a session's end. Returns true if it was the last.</summary>
     public bool ContinueEnding()
     {
-        if (EndSlice == 0 || machine is not ISlicedMachine sliced) machine.PrepareSessionEnd(_sequence, _ending);
-        else if (!sliced.PrepareSessionEnd(_sequence, _ending, EndSlice)) return false;
+        if (EndSlice == 0 || machine is not ISlicedMachine sliced)
+            machine.PrepareSessionEnd(_sequence, _ending);
+        else if (!sliced.PrepareSessionEnd(_sequence, _ending, EndSlice))
+            return false;
         _ending = 0;
         return true;
     }

@@ -50,6 +50,7 @@ internal sealed class SessionTable
     private readonly StreamPosition[] _positions = new StreamPosition[256];
     private int _lastPosition; // the highest member id with a position; bounds the digest, which may be read after every entry
     private readonly SortedDictionary<long, List<SilenceVote>> _votes = []; // by session; only if requests are ordered
+
     // the sum of all session fingerprints, kept incrementally so that a snapshot of 100,000 starts in one turn
     private ulong _fingerprintSum;
 
@@ -79,7 +80,8 @@ internal sealed class SessionTable
     {
         OpenedTerm = term;
         _votes.Clear(); // a session that was unreachable in an earlier term may be reachable in this one
-        if (!raisesEpoch) return;
+        if (!raisesEpoch)
+            return;
         Epoch = (uint)Math.Max(_firstEpoch + term, Epoch + 1UL);
         Counter = 0;
     }
@@ -91,9 +93,12 @@ internal sealed class SessionTable
     /// </summary>
     public void ContinueAfterLoss(HistoryLoss loss)
     {
-        if (loss == HistoryLoss.None) return;
-        if (loss == HistoryLoss.Accepted) BeginRecovery(Epoch, SessionJump);
-        else SessionCounter += SessionJump;
+        if (loss == HistoryLoss.None)
+            return;
+        if (loss == HistoryLoss.Accepted)
+            BeginRecovery(Epoch, SessionJump);
+        else
+            SessionCounter += SessionJump;
     }
 
     /// <summary>Exceeds the number of sessions that can have been opened and lost.</summary>
@@ -160,7 +165,8 @@ internal sealed class SessionTable
     /// <summary>Records a vote's position. Returns false if that vote or a later one of the member was already seen.</summary>
     public bool IsNewVote(byte member, ulong run, long number)
     {
-        if (_lastVotes.TryGetValue(member, out var last) && (run, number).CompareTo(last) <= 0) return false;
+        if (_lastVotes.TryGetValue(member, out var last) && (run, number).CompareTo(last) <= 0)
+            return false;
         _lastVotes[member] = (run, number);
         return true;
     }
@@ -174,7 +180,8 @@ internal sealed class SessionTable
     /// <summary>Records a member's vote in place of its previous one.</summary>
     public void Vote(long session, byte member, ulong run, long number)
     {
-        if (!_votes.TryGetValue(session, out var votes)) _votes.Add(session, votes = []);
+        if (!_votes.TryGetValue(session, out var votes))
+            _votes.Add(session, votes = []);
         votes.RemoveAll(v => v.Member == member);
         votes.Add(new SilenceVote(member, LogTimeMillis, run, number));
     }
@@ -182,9 +189,11 @@ internal sealed class SessionTable
     /// <summary>Withdraws a member's vote, unless the vote is newer than the withdrawal.</summary>
     public void WithdrawVote(long session, byte member, ulong run, long number)
     {
-        if (!_votes.TryGetValue(session, out var votes)) return;
+        if (!_votes.TryGetValue(session, out var votes))
+            return;
         votes.RemoveAll(v => v.Member == member && (v.Run, v.Number).CompareTo((run, number)) < 0);
-        if (votes.Count == 0) _votes.Remove(session);
+        if (votes.Count == 0)
+            _votes.Remove(session);
     }
 
     /// <summary>The id of the hold-back session, which belongs to no member or client. See <see cref="BeginRecovery"/>.</summary>
@@ -199,9 +208,16 @@ internal sealed class SessionTable
     {
         (Epoch, Counter) = (epoch, 0);
         SessionCounter += sessions;
-        if (HoldBack is { } before) Remove(before);
-        Insert(new Session { Id = HoldBackId, Password = 0, TimeoutMillis = _sessions.Count == 0 ? 1
-            : _sessions.Max(static s => s.TimeoutMillis) });
+        if (HoldBack is { } before)
+            Remove(before);
+        Insert(
+            new Session
+            {
+                Id = HoldBackId,
+                Password = 0,
+                TimeoutMillis = _sessions.Count == 0 ? 1 : _sessions.Max(static s => s.TimeoutMillis),
+            }
+        );
     }
 
     /// <summary>Starts at an epoch above all versions that an earlier partition of the same name issued.</summary>
@@ -227,7 +243,16 @@ internal sealed class SessionTable
     public Session Add(byte member, int timeoutMillis, UInt128 password, in Attachment attachment, SessionLock[]? locks = null)
     {
         long id = IdOf(member, ++SessionCounter);
-        return Insert(new Session { Id = id, Password = password, TimeoutMillis = timeoutMillis, Attached = attachment, Locks = locks ?? [] });
+        return Insert(
+            new Session
+            {
+                Id = id,
+                Password = password,
+                TimeoutMillis = timeoutMillis,
+                Attached = attachment,
+                Locks = locks ?? [],
+            }
+        );
     }
 
     /// <summary>
@@ -241,7 +266,15 @@ internal sealed class SessionTable
     {
         var table = new SessionTable { SessionCounter = sessionCounter };
         foreach (var (id, password, timeout) in sessions)
-            table.Insert(new Session { Id = id, Password = password, TimeoutMillis = timeout, Attached = Imported });
+            table.Insert(
+                new Session
+                {
+                    Id = id,
+                    Password = password,
+                    TimeoutMillis = timeout,
+                    Attached = Imported,
+                }
+            );
         return table;
     }
 
@@ -250,13 +283,15 @@ internal sealed class SessionTable
     public SessionClaim? ClaimOn(long session) => _claims.GetValueOrDefault(session);
 
     /// <summary>Records a claim in place of any earlier one. The claiming member counts as the first to vouch.</summary>
-    public void Claim(long session, in Attachment attachment, int timeoutMillis) => _claims[session] = new SessionClaim(attachment, timeoutMillis, [attachment.Member]);
+    public void Claim(long session, in Attachment attachment, int timeoutMillis) =>
+        _claims[session] = new SessionClaim(attachment, timeoutMillis, [attachment.Member]);
 
     /// <summary>Records that a member vouches for the session's claim, and returns how many members do.</summary>
     public int Vouch(long session, byte member)
     {
         var claim = _claims[session];
-        if (!claim.VouchedBy.Contains(member)) _claims[session] = claim = claim with { VouchedBy = [.. claim.VouchedBy, member] };
+        if (!claim.VouchedBy.Contains(member))
+            _claims[session] = claim = claim with { VouchedBy = [.. claim.VouchedBy, member] };
         return claim.VouchedBy.Length;
     }
 
@@ -308,22 +343,24 @@ internal sealed class SessionTable
             rest.Add(SessionCounter);
             for (int m = 0; m <= _lastPosition; m++)
             {
-                if (_positions[m] == default) continue;
+                if (_positions[m] == default)
+                    continue;
                 rest.Add((ulong)m);
                 rest.Add(_positions[m].Directory);
                 rest.Add(_positions[m].Run);
                 rest.Add(_positions[m].Number);
             }
-            if (Settings.Length > 0) rest.Add(Settings);
+            if (Settings.Length > 0)
+                rest.Add(Settings);
             foreach (var (session, votes) in _votes)
-                foreach (var vote in votes)
-                {
-                    rest.Add(session);
-                    rest.Add((ulong)vote.Member);
-                    rest.Add(vote.AtMillis);
-                    rest.Add(vote.Run);
-                    rest.Add(vote.Number);
-                }
+            foreach (var vote in votes)
+            {
+                rest.Add(session);
+                rest.Add((ulong)vote.Member);
+                rest.Add(vote.AtMillis);
+                rest.Add(vote.Run);
+                rest.Add(vote.Number);
+            }
             foreach (var (member, last) in _lastVotes)
             {
                 rest.Add((ulong)member);
@@ -359,7 +396,8 @@ internal sealed class SessionTable
         w.Int64(SessionCounter);
         for (int m = 0; m <= _lastPosition; m++)
         {
-            if (_positions[m] == default) continue;
+            if (_positions[m] == default)
+                continue;
             w.Byte((byte)m);
             w.UInt64(_positions[m].Directory);
             w.UInt64(_positions[m].Run);
@@ -367,12 +405,16 @@ internal sealed class SessionTable
         }
         w.Byte(0);
         w.Int32(_sessions.Count);
-        foreach (var s in sorted ? _sessions.OrderBy(static s => s.Id) : (IEnumerable<Session>)_sessions) Write(s, w.Take(SessionBytes));
-        if (Settings.Length + _proposedSettings.Count + _revoked.Count > 0) WriteOrdered(w);
+        foreach (var s in sorted ? _sessions.OrderBy(static s => s.Id) : (IEnumerable<Session>)_sessions)
+            Write(s, w.Take(SessionBytes));
+        if (Settings.Length + _proposedSettings.Count + _revoked.Count > 0)
+            WriteOrdered(w);
 #if MUTANTS
-        if (Mutants.On(Mutant.RevokedNotInSnapshot)) return;
+        if (Mutants.On(Mutant.RevokedNotInSnapshot))
+            return;
 #endif
-        foreach (long session in _revoked) w.Int64(session);
+        foreach (long session in _revoked)
+            w.Int64(session);
     }
 
     // Under a trusted leader this part is omitted unless a session is revoked, which keeps the original format of the table.
@@ -382,14 +424,14 @@ internal sealed class SessionTable
         w.UInt32(_counterLimit);
         w.Int32(_votes.Sum(v => v.Value.Count));
         foreach (var (session, votes) in _votes)
-            foreach (var vote in votes)
-            {
-                w.Int64(session);
-                w.Byte(vote.Member);
-                w.Int64(vote.AtMillis);
-                w.UInt64(vote.Run);
-                w.Int64(vote.Number);
-            }
+        foreach (var vote in votes)
+        {
+            w.Int64(session);
+            w.Byte(vote.Member);
+            w.Int64(vote.AtMillis);
+            w.UInt64(vote.Run);
+            w.Int64(vote.Number);
+        }
         w.Int32(_lastVotes.Count);
         foreach (var (member, last) in _lastVotes)
         {
@@ -438,11 +480,15 @@ internal sealed class SessionTable
         {
             var session = Find(r.Int64());
             var locks = new SessionLock[r.Count(17)];
-            for (int i = 0; i < locks.Length; i++) locks[i] = new SessionLock(r.Byte(), r.Bytes(16) is { Length: 16 } l ? BinaryPrimitives.ReadUInt128LittleEndian(l) : 0);
-            if (session is null) r.Fail();
-            else session.Locks = locks;
+            for (int i = 0; i < locks.Length; i++)
+                locks[i] = new SessionLock(r.Byte(), r.Bytes(16) is { Length: 16 } l ? BinaryPrimitives.ReadUInt128LittleEndian(l) : 0);
+            if (session is null)
+                r.Fail();
+            else
+                session.Locks = locks;
         }
-        for (int left = r.Count(33); left > 0; left--) _claims[r.Int64()] = new SessionClaim(new Attachment(r.Byte(), r.UInt64(), r.Int64()), r.Int32(), r.Sized().ToArray());
+        for (int left = r.Count(33); left > 0; left--)
+            _claims[r.Int64()] = new SessionClaim(new Attachment(r.Byte(), r.UInt64(), r.Int64()), r.Int32(), r.Sized().ToArray());
     }
 
     private void ReadOrdered(ref ByteReader r)
@@ -453,16 +499,21 @@ internal sealed class SessionTable
         {
             long session = r.Int64();
             var vote = new SilenceVote(r.Byte(), r.Int64(), r.UInt64(), r.Int64());
-            if (!_votes.TryGetValue(session, out var votes)) _votes.Add(session, votes = []);
+            if (!_votes.TryGetValue(session, out var votes))
+                _votes.Add(session, votes = []);
             votes.Add(vote);
         }
-        for (int left = r.Count(17); left > 0; left--) _lastVotes[r.Byte()] = (r.UInt64(), r.Int64());
-        for (int left = r.Count(5); left > 0; left--) _proposedSettings[r.Byte()] = r.Sized().ToArray();
+        for (int left = r.Count(17); left > 0; left--)
+            _lastVotes[r.Byte()] = (r.UInt64(), r.Int64());
+        for (int left = r.Count(5); left > 0; left--)
+            _proposedSettings[r.Byte()] = r.Sized().ToArray();
         ReadLocks(ref r);
         while (r.Ok && !r.AtEnd)
         {
-            if (Find(r.Int64()) is { } revoked) Revoke(revoked);
-            else r.Fail();
+            if (Find(r.Int64()) is { } revoked)
+                Revoke(revoked);
+            else
+                r.Fail();
         }
     }
 
@@ -494,18 +545,29 @@ internal sealed class SessionTable
     public bool ReadSome(ReadOnlySpan<byte> bytes, ref int read, int max)
     {
         var r = new ByteReader(bytes[read..]);
-        if (read == 0) BeginRead(ref r);
+        if (read == 0)
+            BeginRead(ref r);
         int count = Math.Min(_toRead, max);
         for (int i = 0; i < count; i++)
         {
             long id = r.Int64();
-            ulong low = r.UInt64(), high = r.UInt64();
+            ulong low = r.UInt64(),
+                high = r.UInt64();
             int timeout = r.Int32();
             var attached = new Attachment(r.Byte(), r.UInt64(), r.Int64());
-            Insert(new Session { Id = id, Password = new UInt128(high, low), TimeoutMillis = timeout, Attached = attached });
+            Insert(
+                new Session
+                {
+                    Id = id,
+                    Password = new UInt128(high, low),
+                    TimeoutMillis = timeout,
+                    Attached = attached,
+                }
+            );
         }
         _toRead -= count;
-        if (_toRead == 0 && r.Ok && !r.AtEnd) ReadOrdered(ref r);
+        if (_toRead == 0 && r.Ok && !r.AtEnd)
+            ReadOrdered(ref r);
         read = bytes.Length - r.Remaining;
         return r.Ok && (_toRead > 0 || r.AtEnd);
     }
@@ -527,7 +589,8 @@ internal sealed class SessionTable
         Counter = r.UInt32();
         LogTimeMillis = r.Int64();
         SessionCounter = r.Int64();
-        for (byte m = r.Byte(); m != 0 && r.Ok; m = r.Byte()) Advance(m, new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()));
+        for (byte m = r.Byte(); m != 0 && r.Ok; m = r.Byte())
+            Advance(m, new StreamPosition(r.UInt64(), r.UInt64(), r.Int64()));
         _fingerprintSum = 0;
         _toRead = r.Count(SessionBytes);
         _byId.EnsureCapacity(_toRead);
@@ -553,7 +616,8 @@ internal sealed class SessionTable
         print.Add((ulong)s.Attached.Member);
         print.Add(s.Attached.Run);
         print.Add(s.Attached.Connection);
-        if (s.IsRevoked) print.Add(1L);
+        if (s.IsRevoked)
+            print.Add(1L);
         return print.Value;
     }
 }

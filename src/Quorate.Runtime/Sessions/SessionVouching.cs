@@ -16,7 +16,7 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
     private const long KeyTimeoutMicros = 1_000_000;
 
     private readonly SessionTable _table = context.Table;
-    private readonly List<SessionConnection> _claiming = [];         // local handshakes that wait for others to vouch
+    private readonly List<SessionConnection> _claiming = []; // local handshakes that wait for others to vouch
     private readonly SortedDictionary<long, ReceivedKey> _keys = []; // by session
 
     private readonly record struct ReceivedKey(Attachment For, long ReceivedAt, long ProposedAt);
@@ -24,7 +24,8 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
     public void ApplyClaim(long session, in Attachment claimant, int timeout, SessionConnection? connection)
     {
         _table.Claim(session, claimant, timeout);
-        if (connection is null) return;
+        if (connection is null)
+            return;
         _claiming.Add(connection);
         SendKeys(connection, session);
     }
@@ -32,10 +33,12 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
     private void SendKeys(SessionConnection connection, long session)
     {
         connection.Claims = session;
-        if (_table.Find(session) is { } claimed) claimed.TouchedAt = context.ExpiryMicros;
+        if (_table.Find(session) is { } claimed)
+            claimed.TouchedAt = context.ExpiryMicros;
         foreach (var m in context.Configuration.Members)
         {
-            if (m.Id == context.Self || context.Mesh.Begin(m.Id, FrameKind.Session) is not { } w) continue;
+            if (m.Id == context.Self || context.Mesh.Begin(m.Id, FrameKind.Session) is not { } w)
+                continue;
             w.Byte((byte)SessionFrame.Key);
             w.Int64(session);
             w.UInt64(context.Origin.Run);
@@ -48,13 +51,16 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
     /// <summary>Resends the keys of unanswered handshakes with each pulse, because a lost key cannot be detected.</summary>
     public void ResendKeys()
     {
-        if (_claiming.Count == 0) return;
+        if (_claiming.Count == 0)
+            return;
         _claiming.RemoveAll(static c => c.IsGone || !c.Handshaking);
         foreach (var c in _claiming.ToArray())
         {
             // A key counts as a keep-alive, so resending keys for a superseded claim would keep the session alive forever.
-            if (_table.ClaimOn(c.Claims)?.For == context.AttachmentOf(c)) SendKeys(c, c.Claims);
-            else clients.Disconnect(c, "the session was claimed by another connection");
+            if (_table.ClaimOn(c.Claims)?.For == context.AttachmentOf(c))
+                SendKeys(c, c.Claims);
+            else
+                clients.Disconnect(c, "the session was claimed by another connection");
         }
     }
 
@@ -63,19 +69,25 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         long session = r.Int64();
         var attached = new Attachment(from.Id.Value, r.UInt64(), r.Int64());
         var key = r.Bytes(16);
-        if (r.Failed || !context.Configuration.Names(from.Id, from.Directory) || _table.Find(session) is not { } known) return;
-        if (known.IsRevoked || !SessionKeys.Fits(known, context.Self.Value, BinaryPrimitives.ReadUInt128LittleEndian(key))) return;
+        if (r.Failed || !context.Configuration.Names(from.Id, from.Directory) || _table.Find(session) is not { } known)
+            return;
+        if (known.IsRevoked || !SessionKeys.Fits(known, context.Self.Value, BinaryPrimitives.ReadUInt128LittleEndian(key)))
+            return;
         known.TouchedAt = context.ExpiryMicros;
-        if (_keys.TryGetValue(session, out var k) && k.For == attached) _keys[session] = k with { ReceivedAt = context.NowMicros };
-        else _keys[session] = new ReceivedKey(attached, context.NowMicros, long.MinValue / 2);
+        if (_keys.TryGetValue(session, out var k) && k.For == attached)
+            _keys[session] = k with { ReceivedAt = context.NowMicros };
+        else
+            _keys[session] = new ReceivedKey(attached, context.NowMicros, long.MinValue / 2);
     }
 
     public void ProposeVouches(ref long budget)
     {
-        if (_keys.Count == 0) return;
+        if (_keys.Count == 0)
+            return;
         foreach (var (session, key) in _keys.ToArray())
         {
-            if (!proposals.Fits(budget)) return;
+            if (!proposals.Fits(budget))
+                return;
             var claim = _table.ClaimOn(session);
             if (context.NowMicros - key.ReceivedAt > KeyTimeoutMicros || claim?.VouchedBy.Contains(context.Self.Value) == true)
                 _keys.Remove(session);
@@ -83,7 +95,13 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
             {
                 _keys[session] = key with { ProposedAt = context.NowMicros };
                 var run = new StreamPosition(context.Origin.Directory, key.For.Run, 0);
-                var vouch = new Command { Kind = CommandKind.Vouch, Session = session, Connection = key.For.Connection, Position = run };
+                var vouch = new Command
+                {
+                    Kind = CommandKind.Vouch,
+                    Session = session,
+                    Connection = key.For.Connection,
+                    Position = run,
+                };
                 budget -= proposals.ProposeOrdered(vouch, [key.For.Member]);
             }
         }
@@ -93,10 +111,13 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
     public SessionClaim? ApplyVouch(in Command command)
     {
         _table.Stamp(command.Stamp);
-        if (command.Body.Length != 1 || _table.Find(command.Session) is null) return null;
+        if (command.Body.Length != 1 || _table.Find(command.Session) is null)
+            return null;
         var claim = _table.ClaimOn(command.Session);
-        if (claim?.For != new Attachment(command.Body[0], command.Position.Run, command.Connection)) return null;
-        if (!context.Configuration.IsVoter(new ReplicaId(command.Member), command.Position.Directory)) return null;
+        if (claim?.For != new Attachment(command.Body[0], command.Position.Run, command.Connection))
+            return null;
+        if (!context.Configuration.IsVoter(new ReplicaId(command.Member), command.Position.Directory))
+            return null;
         int vouched = _table.Vouch(command.Session, command.Member);
         Mutants.Swap(Mutant.PbftVouchedByItself, ref vouched, int.MaxValue);
         return vouched < QuorumSystem.Witnesses(context.Configuration) ? null : claim;

@@ -7,14 +7,20 @@ namespace Quorate.Runtime.Sessions;
 /// vote of the session's own member is enough; otherwise a quorum must vote within half the session's timeout. A member withdraws its
 /// vote as soon as it receives a keep-alive.
 /// </summary>
-internal sealed class SilenceVoting(SessionContext context, MemberStreams streams, SessionProposals proposals, RecoveryHoldBack holdBack,
-    SessionApplier applier)
+internal sealed class SilenceVoting(
+    SessionContext context,
+    MemberStreams streams,
+    SessionProposals proposals,
+    RecoveryHoldBack holdBack,
+    SessionApplier applier
+)
 {
     private const int VoteBytes = 2 + 8;
 
     private readonly SessionTable _table = context.Table;
     private readonly SortedDictionary<long, long> _votedAt = []; // by session
-    private long _nextCheck, _lastVote;
+    private long _nextCheck,
+        _lastVote;
 
     /// <summary>Gets the number of sessions for which this member's vote was the deciding one.</summary>
     public long ExpiredCount { get; private set; }
@@ -22,23 +28,34 @@ internal sealed class SilenceVoting(SessionContext context, MemberStreams stream
     public void ProposeVotes(ref long budget)
     {
         long now = context.NowMicros;
-        if (now < _nextCheck) return;
+        if (now < _nextCheck)
+            return;
         _nextCheck = now + 4 * context.Options.HeartbeatMicros;
         long extra = context.Configuration.Members.Length == 1 ? 0 : 2 * streams.LongestServing;
         foreach (var s in _table.Sessions)
         {
-            if (!proposals.Fits(budget)) return;
+            if (!proposals.Fits(budget))
+                return;
             // A Byzantine primary can delay a withdrawal, so the other members wait that much longer (pbft.md §17 H3). Otherwise votes
             // from different periods of silence could add up to a quorum.
             long held = s.Attached.Member == context.Self.Value ? 0 : context.Status.MayBeHeldBack;
             Mutants.Swap(Mutant.PbftSilentInTurn, ref held, 0);
             bool silent = context.ExpiryMicros - s.TouchedAt > holdBack.TimeoutOf(s) + extra + held;
             bool voted = _votedAt.TryGetValue(s.Id, out long at);
-            if (silent ? voted && now - at < s.TimeoutMillis * Instant.MicrosPerMilli / 4 : !voted) continue;
-            if (silent) _votedAt[s.Id] = now;
-            else _votedAt.Remove(s.Id);
+            if (silent ? voted && now - at < s.TimeoutMillis * Instant.MicrosPerMilli / 4 : !voted)
+                continue;
+            if (silent)
+                _votedAt[s.Id] = now;
+            else
+                _votedAt.Remove(s.Id);
             var position = new StreamPosition(context.Origin.Directory, s.Attached.Run, ++_lastVote);
-            var vote = new Command { Kind = CommandKind.Vote, Session = s.Id, Connection = s.Attached.Connection, Position = position };
+            var vote = new Command
+            {
+                Kind = CommandKind.Vote,
+                Session = s.Id,
+                Connection = s.Attached.Connection,
+                Position = position,
+            };
             budget -= proposals.ProposeOrdered(vote, VoteBody(s.Attached.Member, silent));
         }
     }
@@ -54,27 +71,36 @@ internal sealed class SilenceVoting(SessionContext context, MemberStreams stream
     public void Apply(in Command command)
     {
         _table.Stamp(command.Stamp);
-        if (command.Body.Length != VoteBytes) return;
+        if (command.Body.Length != VoteBytes)
+            return;
         var (silent, run, number) = (command.Body[1] == 1, BitConverter.ToUInt64(command.Body[2..]), command.Position.Number);
         bool isNewest = _table.IsNewVote(command.Member, run, number);
-        if (_table.Find(command.Session) is not { } session) return;
-        if (session.Attached != new Attachment(command.Body[0], command.Position.Run, command.Connection)) return;
-        if (!context.Configuration.Names(new ReplicaId(command.Member), command.Position.Directory)) return;
+        if (_table.Find(command.Session) is not { } session)
+            return;
+        if (session.Attached != new Attachment(command.Body[0], command.Position.Run, command.Connection))
+            return;
+        if (!context.Configuration.Names(new ReplicaId(command.Member), command.Position.Directory))
+            return;
         if (!silent)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.PbftTakesBackInOrderOnly) && !isNewest) return;
+            if (Mutants.On(Mutant.PbftTakesBackInOrderOnly) && !isNewest)
+                return;
 #endif
             _table.WithdrawVote(command.Session, command.Member, run, number); // counts even if later votes were ordered before it
             return;
         }
-        if (!isNewest) return; // a replay of an old vote
+        if (!isNewest)
+            return; // a replay of an old vote
         _table.Vote(command.Session, command.Member, run, number);
         bool mine = command.Member == context.Self.Value;
-        if (mine && run != context.Origin.Run) _votedAt.TryAdd(command.Session, long.MinValue / 2); // this run may have to withdraw it
-        if (command.Member != session.Attached.Member && !HasQuorum(session)) return;
+        if (mine && run != context.Origin.Run)
+            _votedAt.TryAdd(command.Session, long.MinValue / 2); // this run may have to withdraw it
+        if (command.Member != session.Attached.Member && !HasQuorum(session))
+            return;
         Rules.Reached(Rule.SessionExpired);
-        if (mine) ExpiredCount++;
+        if (mine)
+            ExpiredCount++;
         applier.ExpireSession(command.Session);
     }
 
@@ -82,7 +108,8 @@ internal sealed class SilenceVoting(SessionContext context, MemberStreams stream
     {
         var votes = new RecentVotes(_table.VotesOn(session.Id), _table.LogTimeMillis - session.TimeoutMillis / 2);
 #if MUTANTS
-        if (Mutants.On(Mutant.PbftSilenceByFewer)) return QuorumSystem.Witnessed(context.Configuration, votes) >= 1;
+        if (Mutants.On(Mutant.PbftSilenceByFewer))
+            return QuorumSystem.Witnessed(context.Configuration, votes) >= 1;
 #endif
         return QuorumSystem.Reached(context.Configuration, QuorumPhase.Election, votes) >= 1;
     }
@@ -92,7 +119,8 @@ internal sealed class SilenceVoting(SessionContext context, MemberStreams stream
         public long ValueOf(ConfiguredMember voter)
         {
             foreach (var vote in votes)
-                if (vote.Member == voter.Id.Value && vote.AtMillis >= since) return 1;
+                if (vote.Member == voter.Id.Value && vote.AtMillis >= since)
+                    return 1;
             return 0;
         }
     }

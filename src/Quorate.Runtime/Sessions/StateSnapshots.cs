@@ -6,7 +6,8 @@ namespace Quorate.Runtime.Sessions;
 /// </summary>
 internal static class StateSnapshots
 {
-    public const byte HostSlice = 1, MachineSlice = 2;
+    public const byte HostSlice = 1,
+        MachineSlice = 2;
 
     /// <summary>The number of sessions that one step of a restore reads, which takes about a millisecond.</summary>
     public const int SessionsPerStep = 2_000;
@@ -49,19 +50,23 @@ internal static class StateSnapshots
     /// </summary>
     public static bool Restore(SessionHost sessions, ReadOnlySpan<byte> slice, ref int taken, int max, ref ConfigurationAt? configuration)
     {
-        if (slice.Length == 0) return false;
+        if (slice.Length == 0)
+            return false;
         if (slice[0] == MachineSlice)
         {
             taken = slice.Length;
             return slice.Length == 1 || sessions.Machine.RestoreSlice(slice[1..]);
         }
-        if (slice[0] != HostSlice) return false;
+        if (slice[0] != HostSlice)
+            return false;
         var r = new ByteReader(slice[1..]);
         long index = r.Int64();
         var members = ClusterConfiguration.Decode(r.Sized());
-        if (r.Failed || members is null) return false;
+        if (r.Failed || members is null)
+            return false;
         configuration = new ConfigurationAt(index, members);
-        int table = slice.Length - r.Remaining, read = Math.Max(0, taken - table);
+        int table = slice.Length - r.Remaining,
+            read = Math.Max(0, taken - table);
         bool well = sessions.Table.ReadSome(slice[table..], ref read, max);
         taken = table + read;
         return well;

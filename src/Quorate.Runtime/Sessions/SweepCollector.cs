@@ -26,7 +26,8 @@ internal sealed class SweepCollector(SessionContext context)
     public List<byte[]> CollectDue(int max)
     {
         _requests.Clear();
-        if (context.Machine is ISweepingMachine machine && machine.HasDue(context.ClockMillis)) machine.CollectDue(max, _requests);
+        if (context.Machine is ISweepingMachine machine && machine.HasDue(context.ClockMillis))
+            machine.CollectDue(max, _requests);
         return _requests;
     }
 }

@@ -8,7 +8,9 @@ namespace Quorate.Runtime.Sessions;
 internal sealed class SyncWaiters(SessionContext context, SessionProposals proposals)
 {
     private readonly List<SyncWaiter> _syncs = [];
-    private long _lastToken, _lastRead, _retryAt;
+    private long _lastToken,
+        _lastRead,
+        _retryAt;
     private bool _hasUnrequested;
 
     private struct SyncWaiter
@@ -16,7 +18,7 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
         public SessionConnection Connection;
         public long Token;
         public long Proposal; // 0 until a read index is requested
-        public long First;    // the first proposal made for this sync; the answer to it or to any later one is valid
+        public long First; // the first proposal made for this sync; the answer to it or to any later one is valid
         public long Position; // -1 until the read index is known
         public long RequestedFrame;
         public long RequestedAt;
@@ -26,10 +28,18 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
 
     public long Add(SessionConnection connection)
     {
-        _syncs.Add(new SyncWaiter { Connection = connection, Token = ++_lastToken, Position = -1 });
+        _syncs.Add(
+            new SyncWaiter
+            {
+                Connection = connection,
+                Token = ++_lastToken,
+                Position = -1,
+            }
+        );
         _hasUnrequested = true;
 #if MUTANTS
-        if (Mutants.On(Mutant.SyncAnsweredLocally)) CollectionsMarshal.AsSpan(_syncs)[^1].Position = context.AppliedIndex;
+        if (Mutants.On(Mutant.SyncAnsweredLocally))
+            CollectionsMarshal.AsSpan(_syncs)[^1].Position = context.AppliedIndex;
 #endif
         return _lastToken;
     }
@@ -40,19 +50,25 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
     /// </summary>
     public void RequestReadIndex(long framesSent, long frameEchoed)
     {
-        long now = context.NowMicros, timeout = 2 * context.Options.HeartbeatMicros;
-        if (_syncs.Count == 0 || !(_hasUnrequested || now >= _retryAt)) return;
+        long now = context.NowMicros,
+            timeout = 2 * context.Options.HeartbeatMicros;
+        if (_syncs.Count == 0 || !(_hasUnrequested || now >= _retryAt))
+            return;
         _hasUnrequested = false;
         _retryAt = now + timeout;
         long proposal = 0;
         foreach (ref var s in CollectionsMarshal.AsSpan(_syncs))
         {
-            if (s.Position >= 0) continue;
+            if (s.Position >= 0)
+                continue;
             bool lost = now - s.RequestedAt > timeout && frameEchoed >= s.RequestedFrame;
-            if (s.Proposal != 0 && !lost) continue;
-            if (proposal == 0) proposals.Pending.Add(new Proposal(proposal = ProposalIds.OfState(++_lastRead), ProposalKind.Read));
+            if (s.Proposal != 0 && !lost)
+                continue;
+            if (proposal == 0)
+                proposals.Pending.Add(new Proposal(proposal = ProposalIds.OfState(++_lastRead), ProposalKind.Read));
             s.Proposal = proposal;
-            if (s.First == 0) s.First = proposal;
+            if (s.First == 0)
+                s.First = proposal;
             s.RequestedFrame = framesSent + 1;
             s.RequestedAt = now;
         }
@@ -62,16 +78,20 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
     {
         foreach (ref var s in CollectionsMarshal.AsSpan(_syncs))
         {
-            if (s.Position >= 0) continue;
+            if (s.Position >= 0)
+                continue;
             if (answer == AnswerKind.ReadAt)
             {
                 // Read ids are negative and decrease, so <= means the first request or a later one. All of them count: if a round
                 // takes longer than a heartbeat's echo, the answer to the newest request alone would never arrive in time.
-                if (s.First != 0 && proposal <= s.First) s.Position = position;
+                if (s.First != 0 && proposal <= s.First)
+                    s.Position = position;
             }
-            else if (s.Proposal == proposal) s.Proposal = 0; // refused, so it is requested again with a new id
+            else if (s.Proposal == proposal)
+                s.Proposal = 0; // refused, so it is requested again with a new id
         }
-        if (answer != AnswerKind.ReadAt) _retryAt = context.NowMicros + context.Options.HeartbeatMicros;
+        if (answer != AnswerKind.ReadAt)
+            _retryAt = context.NowMicros + context.Options.HeartbeatMicros;
     }
 
     public void AnswerApplied()
@@ -80,9 +100,12 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
         for (int i = 0; i < _syncs.Count; i++)
         {
             var s = _syncs[i];
-            if (s.Connection.IsGone) continue;
-            if (s.Position >= 0 && s.Position <= context.AppliedIndex) s.Connection.OnSynced(s.Token);
-            else _syncs[kept++] = s;
+            if (s.Connection.IsGone)
+                continue;
+            if (s.Position >= 0 && s.Position <= context.AppliedIndex)
+                s.Connection.OnSynced(s.Token);
+            else
+                _syncs[kept++] = s;
         }
         _syncs.RemoveRange(kept, _syncs.Count - kept);
     }
@@ -91,7 +114,8 @@ internal sealed class SyncWaiters(SessionContext context, SessionProposals propo
     public void RequestAgain()
     {
         foreach (ref var s in CollectionsMarshal.AsSpan(_syncs))
-            if (s.Position < 0) s.Proposal = 0;
+            if (s.Position < 0)
+                s.Proposal = 0;
         _hasUnrequested = _syncs.Count > 0;
     }
 }

@@ -10,7 +10,8 @@ internal sealed class TurnTime
 
     public void AdvanceTo(Instant now)
     {
-        if (Now.Micros != 0) TimeoutClockMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxCountedGapMicros);
+        if (Now.Micros != 0)
+            TimeoutClockMicros += Math.Min(now.Micros - Now.Micros, Limits.MaxCountedGapMicros);
         Now = now;
     }
 }

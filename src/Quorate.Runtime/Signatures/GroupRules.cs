@@ -22,10 +22,13 @@ internal sealed record GroupRules
     public GroupRules? With(string line, out string reason)
     {
         int equals = line.IndexOf('=', StringComparison.Ordinal);
-        string name = line[..Math.Max(0, equals)].Trim(), value = line[(equals + 1)..].Trim();
+        string name = line[..Math.Max(0, equals)].Trim(),
+            value = line[(equals + 1)..].Trim();
         reason = "";
-        if (name == "rotateEvery" && int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int slots)) return this with { RotateEvery = slots };
-        if (name == "fastReads" && bool.TryParse(value, out bool fast)) return this with { FastReads = fast };
+        if (name == "rotateEvery" && int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int slots))
+            return this with { RotateEvery = slots };
+        if (name == "fastReads" && bool.TryParse(value, out bool fast))
+            return this with { FastReads = fast };
         reason = Names.Contains(name)
             ? $"{name}: '{value}' is not allowed; it must be "
                 + (name == "fastReads" ? "true or false" : "a number of slots, or 0 for never")
@@ -36,7 +39,9 @@ internal sealed record GroupRules
     /// <summary>Formats the rules that differ from their defaults.</summary>
     public IEnumerable<string> Lines()
     {
-        if (RotateEvery > 0) yield return string.Create(CultureInfo.InvariantCulture, $"rotateEvery={RotateEvery}");
-        if (FastReads) yield return "fastReads=true";
+        if (RotateEvery > 0)
+            yield return string.Create(CultureInfo.InvariantCulture, $"rotateEvery={RotateEvery}");
+        if (FastReads)
+            yield return "fastReads=true";
     }
 }

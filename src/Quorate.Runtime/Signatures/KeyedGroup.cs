@@ -18,20 +18,34 @@ public sealed class KeyedGroup
     private readonly Digest _incarnation;
 
     /// <summary>Describes a group. A member that joins after bootstrap also needs the <paramref name="later"/> electorates.</summary>
-    internal KeyedGroup(string protocol, IEnumerable<ConfiguredMember> members, IReadOnlyList<Electorate>? later = null, GroupRules? rules = null)
+    internal KeyedGroup(
+        string protocol,
+        IEnumerable<ConfiguredMember> members,
+        IReadOnlyList<Electorate>? later = null,
+        GroupRules? rules = null
+    )
     {
         Later = later ?? [];
         Rules = rules ?? new GroupRules();
-        Formed = new BootstrapRecord(1, new ClusterConfiguration(members, rule: new QuorumRule(QuorumKind.Byzantine)), protocol, string.Join('\n', Rules.Lines()));
+        Formed = new BootstrapRecord(
+            1,
+            new ClusterConfiguration(members, rule: new QuorumRule(QuorumKind.Byzantine)),
+            protocol,
+            string.Join('\n', Rules.Lines())
+        );
         Invariant.That(Array.TrueForAll(Formed.Members, m => m is { Voter: true, Key.IsNone: false } && m.Directory != 0), "GroupHasKeys");
         _incarnation = Digest.Of(Formed.Encode());
     }
 
     /// <summary>Checks whether a group can have the specified number of members.</summary>
     /// <returns>An error message, or <see langword="null"/> if the number is valid.</returns>
-    public static string? RefusalOf(int members) => members is >= LeastMembers and <= Limits.MaxVoters ? null
-        : string.Create(System.Globalization.CultureInfo.InvariantCulture,
-            $"{members} members are listed; pbft needs at least {LeastMembers}, and at most {Limits.MaxVoters} may vote");
+    public static string? RefusalOf(int members) =>
+        members is >= LeastMembers and <= Limits.MaxVoters
+            ? null
+            : string.Create(
+                System.Globalization.CultureInfo.InvariantCulture,
+                $"{members} members are listed; pbft needs at least {LeastMembers}, and at most {Limits.MaxVoters} may vote"
+            );
 
     /// <summary>Gets the bootstrap record that every member stores.</summary>
     internal BootstrapRecord Formed { get; }

@@ -17,9 +17,12 @@ internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTal
     public void Send(int from, int to, byte[] bytes, Action<int, byte[]> arrive)
     {
         Sent++;
-        if (!Healed && _prng.Chance(plan.Loss)) tally.Struck(FaultKind.MessageLost, 0);
-        else ScheduleArrival(from, to, bytes, arrive, !Healed && _prng.Chance(plan.Late));
-        if (Healed || !_prng.Chance(plan.Double)) return;
+        if (!Healed && _prng.Chance(plan.Loss))
+            tally.Struck(FaultKind.MessageLost, 0);
+        else
+            ScheduleArrival(from, to, bytes, arrive, !Healed && _prng.Chance(plan.Late));
+        if (Healed || !_prng.Chance(plan.Double))
+            return;
         tally.Struck(FaultKind.MessageDoubled, 0);
         ScheduleArrival(from, to, bytes, arrive, true);
     }
@@ -34,7 +37,8 @@ internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTal
         }
         schedule.After(delay, () =>
         {
-            if (!_cut[from * (plan.Members + 1) + to]) arrive(from, bytes);
+            if (!_cut[from * (plan.Members + 1) + to])
+                arrive(from, bytes);
         });
     }
 
@@ -42,7 +46,8 @@ internal sealed class CommitNetwork(Schedule schedule, CommitPlan plan, FaultTal
     public void Cut(int side)
     {
         for (int a = 1; a <= plan.Members; a++)
-            for (int b = 1; b <= plan.Members; b++) _cut[a * (plan.Members + 1) + b] = (side >> a & 1) != (side >> b & 1);
+        for (int b = 1; b <= plan.Members; b++)
+            _cut[a * (plan.Members + 1) + b] = (side >> a & 1) != (side >> b & 1);
     }
 
     public void Heal()

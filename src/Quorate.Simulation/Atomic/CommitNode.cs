@@ -17,7 +17,8 @@ internal sealed class CommitNode
     private Outbox _outbox = new();
     private Prng _prng;
     private Ticket _durable;
-    private long _firstRecord = 1, _pausedUntil;
+    private long _firstRecord = 1,
+        _pausedUntil;
     private bool _syncing;
 
     /// <summary>A record that is not yet durable.</summary>
@@ -65,22 +66,35 @@ internal sealed class CommitNode
         _pausedUntil = 0;
         _world.Trace.Timeline?.Ends("n" + Number, Picture.TimelineSpanKind.Down, _world.Schedule.NowMicros);
         Log($"starts with {_disk.Count} records");
-        Step(core => core.Start(Now, new Recovered
-        {
-            Self = Self, Directory = (ulong)Number, Run = (ulong)Incarnation, Seed = _prng.Next(),
-            Configurations = [new ConfigurationAt(0, _world.Formed)], Records = [.. _disk.Values], FirstRecord = _firstRecord,
-        }, _outbox));
+        Step(core =>
+            core.Start(
+                Now,
+                new Recovered
+                {
+                    Self = Self,
+                    Directory = (ulong)Number,
+                    Run = (ulong)Incarnation,
+                    Seed = _prng.Next(),
+                    Configurations = [new ConfigurationAt(0, _world.Formed)],
+                    Records = [.. _disk.Values],
+                    FirstRecord = _firstRecord,
+                },
+                _outbox
+            )
+        );
         Resource.Ask(null); // lists the prepared transactions; other inputs may arrive first
     }
 
     /// <summary>Kills the process. A random prefix of the pending writes survives.</summary>
     public void Crash()
     {
-        if (Core is null) return;
+        if (Core is null)
+            return;
         int survive = (int)_prng.Below(_writing.Count + 1);
         Log($"is killed; {survive} of {_writing.Count} writes survive");
         _world.Trace.Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Down, _world.Schedule.NowMicros, "process down");
-        foreach (var w in _writing.Take(survive)) Keep(w);
+        foreach (var w in _writing.Take(survive))
+            Keep(w);
         _writing.Clear();
         _held.Clear();
         _replies.Clear();
@@ -110,21 +124,26 @@ internal sealed class CommitNode
 
     public void Arrive(int from, byte[] bytes)
     {
-        if (Core is null) return;
+        if (Core is null)
+            return;
         InTurn(Incarnation, () =>
         {
             var message = _world.Protocol.Codec.Decode(bytes, _chunks, default)
                 ?? throw new BreachException("CodecReadsItself", $"n{from} sent a message that cannot be decoded");
-            if (_world.Trace.Verbose) Log($"<- n{from}: {CommitProtocol.Describe(message)}");
+            if (_world.Trace.Verbose)
+                Log($"<- n{from}: {CommitProtocol.Describe(message)}");
             Step(core => core.Receive(Now, new Sender(new ReplicaId((byte)from), (ulong)from), message, _outbox));
         });
     }
 
     private void InTurn(int life, Action what)
     {
-        if (life != Incarnation || Core is null) return;
-        if (_world.Schedule.NowMicros < _pausedUntil) _world.Schedule.At(_pausedUntil, () => InTurn(life, what));
-        else what();
+        if (life != Incarnation || Core is null)
+            return;
+        if (_world.Schedule.NowMicros < _pausedUntil)
+            _world.Schedule.At(_pausedUntil, () => InTurn(life, what));
+        else
+            what();
     }
 
     private void Step(Action<IProtocolCore> input)
@@ -138,12 +157,23 @@ internal sealed class CommitNode
                     var record = v.EntryCount == 0 ? Payload.Empty : _outbox.EntriesOf(v)[0].Payload;
                     _writing.Add(new Writing(v.Ticket, v.Persist, v.First, record));
                     break;
-                case OutboxActionKind.Send when v.Ticket > _durable: _held.Add(new Held(v.Ticket, v.To, v.Message!)); break;
-                case OutboxActionKind.Send: Send(v.To, v.Message!); break;
-                case OutboxActionKind.Ask: Resource.Ask(ResourceMessage.Decode(v.Result.Span)); break;
-                case OutboxActionKind.Answer: _world.Answer(this, v.Proposal, v.Answer, v.Text); break;
-                case OutboxActionKind.Note: Log($"{v.Text}: {v.A}, {v.B}"); break;
-                default: throw new BreachException("OnlyWhatIsKnown", $"the commit core requested the unsupported action {v.Kind}");
+                case OutboxActionKind.Send when v.Ticket > _durable:
+                    _held.Add(new Held(v.Ticket, v.To, v.Message!));
+                    break;
+                case OutboxActionKind.Send:
+                    Send(v.To, v.Message!);
+                    break;
+                case OutboxActionKind.Ask:
+                    Resource.Ask(ResourceMessage.Decode(v.Result.Span));
+                    break;
+                case OutboxActionKind.Answer:
+                    _world.Answer(this, v.Proposal, v.Answer, v.Text);
+                    break;
+                case OutboxActionKind.Note:
+                    Log($"{v.Text}: {v.A}, {v.B}");
+                    break;
+                default:
+                    throw new BreachException("OnlyWhatIsKnown", $"the commit core requested the unsupported action {v.Kind}");
             }
         }
         _outbox.Clear();
@@ -162,7 +192,8 @@ internal sealed class CommitNode
 
     private void Sync()
     {
-        if (_syncing || _writing.Count == 0) return;
+        if (_syncing || _writing.Count == 0)
+            return;
         _syncing = true;
         var (life, upTo) = (Incarnation, _writing[^1].Ticket);
         _world.Schedule.After(1 + _prng.Below(_world.Plan.DiskMicros), () => InTurn(life, () => Synced(upTo)));
@@ -172,9 +203,11 @@ internal sealed class CommitNode
     {
         _syncing = false;
         _durable = upTo;
-        foreach (var w in _writing.Where(w => w.Ticket <= upTo)) Keep(w);
+        foreach (var w in _writing.Where(w => w.Ticket <= upTo))
+            Keep(w);
         _writing.RemoveAll(w => w.Ticket <= upTo);
-        foreach (var h in _held.Where(h => h.After <= upTo).ToArray()) Send(h.To, h.Message);
+        foreach (var h in _held.Where(h => h.After <= upTo).ToArray())
+            Send(h.To, h.Message);
         _held.RemoveAll(h => h.After <= upTo);
         Step(core => core.Durable(Now, upTo, _outbox));
     }
@@ -188,6 +221,7 @@ internal sealed class CommitNode
             return;
         }
         _firstRecord = w.Number;
-        while (_disk.Count > 0 && _disk.First().Key is var number && number < _firstRecord) _disk.Remove(number);
+        while (_disk.Count > 0 && _disk.First().Key is var number && number < _firstRecord)
+            _disk.Remove(number);
     }
 }

@@ -19,7 +19,8 @@ internal sealed class CommitPlan
         Kill = prng.Chance(0.85) ? Pick(ref prng, 30_000, 150_000, 600_000) : 0;
         PowerCutOfAll = prng.Chance(0.3) ? 900_000 : 0;
         DownMicros = Pick(ref prng, 10_000, 200_000, 900_000);
-        if (failStop) return;
+        if (failStop)
+            return;
         Loss = prng.Chance(0.6) ? Pick(ref prng, 0.01, 0.1) : 0;
         Late = prng.Chance(0.6) ? Pick(ref prng, 0.02, 0.2) : 0;
         Partition = prng.Chance(0.6) ? Pick(ref prng, 100_000, 500_000) : 0;

@@ -48,19 +48,23 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
 
     private void Undo(Func<KeyValuePair<TransactionId, Part>, bool> which)
     {
-        foreach (var part in _held.Where(p => !p.Value.Prepared && which(p)).ToArray()) End(part.Key, false);
+        foreach (var part in _held.Where(p => !p.Value.Prepared && which(p)).ToArray())
+            End(part.Key, false);
     }
 
     private void Do(QueuedRequest request)
     {
-        if (!_asked.Remove(request)) return;
+        if (!_asked.Remove(request))
+            return;
         if (request.Message is not { } message)
         {
-            foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray()) Respond(request, ResourceReply.Holds, id);
+            foreach (var (id, _) in _held.Where(p => p.Value.Prepared).ToArray())
+                Respond(request, ResourceReply.Holds, id);
             return;
         }
         bool held = _held.TryGetValue(message.Id, out var part);
-        if (held && message.Command != ResourceCommand.Prepare) End(message.Id, commits: message.Command == ResourceCommand.Commit);
+        if (held && message.Command != ResourceCommand.Prepare)
+            End(message.Id, commits: message.Command == ResourceCommand.Commit);
         var reply = message.Command switch
         {
             ResourceCommand.Prepare => Vote(message.Id, held, part),
@@ -72,11 +76,15 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
 
     private ResourceReply Vote(TransactionId id, bool held, in Part part)
     {
-        if (!held) return ResourceReply.NothingHere;
+        if (!held)
+            return ResourceReply.NothingHere;
         world.Global.Voted(node.Self, id, part.Vote);
-        if (part.Vote == ResourceReply.Yes && !part.Prepared) _held[id] = part with { Prepared = true, Since = world.Schedule.NowMicros };
-        else if (part.Vote == ResourceReply.No) End(id, false);
-        else if (part.Vote == ResourceReply.ReadOnly) _held.Remove(id);
+        if (part.Vote == ResourceReply.Yes && !part.Prepared)
+            _held[id] = part with { Prepared = true, Since = world.Schedule.NowMicros };
+        else if (part.Vote == ResourceReply.No)
+            End(id, false);
+        else if (part.Vote == ResourceReply.ReadOnly)
+            _held.Remove(id);
         return part.Vote;
     }
 
@@ -84,12 +92,14 @@ internal sealed class CommitResource(CommitWorld world, CommitNode node, ulong s
     {
         _held.Remove(id, out var part);
         double held = (world.Schedule.NowMicros - part.Since) / 1000.0;
-        if (part.Prepared) node.Log($"{id} {(commits ? "committed" : "undone")}, {held:0.0} ms after it was prepared");
+        if (part.Prepared)
+            node.Log($"{id} {(commits ? "committed" : "undone")}, {held:0.0} ms after it was prepared");
         world.Global.Ended(node.Self, id, commits);
     }
 
     private void Respond(QueuedRequest request, ResourceReply reply, TransactionId id)
     {
-        if (request.Incarnation == node.Incarnation) node.Notify(ResourceMessage.Of(reply, id));
+        if (request.Incarnation == node.Incarnation)
+            node.Notify(ResourceMessage.Of(reply, id));
     }
 }

@@ -16,7 +16,8 @@ internal sealed class CommitWorld : IThreePhaseWitness
     private readonly SortedDictionary<long, TransactionId> _proposals = [];
     private readonly SortedDictionary<TransactionId, bool> _answers = [];
     private readonly CommitNetwork _network;
-    private Prng _prng, _random;
+    private Prng _prng,
+        _random;
     private ulong _transactions;
     private long _asked;
 
@@ -30,8 +31,9 @@ internal sealed class CommitWorld : IThreePhaseWitness
         Plan = new CommitPlan(ref _prng, Protocol.FailStop);
         Global = Protocol.Name == "2pc" ? new TwoPhaseGlobalInvariants() : new ThreePhaseGlobalInvariants(Protocol.FailStop ? this : null);
         _network = new CommitNetwork(Schedule, Plan, Faults, _prng.Next());
-        Formed = new ClusterConfiguration(Enumerable.Range(1, Plan.Members).Select(i =>
-            new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i)));
+        Formed = new ClusterConfiguration(
+            Enumerable.Range(1, Plan.Members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i))
+        );
     }
 
     public CommitProtocol Protocol { get; }
@@ -52,7 +54,8 @@ internal sealed class CommitWorld : IThreePhaseWitness
             var clock = new SimClock(_prng.Below(1L << 40), (int)_prng.Between(-300, 300), 1_700_000_000_000);
             _nodes.Add(new CommitNode(this, i, clock, _prng.Next()));
         }
-        foreach (var node in _nodes) node.Start();
+        foreach (var node in _nodes)
+            node.Start();
         NextTransaction();
         Scan();
         Every(Plan.Kill, () => KillOne(AnyNode()));
@@ -84,7 +87,8 @@ internal sealed class CommitWorld : IThreePhaseWitness
     {
         var id = _proposals[proposal];
         by.Log($"{id}: its client hears {answer}{(reason is null ? "" : ", " + reason)}");
-        if (answer is not (AnswerKind.Done or AnswerKind.Refused)) return;
+        if (answer is not (AnswerKind.Done or AnswerKind.Refused))
+            return;
         Global.Answered(id, answer == AnswerKind.Done);
         _answers[id] = answer == AnswerKind.Done;
     }
@@ -92,22 +96,28 @@ internal sealed class CommitWorld : IThreePhaseWitness
     ReplicaId IThreePhaseWitness.Uncertain(TransactionId id)
     {
         foreach (var node in _nodes)
-            if (node.Core is ThreePhaseCore core && core.State.Sites.TryGetValue(id, out var t)
-                && t is { State: SiteState.Waiting, Restarted: false }) return node.Self;
+            if (
+                node.Core is ThreePhaseCore core
+                && core.State.Sites.TryGetValue(id, out var t)
+                && t is { State: SiteState.Waiting, Restarted: false }
+            )
+                return node.Self;
         return ReplicaId.None;
     }
 
     // ---- Load
 
     private void NextTransaction() => Schedule.After(1 + _random.Below(2 * Plan.ThinkMicros), () =>
-    {
-        if (_network.Healed) return;
-        var coordinator = AnyNode();
-        var others = _nodes.Where(n => n != coordinator && n.Core is not null && _random.Chance(0.7)).ToArray();
-        bool takesPart = Protocol.Name != "2pc" || others.Length == 0 || _random.Chance(0.6);
-        if (coordinator.Core is not null) Ask(coordinator, takesPart ? [.. others, coordinator] : others, willing: false);
-        NextTransaction();
-    });
+        {
+            if (_network.Healed)
+                return;
+            var coordinator = AnyNode();
+            var others = _nodes.Where(n => n != coordinator && n.Core is not null && _random.Chance(0.7)).ToArray();
+            bool takesPart = Protocol.Name != "2pc" || others.Length == 0 || _random.Chance(0.6);
+            if (coordinator.Core is not null)
+                Ask(coordinator, takesPart ? [.. others, coordinator] : others, willing: false);
+            NextTransaction();
+        });
 
     private TransactionId Ask(CommitNode coordinator, CommitNode[] participants, bool willing)
     {
@@ -115,8 +125,10 @@ internal sealed class CommitWorld : IThreePhaseWitness
         foreach (var p in participants)
         {
             var vote = ResourceReply.Yes;
-            if (!willing && _random.Chance(Plan.Refuses)) vote = ResourceReply.No;
-            else if (!willing && _random.Chance(Plan.ReadOnly)) vote = ResourceReply.ReadOnly;
+            if (!willing && _random.Chance(Plan.Refuses))
+                vote = ResourceReply.No;
+            else if (!willing && _random.Chance(Plan.ReadOnly))
+                vote = ResourceReply.ReadOnly;
             p.Resource.Work(id, vote);
         }
         var request = new CommitRequest(id, [.. participants.Select(p => p.Self)]);
@@ -130,14 +142,15 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     /// <summary>Periodically aborts abandoned work and reports prepared transactions to the cores.</summary>
     private void Scan() => Schedule.After(500_000, () =>
-    {
-        foreach (var node in _nodes)
         {
-            node.Resource.Scan();
-            if (node.Core is not null && node.Resource.Held > 0) node.Resource.Ask(null);
-        }
-        Scan();
-    });
+            foreach (var node in _nodes)
+            {
+                node.Resource.Scan();
+                if (node.Core is not null && node.Resource.Held > 0)
+                    node.Resource.Ask(null);
+            }
+            Scan();
+        });
 
     // ---- Faults
 
@@ -145,10 +158,12 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     private void Every(long micros, Action fault)
     {
-        if (micros == 0) return;
+        if (micros == 0)
+            return;
         Schedule.After(1 + _random.Below(2 * micros), () =>
         {
-            if (_network.Healed) return;
+            if (_network.Healed)
+                return;
             fault();
             Every(micros, fault);
         });
@@ -156,19 +171,22 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     private void KillOne(CommitNode node)
     {
-        if (node.Core is null) return;
+        if (node.Core is null)
+            return;
         Faults.Struck(FaultKind.Kill, 0);
         node.Crash();
         Schedule.After(1_000 + _random.Below(Plan.DownMicros), () =>
         {
-            if (node.Core is null) node.Start();
+            if (node.Core is null)
+                node.Start();
         });
     }
 
     private void KillAll()
     {
         Faults.Struck(FaultKind.PowerCutOfAll, 0);
-        foreach (var node in _nodes) KillOne(node);
+        foreach (var node in _nodes)
+            KillOne(node);
     }
 
     private void Cut()
@@ -183,7 +201,8 @@ internal sealed class CommitWorld : IThreePhaseWitness
 
     private void PauseOne()
     {
-        if (AnyNode() is not { Core: not null } node) return;
+        if (AnyNode() is not { Core: not null } node)
+            return;
         Faults.Struck(FaultKind.Pause, 0);
         node.Pause(1_000 + _random.Below(Plan.DownMicros));
     }
@@ -195,7 +214,8 @@ internal sealed class CommitWorld : IThreePhaseWitness
         Trace.Line(Schedule.NowMicros, "net", "healed");
         _network.Heal();
         foreach (var node in _nodes)
-            if (node.Core is null) node.Start();
+            if (node.Core is null)
+                node.Start();
     }
 
     /// <summary>AC5, TX7: every member decides, and nothing stays prepared, locked or open.</summary>
@@ -220,7 +240,8 @@ internal sealed class CommitWorld : IThreePhaseWitness
         {
             var id = Ask(coordinator, [.. _nodes], willing: true);
             EndAll("after its client asked");
-            if (_answers.GetValueOrDefault(id)) continue;
+            if (_answers.GetValueOrDefault(id))
+                continue;
             throw new BreachException("NonTriviality", $"{id} was not reported as committed, although all voted yes and no fault occurred");
         }
     }
@@ -229,6 +250,7 @@ internal sealed class CommitWorld : IThreePhaseWitness
     {
         long sent = _network.Sent;
         Schedule.RunUntil(Schedule.NowMicros + 1_000_000);
-        if (_network.Sent != sent) throw new BreachException("IdleIsQuiet", $"{_network.Sent - sent} messages were sent in an idle second");
+        if (_network.Sent != sent)
+            throw new BreachException("IdleIsQuiet", $"{_network.Sent - sent} messages were sent in an idle second");
     }
 }

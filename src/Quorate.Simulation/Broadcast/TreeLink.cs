@@ -54,7 +54,8 @@ internal sealed class TreeLink
         _queue.Clear();
         bool told = IsUp;
         (IsUp, SoundSince) = (false, Instant.Never);
-        if (told) From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
+        if (told)
+            From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
         Settle(_prng.Between(5_000, 300_000));
     }
 
@@ -63,17 +64,24 @@ internal sealed class TreeLink
     {
         int change = ++_changes;
         bool works = !_isCut && From.IsUp && To.IsUp;
-        if (!works) SoundSince = Instant.Never;
-        else if (IsUp) SoundSince = Math.Min(SoundSince, _world.Schedule.NowMicros);
-        if (works == IsUp) return;
+        if (!works)
+            SoundSince = Instant.Never;
+        else if (IsUp)
+            SoundSince = Math.Min(SoundSince, _world.Schedule.NowMicros);
+        if (works == IsUp)
+            return;
         _world.Schedule.After(after, () =>
         {
-            if (change != _changes) return;
+            if (change != _changes)
+                return;
             (IsUp, SoundSince) = (works, works ? _world.Schedule.NowMicros : Instant.Never);
             _queue.Clear();
-            if (_world.IsVerbose) _world.Log(From, $"{(works ? "is linked to" : "lost its link to")} {To.Id}");
-            if (works) From.Hears(() => From.Core.Up(From.Now, To.Id, From.Out));
-            else From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
+            if (_world.IsVerbose)
+                _world.Log(From, $"{(works ? "is linked to" : "lost its link to")} {To.Id}");
+            if (works)
+                From.Hears(() => From.Core.Up(From.Now, To.Id, From.Out));
+            else
+                From.Hears(() => From.Core.Down(From.Now, To.Id, From.Out));
         });
     }
 
@@ -82,7 +90,8 @@ internal sealed class TreeLink
     {
         if (!IsUp || _queue.Count >= _world.Plan.Capacity)
         {
-            if (IsUp) _world.Refused++;
+            if (IsUp)
+                _world.Refused++;
             return false;
         }
         var bytes = new ByteWriter();
@@ -90,7 +99,8 @@ internal sealed class TreeLink
         _world.Count(message, bytes.Length + FrameBytes);
         long at = _world.Schedule.NowMicros + _prng.Between(50, 50 + _world.Plan.DelayMicros);
         _queue.Enqueue((at, bytes.Written.ToArray()));
-        if (_queue.Count == 1) _arrival.Set(at);
+        if (_queue.Count == 1)
+            _arrival.Set(at);
         return true;
     }
 
@@ -106,7 +116,8 @@ internal sealed class TreeLink
             }
             byte[] bytes = _queue.Dequeue().Bytes;
             To.Take(From, bytes);
-            if (To.SlowMicros == 0) continue;
+            if (To.SlowMicros == 0)
+                continue;
             _arrival.Set(_world.Schedule.NowMicros + To.SlowMicros);
             return;
         }

@@ -50,7 +50,8 @@ internal sealed class TreeNode
         _clock.Restart(_prng.Below(1L << 40));
         Core = new TreeCore(_world.Plan.Options);
         ulong life = (ulong)(late ? 1 + Run : 1_000_000 + _world.Schedule.NowMicros);
-        if (_world.IsVerbose) _world.Log(this, $"begins life {life}");
+        if (_world.IsVerbose)
+            _world.Log(this, $"begins life {life}");
         Core.Start(Now, Id, life, Out);
         Settle();
         _world.LinksOf(this, static link => link.Settle(link.From.Delay()));
@@ -58,12 +59,14 @@ internal sealed class TreeNode
 
     public void End()
     {
-        if (!IsUp) return;
+        if (!IsUp)
+            return;
         IsUp = false;
         UpdateSoundSince();
         _alarm.Clear();
         _waiting.Clear();
-        if (_world.IsVerbose) _world.Log(this, "is killed");
+        if (_world.IsVerbose)
+            _world.Log(this, "is killed");
         _world.LinksOf(this, static link => link.Break());
     }
 
@@ -71,33 +74,41 @@ internal sealed class TreeNode
     {
         _sleeps = true;
         UpdateSoundSince();
-        if (_world.IsVerbose) _world.Log(this, "sleeps");
+        if (_world.IsVerbose)
+            _world.Log(this, "sleeps");
     }
 
     public void Awake()
     {
-        if (!_sleeps) return;
+        if (!_sleeps)
+            return;
         _sleeps = false;
         UpdateSoundSince();
-        if (_world.IsVerbose) _world.Log(this, "wakes");
-        foreach (var what in _waiting.ToArray()) Hears(what);
+        if (_world.IsVerbose)
+            _world.Log(this, "wakes");
+        foreach (var what in _waiting.ToArray())
+            Hears(what);
         _waiting.Clear();
         _world.LinksOf(this, static link => link.Drain());
     }
 
     public void Slow(long micros)
     {
-        if (!IsUp) return;
+        if (!IsUp)
+            return;
         SlowMicros = micros;
         UpdateSoundSince();
-        if (micros == 0) _world.LinksOf(this, static link => link.Drain());
+        if (micros == 0)
+            _world.LinksOf(this, static link => link.Drain());
     }
 
     public void Publish()
     {
-        if (!Reads) return;
+        if (!Reads)
+            return;
         long length = _world.Plan.PayloadBytes;
-        if (length == 0) length = _prng.Between(8, _prng.Chance(0.1) ? 4_000 : 200);
+        if (length == 0)
+            length = _prng.Between(8, _prng.Chance(0.1) ? 4_000 : 200);
         byte[] payload = new byte[length];
         BinaryPrimitives.WriteUInt64LittleEndian(payload, _prng.Next());
         long number = Core.State.Own.Next;
@@ -109,7 +120,8 @@ internal sealed class TreeNode
     /// <summary>Runs an input now or, if the process is paused, when it resumes.</summary>
     public void Hears(Action what)
     {
-        if (!IsUp) return;
+        if (!IsUp)
+            return;
         if (_sleeps)
         {
             _waiting.Add(what);
@@ -136,10 +148,12 @@ internal sealed class TreeNode
         for (int i = 0; i < Out.Messages.Count; i++)
         {
             var (to, message) = Out.Messages[i];
-            if (!_world.LinkOf(this, to).Send(message)) Core.Unsent(Now, to, message, Out);
+            if (!_world.LinkOf(this, to).Send(message))
+                Core.Unsent(Now, to, message, Out);
         }
         Core.CheckInvariants();
-        foreach (var delivery in Out.Deliveries) _world.Oracle.Delivered(this, delivery);
+        foreach (var delivery in Out.Deliveries)
+            _world.Oracle.Delivered(this, delivery);
         Out.Clear();
         _alarm.Set(_clock.WorldOf(Core.NextWake));
     }

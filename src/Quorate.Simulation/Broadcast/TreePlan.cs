@@ -7,7 +7,14 @@ internal sealed class TreePlan
 {
     public TreePlan(ref Prng prng)
     {
-        Members = (int)(prng.Below(40) switch { < 30 => prng.Between(2, 8), < 39 => prng.Between(8, 16), _ => prng.Between(16, 50) });
+        Members = (int)(
+            prng.Below(40) switch
+            {
+                < 30 => prng.Between(2, 8),
+                < 39 => prng.Between(8, 16),
+                _ => prng.Between(16, 50),
+            }
+        );
         DelayMicros = prng.Between(100, 5_000);
         Capacity = (int)(prng.Chance(0.5) ? prng.Between(4, 20) : 1_000);
         PauseMicros = prng.Chance(0.5) ? prng.Between(100_000, 1_000_000) : prng.Between(1_000_000, 10_000_000);

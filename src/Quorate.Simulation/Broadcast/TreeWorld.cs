@@ -35,10 +35,12 @@ internal sealed class TreeWorld
         Plan = plan ?? new TreePlan(ref _prng);
         Oracle = new TreeOracle(this);
         _faults = new TreeFaults(this, _prng.Next());
-        for (byte i = 1; i <= Plan.Members; i++) Nodes.Add(new TreeNode(this, new ReplicaId(i), _prng.Next()));
+        for (byte i = 1; i <= Plan.Members; i++)
+            Nodes.Add(new TreeNode(this, new ReplicaId(i), _prng.Next()));
         foreach (var from in Nodes)
-            foreach (var to in Nodes)
-                if (from != to) Links.Add(_links[from.Id.Value, to.Id.Value] = new TreeLink(this, from, to, _prng.Next()));
+        foreach (var to in Nodes)
+            if (from != to)
+                Links.Add(_links[from.Id.Value, to.Id.Value] = new TreeLink(this, from, to, _prng.Next()));
     }
 
     public TreePlan Plan { get; }
@@ -73,7 +75,8 @@ internal sealed class TreeWorld
     public void LinksOf(TreeNode node, Action<TreeLink> each)
     {
         foreach (var link in Links)
-            if (link.From == node || link.To == node) each(link);
+            if (link.From == node || link.To == node)
+                each(link);
     }
 
     public void Count(TreeMessage message, int bytes)
@@ -82,16 +85,23 @@ internal sealed class TreeWorld
         Bytes += bytes;
         switch (message)
         {
-            case TreeGossip: Payloads++; break;
-            case TreeGraft: Grafts++; break;
-            case TreePrune: Prunes++; break;
+            case TreeGossip:
+                Payloads++;
+                break;
+            case TreeGraft:
+                Grafts++;
+                break;
+            case TreePrune:
+                Prunes++;
+                break;
         }
     }
 
     public void Run()
     {
         Form();
-        foreach (var node in Nodes) Load(node);
+        foreach (var node in Nodes)
+            Load(node);
         _faults.Arrange();
         RunFor(_options.FaultMicros * Slower);
         _faults.Heal();
@@ -100,14 +110,18 @@ internal sealed class TreeWorld
         CheckTraffic();
         CheckRest();
         if (IsVerbose)
-            Log(Nodes[0], $"the end: {Frames} messages, {Payloads} payloads, {Grafts} grafts, {Prunes} prunes, {Refused} refused, " +
-                $"{Oracle.Missed} missed, {Nodes.Sum(static n => n.Core.Late)} late");
+            Log(
+                Nodes[0],
+                $"the end: {Frames} messages, {Payloads} payloads, {Grafts} grafts, {Prunes} prunes, {Refused} refused, "
+                    + $"{Oracle.Missed} missed, {Nodes.Sum(static n => n.Core.Late)} late"
+            );
     }
 
     /// <summary>Starts all members and waits until they are connected.</summary>
     public void Form()
     {
-        foreach (var node in Nodes) Schedule.After(_prng.Below(Second), () => node.Begin());
+        foreach (var node in Nodes)
+            Schedule.After(_prng.Below(Second), () => node.Begin());
         RunFor(3 * Second);
     }
 
@@ -131,12 +145,14 @@ internal sealed class TreeWorld
     }
 
     private void Load(TreeNode node) => Schedule.After(_prng.Below(2 * Plan.PauseMicros), () =>
-    {
-        if (_isQuiet) return;
-        long count = _prng.Chance(0.2) ? _prng.Between(2, 30) : 1;
-        while (count-- > 0) node.Publish();
-        Load(node);
-    });
+        {
+            if (_isQuiet)
+                return;
+            long count = _prng.Chance(0.2) ? _prng.Between(2, 30) : 1;
+            while (count-- > 0)
+                node.Publish();
+            Load(node);
+        });
 
     /// <summary>Checks that without faults each payload is sent to each member once. The first rounds build the tree.</summary>
     private void CheckTraffic()
@@ -147,8 +163,10 @@ internal sealed class TreeWorld
         const int Times = 3;
         PublishAll(Times);
         RunFor(Second);
-        long sent = Payloads - before, needed = (long)Times * Nodes.Count * (Nodes.Count - 1);
-        if (sent > needed) throw new BreachException("OnceToEach", $"{sent} payloads were sent, but only {needed} were needed");
+        long sent = Payloads - before,
+            needed = (long)Times * Nodes.Count * (Nodes.Count - 1);
+        if (sent > needed)
+            throw new BreachException("OnceToEach", $"{sent} payloads were sent, but only {needed} were needed");
     }
 
     /// <summary>Checks that idle members send nothing and have no timers.</summary>
@@ -157,7 +175,8 @@ internal sealed class TreeWorld
         RunFor(Math.Max(ArrivesWithinMicros, Plan.Options.KeepMicros * 3 / 2));
         long frames = Frames;
         foreach (var node in Nodes)
-            if (node.Core.NextWake != Instant.Never) throw new BreachException("IdleIsQuiet", $"{node.Id} is idle but still has a timer");
+            if (node.Core.NextWake != Instant.Never)
+                throw new BreachException("IdleIsQuiet", $"{node.Id} is idle but still has a timer");
         RunFor(60 * Second);
         if (Frames != frames)
             throw new BreachException("IdleIsQuiet", $"{Frames - frames} messages were sent although nothing was published");

@@ -21,7 +21,8 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
     {
         var (asked, member) = (AnyMachine(), AnyMachine());
         bool removes = world.Global.Newest.Configuration.Find(member.Self) is not null;
-        if (removes && (!world.Settled || !Machines.TrueForAll(m => m.DamageLevel == Harm.None))) return false;
+        if (removes && (!world.Settled || !Machines.TrueForAll(m => m.DamageLevel == Harm.None)))
+            return false;
         return world.ChangeGroup(asked, member);
     }
 
@@ -37,7 +38,8 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
         Later(20_000 + Random.Below(600_000), () =>
         {
             node.SetAside(null);
-            if (Healed || node.DamageLevel != Harm.Disk) return;
+            if (Healed || node.DamageLevel != Harm.Disk)
+                return;
             EndFor(node, power: false, 10_000 + Random.Below(100_000));
             node.Note(1, "its own disk is mounted again");
             node.Disk = disk;
@@ -50,7 +52,8 @@ internal sealed class CasFaults(CasWorld world, LossyNetwork network, List<CasNo
 
     protected override bool Transfer() => false; // CASPaxos has no leader
 
-    protected override bool ChangesMembership => !world.Global.Newest.Configuration.Members.All(m => m.Voter) || Machines.Exists(m => m.TakesPart && m.Cas.State.Change is not null);
+    protected override bool ChangesMembership =>
+        !world.Global.Newest.Configuration.Members.All(m => m.Voter) || Machines.Exists(m => m.TakesPart && m.Cas.State.Change is not null);
 
     // Another disk may be lost only while at least three voters remain.
     protected override bool Settled => world.Plan.Membership == 0 || (world.Settled && world.Global.Newest.Configuration.VoterCount >= 3);

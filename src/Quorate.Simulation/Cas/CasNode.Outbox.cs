@@ -15,7 +15,11 @@ internal sealed partial class CasNode
             {
                 case OutboxActionKind.Persist:
                     Busy++;
-                    if (_world.Trace.Verbose) _world.Log(this, $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount}");
+                    if (_world.Trace.Verbose)
+                        _world.Log(
+                            this,
+                            $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount}"
+                        );
                     _log!.Gather(action, _outbox.EntriesOf(action));
                     Shadow.OnPersist(action.Ticket, _outbox.EntriesOf(action));
                     break;
@@ -32,7 +36,8 @@ internal sealed partial class CasNode
                     Answer(action);
                     break;
                 default:
-                    if (_world.Trace.Verbose) _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
+                    if (_world.Trace.Verbose)
+                        _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
                     break;
             }
         }
@@ -41,17 +46,29 @@ internal sealed partial class CasNode
 
     private void Answer(in OutboxAction action)
     {
-        if (action.Answer is AnswerKind.Done or AnswerKind.Refused or AnswerKind.Busy or AnswerKind.Unknown && !_proposals.ContainsKey(action.Proposal) && action.Proposal <= _nextProposal)
+        if (
+            action.Answer is AnswerKind.Done or AnswerKind.Refused or AnswerKind.Busy or AnswerKind.Unknown
+            && !_proposals.ContainsKey(action.Proposal)
+            && action.Proposal <= _nextProposal
+        )
         {
-            if (_world.Trace.Verbose) _world.Log(this, $"answers the operator: {action.Answer} {action.Text}");
+            if (_world.Trace.Verbose)
+                _world.Log(this, $"answers the operator: {action.Answer} {action.Text}");
             return;
         }
         if (!_proposals.Remove(action.Proposal, out var asked))
             throw new BreachException("AnsweredOnce", $"n{Number} answered proposal {action.Proposal}, which is not pending");
-        var result = action.Answer != AnswerKind.Value ? null
-            : RegisterResult.Decode(action.Result.Span) ?? throw new BreachException("AnsweredOnce", "a result cannot be decoded");
-        if (_world.Trace.Verbose) _world.Log(this, $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {action.Answer} {result?.Outcome} {result?.Version} {action.Text}");
-        if (result is not null) _world.Global.Answered(asked.Request.Change, result, asked.Before);
+        var result =
+            action.Answer != AnswerKind.Value
+                ? null
+                : RegisterResult.Decode(action.Result.Span) ?? throw new BreachException("AnsweredOnce", "a result cannot be decoded");
+        if (_world.Trace.Verbose)
+            _world.Log(
+                this,
+                $"answers {asked.Request.Change.Kind} {asked.Request.Change.Key}: {action.Answer} {result?.Outcome} {result?.Version} {action.Text}"
+            );
+        if (result is not null)
+            _world.Global.Answered(asked.Request.Change, result, asked.Before);
         asked.Request.Answered(action.Answer, result);
     }
 
@@ -59,7 +76,8 @@ internal sealed partial class CasNode
     {
         while (_core is not null && TryReadDelivered(out var entry))
         {
-            if (entry.Kind == EntryKind.Command) _rows.Apply(entry.Payload);
+            if (entry.Kind == EntryKind.Command)
+                _rows.Apply(entry.Payload);
             _appliedTerm = entry.Term;
             Applied++;
             _world.Trace.Add(_world.Schedule.NowMicros, 3, Number, Applied);
@@ -68,17 +86,25 @@ internal sealed partial class CasNode
 
     protected override void Send(ReplicaId to, ProtocolMessage message)
     {
-        var corePacket = new CorePacket { From = Number, Directory = Directory, Link = _link, SentMicros = _world.Schedule.NowMicros };
+        var corePacket = new CorePacket
+        {
+            From = Number,
+            Directory = Directory,
+            Link = _link,
+            SentMicros = _world.Schedule.NowMicros,
+        };
         _world.Codec.Encode(message, _log!, corePacket.Bytes);
         _world.Transmit(this, to, corePacket, message);
     }
 
     private void WriteSnapshot()
     {
-        if (_core is null) return;
+        if (_core is null)
+            return;
         if (_writing is null)
         {
-            if (Applied == 0 || _snapshotPending || Applied < _deliverTo || !_log!.SnapshotDue(64 + _rows.Count * 100)) return;
+            if (Applied == 0 || _snapshotPending || Applied < _deliverTo || !_log!.SnapshotDue(64 + _rows.Count * 100))
+                return;
             BeginSnapshot(_rows.Encode(), _rows.Digest);
         }
         WriteSlice(200, _rows.Count);
@@ -91,7 +117,8 @@ internal sealed partial class CasNode
             _snapshotPending = false;
             _hostInputs.Enqueue(e.Kind == SnapshotEventKind.Stored ? new SnapshotStored(e.Identity) : new SnapshotFailed());
         }
-        if (_core is not null) Feed();
+        if (_core is not null)
+            Feed();
     }
 
     private void Restore(BodyHandle body, SnapshotIdentity identity)
@@ -103,20 +130,21 @@ internal sealed partial class CasNode
         _appliedTerm = identity.Term;
     }
 
-    internal static string Describe(ProtocolMessage message) => message switch
-    {
-        RegisterPrepare m => $"Prepare {m.Key} {m.Ballot} age {m.Age}",
-        RegisterPromise m => $"Promise {m.Key} {m.Ballot} accepted {m.Accepted}",
-        RegisterAccept m => $"Accept {m.Key} {m.Ballot} version {RegisterState.Decode(m.State).Version} next {m.Next} age {m.Age}",
-        RegisterVote m => $"Vote {m.Key} {m.Ballot}",
-        RegisterConflict m => $"Conflict {m.Key} {m.Ballot} promised {m.Promised}",
-        RegisterQuery m => $"Query {m.Key} {m.Token & 0xFFFFFFFF}",
-        RegisterReport m => $"Report {m.Key} {m.Token & 0xFFFFFFFF} accepted {m.Accepted}",
-        EpochTold m => $"Epoch {m.Epoch.Number} ({m.Epoch.Configuration})",
-        RescanRequest m => $"Rescan of {m.Epoch} behind '{m.After}'",
-        RescanReply m => $"Holds {string.Join(" ", m.Held.Select(h => h.Key + ":" + h.Accepted))}{(m.More ? " and more" : "")}",
-        CollectRequest m => $"Collect {m.Key} {m.Step} {m.Confirmed}",
-        CollectReply m => $"Collected {m.Key} {m.Step}",
-        _ => message.GetType().Name,
-    };
+    internal static string Describe(ProtocolMessage message) =>
+        message switch
+        {
+            RegisterPrepare m => $"Prepare {m.Key} {m.Ballot} age {m.Age}",
+            RegisterPromise m => $"Promise {m.Key} {m.Ballot} accepted {m.Accepted}",
+            RegisterAccept m => $"Accept {m.Key} {m.Ballot} version {RegisterState.Decode(m.State).Version} next {m.Next} age {m.Age}",
+            RegisterVote m => $"Vote {m.Key} {m.Ballot}",
+            RegisterConflict m => $"Conflict {m.Key} {m.Ballot} promised {m.Promised}",
+            RegisterQuery m => $"Query {m.Key} {m.Token & 0xFFFFFFFF}",
+            RegisterReport m => $"Report {m.Key} {m.Token & 0xFFFFFFFF} accepted {m.Accepted}",
+            EpochTold m => $"Epoch {m.Epoch.Number} ({m.Epoch.Configuration})",
+            RescanRequest m => $"Rescan of {m.Epoch} behind '{m.After}'",
+            RescanReply m => $"Holds {string.Join(" ", m.Held.Select(h => h.Key + ":" + h.Accepted))}{(m.More ? " and more" : "")}",
+            CollectRequest m => $"Collect {m.Key} {m.Step} {m.Confirmed}",
+            CollectReply m => $"Collected {m.Key} {m.Step}",
+            _ => message.GetType().Name,
+        };
 }

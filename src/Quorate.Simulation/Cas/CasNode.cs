@@ -23,8 +23,9 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
     private Recovered? _recovered; // set while the records are being read back
     private List<Payload> _records = [];
     private RegisterRows _rows = new();
-    private long _nextProposal, _entered;
-    private SimDisk? _seenOn;        // the disk on which the directory was found
+    private long _nextProposal,
+        _entered;
+    private SimDisk? _seenOn; // the disk on which the directory was found
     private (SimDisk? Disk, ulong Directory) _aside;
     private bool _low;
 
@@ -42,15 +43,31 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
     public bool TakesPart => _alive && _core is { State.InactiveReason: null };
 
     /// <summary>Returns whether the node is in this epoch and, if it is a member of the epoch, votes in it.</summary>
-    public bool Knows(Epoch epoch) => _core is { State: { } s } && s.Epoch.Number == epoch.Number && (s.Votes || epoch.Configuration.Find(Self) is null);
+    public bool Knows(Epoch epoch) =>
+        _core is { State: { } s } && s.Epoch.Number == epoch.Number && (s.Votes || epoch.Configuration.Find(Self) is null);
 
     /// <summary>Whether this node holds a membership change that may still take effect.</summary>
-    public bool Changes => _groups.Count > 0 || (_core is { State: { } s } && (s.Change is not null || (s.Registers.TryGetValue(Epoch.Key, out var register) && Epoch.Of(RegisterState.Decode(register.Acceptor.Value))?.Number > s.Epoch.Number)));
+    public bool Changes =>
+        _groups.Count > 0
+        || (
+            _core is { State: { } s }
+            && (
+                s.Change is not null
+                || (
+                    s.Registers.TryGetValue(Epoch.Key, out var register)
+                    && Epoch.Of(RegisterState.Decode(register.Acceptor.Value))?.Number > s.Epoch.Number
+                )
+            )
+        );
 
     public override bool IsUnmarked => _core is not null;
 
     /// <summary>Records are not replicated, so a damaged entry counts as damage of unknown content (storage.md §2.1).</summary>
-    public override Harm DamageLevel { get => base.DamageLevel; set => base.DamageLevel = value == Harm.Entries ? Harm.Headers : value; }
+    public override Harm DamageLevel
+    {
+        get => base.DamageLevel;
+        set => base.DamageLevel = value == Harm.Entries ? Harm.Headers : value;
+    }
 
     /// <summary>Remembers the disk that is temporarily unmounted.</summary>
     public void SetAside(SimDisk? disk) => _aside = (disk, disk is null ? 0 : Directory);
@@ -58,31 +75,40 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
     /// <summary>Returns the last accepted ballot in a directory, or null if the directory is permanently lost.</summary>
     public Ballot? HeldUnder(ulong directory, string key)
     {
-        bool there = directory == Directory ? ReferenceEquals(Disk, _seenOn) || ReferenceEquals(_aside.Disk, _seenOn) : directory == _aside.Directory;
+        bool there =
+            directory == Directory
+                ? ReferenceEquals(Disk, _seenOn) || ReferenceEquals(_aside.Disk, _seenOn)
+                : directory == _aside.Directory;
         return there ? ShadowOf(directory).Of(key)?.Accepted ?? Ballot.None : null;
     }
 
     private CasShadow ShadowOf(ulong directory)
     {
-        if (!_shadows.TryGetValue(directory, out var shadow)) _shadows.Add(directory, shadow = new CasShadow(_world.Global, Self, directory));
+        if (!_shadows.TryGetValue(directory, out var shadow))
+            _shadows.Add(directory, shadow = new CasShadow(_world.Global, Self, directory));
         return shadow;
     }
 
     public override void Open()
     {
         BeginIncarnation();
-        _store = MemberStore.Open(Disk, new StorageOptions
-        {
-            DataDirectory = "/data",
-            Level = StorageLevel.Disk,
-            SegmentBytes = _world.Plan.SegmentBytes,
-            SnapshotDueBytes = _world.Plan.SnapshotBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            RecentBytes = _world.Plan.RecentBytes,
-            Self = Self,
-            HasUnreplicatedRecords = true,
-            MayResetDirectory = static lost => Runtime.Membership.Membership.OthersAreAQuorum(lost) || !lost.Identity.Formed,
-        }, Seed, this);
+        _store = MemberStore.Open(
+            Disk,
+            new StorageOptions
+            {
+                DataDirectory = "/data",
+                Level = StorageLevel.Disk,
+                SegmentBytes = _world.Plan.SegmentBytes,
+                SnapshotDueBytes = _world.Plan.SnapshotBytes,
+                MaxEntryBytes = CoreWorld.MaxEntryBytes,
+                RecentBytes = _world.Plan.RecentBytes,
+                Self = Self,
+                HasUnreplicatedRecords = true,
+                MayResetDirectory = static lost => Runtime.Membership.Membership.OthersAreAQuorum(lost) || !lost.Identity.Formed,
+            },
+            Seed,
+            this
+        );
         SeeDirectory();
         _seenOn = Disk;
     }
@@ -95,7 +121,8 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
         _rows = new RegisterRows();
         _records = [];
         Applied = _deliverTo = _recovered.Log.BeginIndex;
-        if (!_recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0), _recovered.Snapshot);
+        if (!_recovered.Snapshot.IsNone)
+            Restore(_store.Snapshots.Newest(0), _recovered.Snapshot);
         _records.AddRange(_rows.Records);
         _core = null;
         _outbox = new Outbox();
@@ -121,32 +148,37 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
 
     public void Arrive(CorePacket corePacket)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _inbox.Enqueue(corePacket);
         WakeAfter(1);
     }
 
     public void Ask(CasRequest request)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _asked.Enqueue(request);
         WakeAfter(1);
     }
 
     public void Ask(ClusterConfiguration next)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _groups.Enqueue(next);
         WakeAfter(1);
     }
 
     protected override void Turn()
     {
-        if (_core is null) ReadBack();
+        if (_core is null)
+            ReadBack();
         if (_core is not null)
         {
             Feed();
-            while (_inbox.TryDequeue(out var corePacket)) Receive(corePacket);
+            while (_inbox.TryDequeue(out var corePacket))
+                Receive(corePacket);
             Propose();
             if (_core.NextWake <= Now.Micros)
             {
@@ -167,8 +199,7 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
             ProcessDiskSpace();
             ApplyDelivered();
             ProcessSnapshots();
-        }
-        while (ProcessDurable());
+        } while (ProcessDurable());
         WriteSnapshot();
         // A turn takes time even if more work is ready.
         long next = _core is null ? (_applying!.IsReading ? Instant.Never : Now.Micros) : _core.NextWake;
@@ -188,7 +219,8 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
                     continue;
                 case EntryRead.Here:
                     _appliedTerm = entry.Term;
-                    if (entry.Kind == EntryKind.Configuration) break;
+                    if (entry.Kind == EntryKind.Configuration)
+                        break;
                     var record = Payload.Of(entry.Payload.ToArray());
                     _records.Add(record);
                     _rows.Apply(record.Span);
@@ -198,7 +230,8 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
             }
             Applied++;
         }
-        if (Applied == map.Last) StartCore();
+        if (Applied == map.Last)
+            StartCore();
     }
 
     private void StartCore()
@@ -207,7 +240,15 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
         var r = _recovered!;
         Shadow.OnRecovered(_records);
         _core = new CasPaxosCore(_world.CoreOptions);
-        _core.Start(Now, r with { Configurations = [new ConfigurationAt(0, _world.Formed), .. r.Configurations], Records = _records }, _outbox);
+        _core.Start(
+            Now,
+            r with
+            {
+                Configurations = [new ConfigurationAt(0, _world.Formed), .. r.Configurations],
+                Records = _records,
+            },
+            _outbox
+        );
         _records = [];
         _recovered = null;
         Stepped();
@@ -219,7 +260,8 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
 
     private void ProcessDiskSpace()
     {
-        if (_core is null || _log!.LowSpace == _low) return;
+        if (_core is null || _log!.LowSpace == _low)
+            return;
         _low = _log.LowSpace;
         _hostInputs.Enqueue(new LogSpace(_low));
         Feed();
@@ -227,8 +269,10 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
 
     private void Receive(CorePacket corePacket)
     {
-        if (_world.Codec.Decode(corePacket.Bytes.Written, _chunks, default) is not { } message) return;
-        if (_world.Trace.Verbose) _world.Log(this, $"<- n{corePacket.From} {Describe(message)}");
+        if (_world.Codec.Decode(corePacket.Bytes.Written, _chunks, default) is not { } message)
+            return;
+        if (_world.Trace.Verbose)
+            _world.Log(this, $"<- n{corePacket.From} {Describe(message)}");
         _core!.Receive(Now, new Sender(new ReplicaId((byte)corePacket.From), corePacket.Directory, corePacket.Link), message, _outbox);
         Stepped();
     }
@@ -244,7 +288,8 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
         }
         while (_groups.TryDequeue(out var next))
         {
-            if (_world.Trace.Verbose) _world.Log(this, $"is asked for [{next}]");
+            if (_world.Trace.Verbose)
+                _world.Log(this, $"is asked for [{next}]");
             _core!.Propose(Now, [new Proposal(++_nextProposal, ProposalKind.Configuration, default, next)], _outbox);
             Stepped();
         }
@@ -253,7 +298,8 @@ internal sealed partial class CasNode(CasWorld world, int number, SimClock clock
     protected override void Check()
     {
         _core!.CheckInvariants();
-        if (_core.State.Epoch.Number == _entered) return;
+        if (_core.State.Epoch.Number == _entered)
+            return;
         _entered = _core.State.Epoch.Number;
         _world.Global.Entered(_core.State.Epoch);
     }

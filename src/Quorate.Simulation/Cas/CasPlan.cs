@@ -5,10 +5,15 @@ namespace Quorate.Simulation.Cas;
 /// <summary>The parameters that a seed selects for a CASPaxos simulation.</summary>
 internal sealed class CasPlan : PacketPlan
 {
-    public CasPlan(ref Prng prng) : base(ref prng)
+    public CasPlan(ref Prng prng)
+        : base(ref prng)
     {
         Transfer = 0; // CASPaxos has no leader
-        Members = prng.Chance(0.75) ? 3 : prng.Chance(0.7) ? 5 : prng.Chance(0.5) ? 1 : 4;
+        Members =
+            prng.Chance(0.75) ? 3
+            : prng.Chance(0.7) ? 5
+            : prng.Chance(0.5) ? 1
+            : 4;
         Clients = 2 + (int)prng.Below(5);
         Keys = 1 + (int)prng.Below(3);
         ThinkMicros = Pick(ref prng, 500, 3_000, 20_000);

@@ -17,7 +17,8 @@ internal sealed class CasShadow(CasPaxosGlobalInvariants invariants, ReplicaId i
     public void OnPersist(Ticket ticket, ReadOnlySpan<Entry> entries)
     {
         foreach (var entry in entries)
-            if (entry.Kind == EntryKind.Command) _pending.Enqueue((ticket, entry.Payload));
+            if (entry.Kind == EntryKind.Command)
+                _pending.Enqueue((ticket, entry.Payload));
     }
 
     public void OnDurable(Ticket upTo)
@@ -26,7 +27,8 @@ internal sealed class CasShadow(CasPaxosGlobalInvariants invariants, ReplicaId i
         {
             _pending.Dequeue();
             string key = RegisterRecord.Read(next.Record, out var acceptor, out var ages);
-            if (ages is null) Record(key, acceptor);
+            if (ages is null)
+                Record(key, acceptor);
         }
     }
 
@@ -40,18 +42,26 @@ internal sealed class CasShadow(CasPaxosGlobalInvariants invariants, ReplicaId i
         foreach (var record in records)
         {
             string key = RegisterRecord.Read(record, out var acceptor, out var ages);
-            if (ages is not null) continue;
-            if (acceptor is { } a) recovered[key] = a;
-            else recovered.Remove(key);
+            if (ages is not null)
+                continue;
+            if (acceptor is { } a)
+                recovered[key] = a;
+            else
+                recovered.Remove(key);
         }
         foreach (string key in _durable.Keys.ToList())
-            if (!recovered.ContainsKey(key)) Record(key, null, seen: false);
+            if (!recovered.ContainsKey(key))
+                Record(key, null, seen: false);
         foreach (var (key, acceptor) in recovered)
         {
             var before = _durable.GetValueOrDefault(key);
-            Invariant.That(acceptor.Promised >= before.Promised && acceptor.Accepted >= before.Accepted, "PromisedMonotone",
-                $"{id} stored {before.Promised}/{before.Accepted} for {key}, but recovered {acceptor.Promised}/{acceptor.Accepted}");
-            if (acceptor.Promised != before.Promised || acceptor.Accepted != before.Accepted) Record(key, acceptor);
+            Invariant.That(
+                acceptor.Promised >= before.Promised && acceptor.Accepted >= before.Accepted,
+                "PromisedMonotone",
+                $"{id} stored {before.Promised}/{before.Accepted} for {key}, but recovered {acceptor.Promised}/{acceptor.Accepted}"
+            );
+            if (acceptor.Promised != before.Promised || acceptor.Accepted != before.Accepted)
+                Record(key, acceptor);
         }
     }
 
@@ -59,9 +69,12 @@ internal sealed class CasShadow(CasPaxosGlobalInvariants invariants, ReplicaId i
     private void Record(string key, Acceptor? acceptor, bool seen = true)
     {
         var before = _durable.GetValueOrDefault(key);
-        if (!seen) before.Promised = before.Accepted;
+        if (!seen)
+            before.Promised = before.Accepted;
         invariants.Recorded(id, directory, key, acceptor, before);
-        if (acceptor is { } a) _durable[key] = a;
-        else _durable.Remove(key);
+        if (acceptor is { } a)
+            _durable[key] = a;
+        else
+            _durable.Remove(key);
     }
 }

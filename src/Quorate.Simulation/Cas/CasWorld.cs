@@ -17,7 +17,8 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
     private readonly LossyNetwork _network;
     private readonly CasFaults _faults;
 
-    public CasWorld(ulong seed, SimOptions options) : base(seed, 0xCA5, options)
+    public CasWorld(ulong seed, SimOptions options)
+        : base(seed, 0xCA5, options)
     {
         Plan = new CasPlan(ref _prng);
         _network = NewNetwork(Plan);
@@ -53,15 +54,18 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
         for (int i = 1; i <= Plan.Clients; i++)
         {
             ulong seed = NextSeed();
-            if (_options.Script?.Has(i) == false) continue;
+            if (_options.Script?.Has(i) == false)
+                continue;
             _options.Record?.Client(i);
             _clients.Add(new CasClient(this, i, seed));
         }
-        foreach (var client in _clients) client.Begin();
+        foreach (var client in _clients)
+            client.Begin();
         _faults.Arrange();
         Schedule.RunUntil(_options.FaultMicros);
         _faults.Heal();
-        foreach (var client in _clients) client.Finish();
+        foreach (var client in _clients)
+            client.Finish();
         RunUntilDone();
         AwaitQuiescence();
         Check();
@@ -95,12 +99,15 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
             var node = new CasNode(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed());
             _nodes.Add(node);
             node.Open();
-            if (i <= Plan.Members) list.Add(new ConfiguredMember(node.Self, node.Directory, true, "n" + i));
+            if (i <= Plan.Members)
+                list.Add(new ConfiguredMember(node.Self, node.Directory, true, "n" + i));
         }
         Formed = new ClusterConfiguration(list);
         Global = new CasPaxosGlobalInvariants(this, Formed, Plan.EpochRounds);
-        foreach (var node in _nodes) node.Begin();
-        foreach (var node in _nodes) node.NotifyLinks(_nodes);
+        foreach (var node in _nodes)
+            node.Begin();
+        foreach (var node in _nodes)
+            node.NotifyLinks(_nodes);
     }
 
     public ClusterConfiguration Formed { get; private set; } = ClusterConfiguration.None;
@@ -108,21 +115,36 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
     /// <summary>Asks a node to remove the member if it is in the group, and to add it otherwise.</summary>
     public bool ChangeGroup(CasNode asked, CasNode member)
     {
-        if (!asked.TakesPart) return false;
+        if (!asked.TakesPart)
+            return false;
         var present = asked.Cas.Configuration;
-        asked.Ask(present.Find(member.Self) is null ? present.With(new ConfiguredMember(member.Self, member.Alive && _prng.Chance(0.5) ? member.Directory : 0, false, "n" + member.Number, true)) : present.Without(member.Self));
+        asked.Ask(
+            present.Find(member.Self) is null
+                ? present.With(
+                    new ConfiguredMember(
+                        member.Self,
+                        member.Alive && _prng.Chance(0.5) ? member.Directory : 0,
+                        false,
+                        "n" + member.Number,
+                        true
+                    )
+                )
+                : present.Without(member.Self)
+        );
         return true;
     }
 
     /// <summary>Whether all nodes are running in the newest epoch, all members vote, and no change is pending.</summary>
-    public bool Settled => Global.Newest.Configuration.Members.All(m => m.Voter) && _nodes.TrueForAll(n => n.Alive && n.Knows(Global.Newest) && !n.Changes);
+    public bool Settled =>
+        Global.Newest.Configuration.Members.All(m => m.Voter) && _nodes.TrueForAll(n => n.Alive && n.Knows(Global.Newest) && !n.Changes);
 
     private void RunUntilDone()
     {
         long deadline = Schedule.NowMicros + _options.HealMicros;
         while (!AllDone())
         {
-            if (Schedule.NowMicros >= deadline) throw NoProgress(_clients.Count(c => !c.Done));
+            if (Schedule.NowMicros >= deadline)
+                throw NoProgress(_clients.Count(c => !c.Done));
             Schedule.RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
         }
     }
@@ -130,13 +152,18 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
     private bool AllDone()
     {
         foreach (var client in _clients)
-            if (!client.Done) return false;
+            if (!client.Done)
+                return false;
         var group = Global.Newest.Configuration.Members;
         foreach (var m in group)
-            if (NodeAt(m.Id.Value) is { Alive: true } node && !node.Cas.State.Votes) return false; // every running member must vote
+            if (NodeAt(m.Id.Value) is { Alive: true } node && !node.Cas.State.Votes)
+                return false; // every running member must vote
         _faults.Calm();
-        if (Plan.Retries || !group.All(m => NodeAt(m.Id.Value)!.TakesPart)) return _nodes.TrueForAll(n => !n.TakesPart || n.Cas.State.Proposers.Values.All(p => p.Attempt is null));
-        return _nodes.TrueForAll(n => n.Cas.State.Deleted.Count == 0 && n.Cas.State.Collecting is null && n.Cas.State.Proposers.Values.All(p => p.Attempt is null));
+        if (Plan.Retries || !group.All(m => NodeAt(m.Id.Value)!.TakesPart))
+            return _nodes.TrueForAll(n => !n.TakesPart || n.Cas.State.Proposers.Values.All(p => p.Attempt is null));
+        return _nodes.TrueForAll(n =>
+            n.Cas.State.Deleted.Count == 0 && n.Cas.State.Collecting is null && n.Cas.State.Proposers.Values.All(p => p.Attempt is null)
+        );
     }
 
     private void Check()
@@ -145,7 +172,10 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
         switch (Linearizability.Check(new RegisterVersionModel(), _history, out var broken))
         {
             case LinearizabilityResult.Broken:
-                throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key}:")));
+                throw new BreachException(
+                    "Linearizable",
+                    string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key}:"))
+                );
             case LinearizabilityResult.Undecided:
                 Undecided++;
                 break;
@@ -156,11 +186,13 @@ internal sealed class CasWorld : PacketWorld<CasNode>, ICasPaxosWitness
 
     private static string Describe(CasNode node)
     {
-        if (!node.Alive) return $"n{node.Number} down";
-        if (node.Cas?.State is not { } s) return $"n{node.Number} starting";
+        if (!node.Alive)
+            return $"n{node.Number} down";
+        if (node.Cas?.State is not { } s)
+            return $"n{node.Number} starting";
         var registers = s.Registers.Select(r => $"{r.Key}:{r.Value.Acceptor.Promised}/{r.Value.Acceptor.Accepted}");
-        return $"n{node.Number} {s.InactiveReason ?? "active"} in epoch {s.Epoch.Number} ({node.Cas.Configuration})" +
-            $"{(s.Change is { } c ? $", changing to ({c.Next})" : "")}, registers {string.Join(" ", registers)}, " +
-            $"{s.Deleted.Count} deleted, proposing {string.Join(" ", s.Proposers.Select(p => $"{p.Key}:{p.Value.Attempt?.Phase}"))}";
+        return $"n{node.Number} {s.InactiveReason ?? "active"} in epoch {s.Epoch.Number} ({node.Cas.Configuration})"
+            + $"{(s.Change is { } c ? $", changing to ({c.Next})" : "")}, registers {string.Join(" ", registers)}, "
+            + $"{s.Deleted.Count} deleted, proposing {string.Join(" ", s.Proposers.Select(p => $"{p.Key}:{p.Value.Attempt?.Phase}"))}";
     }
 }

@@ -11,8 +11,10 @@ internal sealed class RegisterRows
     {
         var r = new ByteReader(record);
         string key = r.Text();
-        if (r.AtEnd) _rows.Remove(key);
-        else _rows[key] = record.ToArray();
+        if (r.AtEnd)
+            _rows.Remove(key);
+        else
+            _rows[key] = record.ToArray();
     }
 
     public IEnumerable<Payload> Records => _rows.Values.Select(Payload.Of);
@@ -22,7 +24,8 @@ internal sealed class RegisterRows
         get
         {
             var print = new Fingerprint();
-            foreach (var row in _rows.Values) print.Add(row);
+            foreach (var row in _rows.Values)
+                print.Add(row);
             return print.Value;
         }
     }
@@ -31,14 +34,16 @@ internal sealed class RegisterRows
     {
         var w = new ByteWriter(256);
         w.Int32(_rows.Count);
-        foreach (var row in _rows.Values) w.Sized(row);
+        foreach (var row in _rows.Values)
+            w.Sized(row);
         return w.Written.ToArray();
     }
 
     public bool Restore(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        for (int count = r.Count(4); count > 0; count--) Apply(r.Sized());
+        for (int count = r.Count(4); count > 0; count--)
+            Apply(r.Sized());
         return r.Ok && r.AtEnd;
     }
 }

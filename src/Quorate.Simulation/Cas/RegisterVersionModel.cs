@@ -11,7 +11,9 @@ namespace Quorate.Simulation.Cas;
 /// </summary>
 internal sealed class RegisterVersionModel : ISequentialModel
 {
-    public const int Read = 0, Write = 1, Delete = 2;
+    public const int Read = 0,
+        Write = 1,
+        Delete = 2;
     private const long NeverObserved = -1;
 
     public (long A, long B) Initial => default;
@@ -22,19 +24,24 @@ internal sealed class RegisterVersionModel : ISequentialModel
     {
         next = state;
         bool sawThis = operation.Output == Saw(state.A) && operation.Output2 == state.B;
-        if (operation.Kind == Read) return operation.Unknown || sawThis;
+        if (operation.Kind == Read)
+            return operation.Unknown || sawThis;
         bool fits = operation.Input2 < 0 || operation.Input2 == state.B;
-        if (operation.Kind == Delete) fits &= state.B != 0;
-        if (!fits) return operation.Unknown || sawThis;
+        if (operation.Kind == Delete)
+            fits &= state.B != 0;
+        if (!fits)
+            return operation.Unknown || sawThis;
         next = operation.Kind == Delete ? default : (operation.Input, operation.Output2);
         return operation.Unknown || operation.Output == 1;
     }
 
     public bool MayLeaveOut(Operation unknown, List<Operation> history)
     {
-        if (unknown.Kind != Write) return true;
+        if (unknown.Kind != Write)
+            return true;
         foreach (var o in history)
-            if (!o.Unknown && o.Output == Saw(unknown.Input)) return false;
+            if (!o.Unknown && o.Output == Saw(unknown.Input))
+                return false;
         return true;
     }
 
@@ -43,8 +50,10 @@ internal sealed class RegisterVersionModel : ISequentialModel
     {
         var seen = new Dictionary<(long Key, long Value), long>();
         foreach (var o in history)
-            if (!o.Unknown && o.Output < 0 && o.Output2 != 0) seen[(o.Key, -o.Output - 1)] = o.Output2;
+            if (!o.Unknown && o.Output < 0 && o.Output2 != 0)
+                seen[(o.Key, -o.Output - 1)] = o.Output2;
         foreach (var o in history)
-            if (o is { Unknown: true, Kind: Write }) o.Output2 = seen.GetValueOrDefault((o.Key, o.Input), NeverObserved);
+            if (o is { Unknown: true, Kind: Write })
+                o.Output2 = seen.GetValueOrDefault((o.Key, o.Input), NeverObserved);
     }
 }

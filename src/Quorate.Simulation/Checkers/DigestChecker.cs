@@ -12,9 +12,13 @@ internal sealed class DigestChecker
     public void Applied(long index, ulong term, uint checksum, int member)
     {
         ref var other = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, index, out bool isKnown);
-        if (!isKnown) other = (term, checksum, member);
+        if (!isKnown)
+            other = (term, checksum, member);
         else if (other.Term != term || other.Checksum != checksum)
-            throw new BreachException("StateMachineSafety", $"n{member} applies ({term}, {checksum:x8}) at {index}, where n{other.Member} applied ({other.Term}, {other.Checksum:x8})");
+            throw new BreachException(
+                "StateMachineSafety",
+                $"n{member} applies ({term}, {checksum:x8}) at {index}, where n{other.Member} applied ({other.Term}, {other.Checksum:x8})"
+            );
     }
 
     /// <summary>Discards the history, because a new cluster reuses the same indexes.</summary>
@@ -27,7 +31,9 @@ internal sealed class DigestChecker
     public void At(long index, ulong digest, int member)
     {
         ref var other = ref CollectionsMarshal.GetValueRefOrAddDefault(_seen, index, out bool isKnown);
-        if (!isKnown) other = (digest, member);
-        else if (other.Digest != digest) throw new BreachException("ReplicasEqual", $"n{other.Member} and n{member} differ at index {index}");
+        if (!isKnown)
+            other = (digest, member);
+        else if (other.Digest != digest)
+            throw new BreachException("ReplicasEqual", $"n{other.Member} and n{member} differ at index {index}");
     }
 }

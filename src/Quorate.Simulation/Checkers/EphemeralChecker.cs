@@ -16,7 +16,8 @@ internal sealed class EphemeralChecker
     /// <summary>An interval in which a session is known to own a node.</summary>
     private sealed class Holding(long session, long from)
     {
-        public readonly long Session = session, From = from;
+        public readonly long Session = session,
+            From = from;
         public long Until = long.MaxValue;
     }
 
@@ -26,20 +27,24 @@ internal sealed class EphemeralChecker
     /// <summary>Records that the creation of a node was acknowledged.</summary>
     public void Made(string path, long session, long order)
     {
-        if (!_holdings.TryGetValue(path, out var list)) _holdings.Add(path, list = []);
-        if (list.Count == 0 || list[^1].Session != session || list[^1].Until != long.MaxValue) list.Add(new Holding(session, order));
+        if (!_holdings.TryGetValue(path, out var list))
+            _holdings.Add(path, list = []);
+        if (list.Count == 0 || list[^1].Session != session || list[^1].Until != long.MaxValue)
+            list.Add(new Holding(session, order));
     }
 
     /// <summary>Records that the deletion of a node was requested.</summary>
     public void Leaving(string path, long session, long order)
     {
-        if (_holdings.TryGetValue(path, out var list) && list[^1].Session == session) list[^1].Until = Math.Min(list[^1].Until, order);
+        if (_holdings.TryGetValue(path, out var list) && list[^1].Session == session)
+            list[^1].Until = Math.Min(list[^1].Until, order);
     }
 
     /// <summary>Records that a request was answered, which proves that its session was alive when it was sent.</summary>
     public void Proved(long session, long called)
     {
-        if (session != 0 && (!_proved.TryGetValue(session, out long before) || before < called)) _proved[session] = called;
+        if (session != 0 && (!_proved.TryGetValue(session, out long before) || before < called))
+            _proved[session] = called;
     }
 
     /// <summary>Records that a client was notified that its session expired or was closed.</summary>
@@ -49,8 +54,10 @@ internal sealed class EphemeralChecker
     {
         Looks++;
         if (_ended.TryGetValue(owner, out long end) && end < called)
-            throw new BreachException("EphemeralGone",
-                $"client {client} read {path} of session 0x{owner:x} at {called}, but that session had ended at {end}");
+            throw new BreachException(
+                "EphemeralGone",
+                $"client {client} read {path} of session 0x{owner:x} at {called}, but that session had ended at {end}"
+            );
     }
 
     public void SawNone(string path, int client, long called, long returned)
@@ -64,15 +71,19 @@ internal sealed class EphemeralChecker
     {
         foreach (var (path, client, called, returned) in _absences)
         {
-            if (!_holdings.TryGetValue(path, out var list)) continue;
+            if (!_holdings.TryGetValue(path, out var list))
+                continue;
             foreach (var holding in list)
             {
-                if (holding.From >= called) break;
+                if (holding.From >= called)
+                    break;
                 long until = Math.Min(holding.Until, _proved.GetValueOrDefault(holding.Session));
                 if (returned < until)
-                    throw new BreachException("EphemeralLives",
-                        $"client {client} did not find {path} at {called}..{returned}, but session 0x{holding.Session:x} owned it from " +
-                        $"{holding.From} to {until}");
+                    throw new BreachException(
+                        "EphemeralLives",
+                        $"client {client} did not find {path} at {called}..{returned}, but session 0x{holding.Session:x} owned it from "
+                            + $"{holding.From} to {until}"
+                    );
             }
         }
     }

@@ -17,10 +17,11 @@ internal static class Linearizability
         var result = LinearizabilityResult.Linearizable;
         var sorted = new List<Operation>(all);
         sorted.Sort((a, b) => a.Key != b.Key ? a.Key.CompareTo(b.Key) : a.Called.CompareTo(b.Called));
-        for (int from = 0; from < sorted.Count;)
+        for (int from = 0; from < sorted.Count; )
         {
             int to = from;
-            while (to < sorted.Count && sorted[to].Key == sorted[from].Key) to++;
+            while (to < sorted.Count && sorted[to].Key == sorted[from].Key)
+                to++;
             var history = sorted.GetRange(from, to - from);
             from = to;
             switch (CheckKey(model, history, budget))
@@ -51,8 +52,10 @@ internal static class Linearizability
     {
         private readonly ISequentialModel _model;
         private readonly Operation[] _operations;
+
         // A linked list of the remaining calls (2i) and returns (2i+1) in time order; the last slot is its head.
-        private readonly int[] _next, _previous;
+        private readonly int[] _next,
+            _previous;
         private readonly int _head;
         private readonly ulong[] _taken;
         private readonly HashSet<Seen> _memory = [];
@@ -68,7 +71,8 @@ internal static class Linearizability
             _previous = new int[2 * n + 1];
             _taken = new ulong[(n + 63) / 64];
             var order = new List<int>(2 * n);
-            for (int i = 0; i < 2 * n; i++) order.Add(i);
+            for (int i = 0; i < 2 * n; i++)
+                order.Add(i);
             order.Sort((x, y) => TimeOf(x) != TimeOf(y) ? TimeOf(x).CompareTo(TimeOf(y)) : x.CompareTo(y));
             int last = _head;
             foreach (int e in order)
@@ -88,17 +92,22 @@ internal static class Linearizability
             int at = _next[_head];
             while (_path.Count < _operations.Length && _next[_head] != _head)
             {
-                if (++steps > budget) return LinearizabilityResult.Undecided;
+                if (++steps > budget)
+                    return LinearizabilityResult.Undecided;
                 bool call = at != _head && at % 2 == 0;
-                if (call && Take(at / 2, ref state)) at = _next[_head];
-                else if (call) at = _next[at];
+                if (call && Take(at / 2, ref state))
+                    at = _next[_head];
+                else if (call)
+                    at = _next[at];
                 else if (at != _head && !_operations[at / 2].Unknown || at == _head)
                 {
                     // The search reached the return of an operation that is not linearized yet, so it undoes the last choice.
-                    if (!TryBacktrack(ref state, out int operation)) return LinearizabilityResult.Broken;
+                    if (!TryBacktrack(ref state, out int operation))
+                        return LinearizabilityResult.Broken;
                     at = _next[2 * operation];
                 }
-                else return LinearizabilityResult.Linearizable; // the remaining operations are unanswered and may have had no effect
+                else
+                    return LinearizabilityResult.Linearizable; // the remaining operations are unanswered and may have had no effect
             }
             return LinearizabilityResult.Linearizable;
         }
@@ -113,7 +122,8 @@ internal static class Linearizability
                 _path.RemoveAt(_path.Count - 1);
                 _taken[operation / 64] &= ~(1UL << (operation % 64));
                 PutBack(operation);
-                if (!_model.IsQuery(_operations[operation])) return true;
+                if (!_model.IsQuery(_operations[operation]))
+                    return true;
             }
             return false;
         }
@@ -122,8 +132,10 @@ internal static class Linearizability
 
         private bool Take(int operation, ref (long A, long B) state)
         {
-            if (!_model.Step(state, _operations[operation], out var next)) return false;
-            if (_operations[operation].Unknown && next == state) return false; // the same as never taking effect
+            if (!_model.Step(state, _operations[operation], out var next))
+                return false;
+            if (_operations[operation].Unknown && next == state)
+                return false; // the same as never taking effect
             _taken[operation / 64] |= 1UL << (operation % 64);
             if (!_memory.Add(new Seen((ulong[])_taken.Clone(), next)))
             {
@@ -167,7 +179,8 @@ internal static class Linearizability
                 var print = new Fingerprint();
                 print.Add(_state.A);
                 print.Add(_state.B);
-                foreach (ulong word in _taken) print.Add(word);
+                foreach (ulong word in _taken)
+                    print.Add(word);
                 return (int)print.Value;
             }
         }

@@ -18,11 +18,16 @@ internal sealed class LockChecker(int locks)
     public void AssumeHeld(int number, int client, long session, long token)
     {
         if (_owner[number] != 0 && _owner[number] != client)
-            throw new BreachException("LockExclusion",
-                $"client {client} (session 0x{session:x}) and client {_owner[number]} (session 0x{_session[number]:x}) both own lock " +
-                $"{number}");
+            throw new BreachException(
+                "LockExclusion",
+                $"client {client} (session 0x{session:x}) and client {_owner[number]} (session 0x{_session[number]:x}) both own lock "
+                    + $"{number}"
+            );
         if (token < _token[number] || (token == _token[number] && session != _session[number]))
-            throw new BreachException("FencingGrows", $"client {client} (session 0x{session:x}) owns lock {number} with token 0x{token:x}, after session 0x{_session[number]:x} with 0x{_token[number]:x}");
+            throw new BreachException(
+                "FencingGrows",
+                $"client {client} (session 0x{session:x}) owns lock {number} with token 0x{token:x}, after session 0x{_session[number]:x} with 0x{_token[number]:x}"
+            );
         Owned++;
         _owner[number] = client;
         _session[number] = session;
@@ -32,6 +37,7 @@ internal sealed class LockChecker(int locks)
     /// <summary>Records that a client released the lock or lost its connection.</summary>
     public void StopAssumingHeld(int number, int client)
     {
-        if (_owner[number] == client) _owner[number] = 0;
+        if (_owner[number] == client)
+            _owner[number] = 0;
     }
 }

@@ -35,12 +35,16 @@ internal sealed class OnceChecker
         {
             if (!_asked.TryGetValue(number, out int client))
                 throw new BreachException("ExactlyOnce", $"write {number} took effect, although it was refused or never requested");
-            if (!seen.TryAdd(number, 1)) throw new BreachException("ExactlyOnce", $"write {number} took effect twice");
-            if (_again.Contains(number)) continue;
+            if (!seen.TryAdd(number, 1))
+                throw new BreachException("ExactlyOnce", $"write {number} took effect twice");
+            if (_again.Contains(number))
+                continue;
             if (last.TryGetValue(client, out var before) && place < before.Place)
-                throw new BreachException("ClientOrder",
-                    $"client {client} sent write {before.Number} before write {number}, but they took effect at {before.Place} and " +
-                    $"{place}");
+                throw new BreachException(
+                    "ClientOrder",
+                    $"client {client} sent write {before.Number} before write {number}, but they took effect at {before.Place} and "
+                        + $"{place}"
+                );
             last[client] = (number, place);
         }
         foreach (var (number, order) in _acknowledged)

@@ -23,8 +23,11 @@ internal sealed class Operation
 
     public bool Unknown => Returned == long.MaxValue;
 
-    public override string ToString() => string.Create(System.Globalization.CultureInfo.InvariantCulture,
-        $"client {Client} key {Key} kind {Kind} in {Input},{Input2} out {(Unknown ? "?" : $"{Output},{Output2}")} [{Called}..{(Unknown ? "" : Returned.ToString(System.Globalization.CultureInfo.InvariantCulture))}]");
+    public override string ToString() =>
+        string.Create(
+            System.Globalization.CultureInfo.InvariantCulture,
+            $"client {Client} key {Key} kind {Kind} in {Input},{Input2} out {(Unknown ? "?" : $"{Output},{Output2}")} [{Called}..{(Unknown ? "" : Returned.ToString(System.Globalization.CultureInfo.InvariantCulture))}]"
+        );
 }
 
 /// <summary>

@@ -13,8 +13,10 @@ internal sealed class OrderedEntryModel(IReadOnlyList<long> values) : ISequentia
     public bool Step((long A, long B) state, Operation operation, out (long A, long B) next)
     {
         next = state;
-        if (!_entry.Step((state.A, 0), operation, out var after)) return false;
-        if (after.A == state.A) return true;
+        if (!_entry.Step((state.A, 0), operation, out var after))
+            return false;
+        if (after.A == state.A)
+            return true;
         next = (after.A, state.B + 1);
         return next.B < values.Count && values[(int)next.B] == after.A;
     }

@@ -4,13 +4,20 @@ namespace Quorate.Simulation.Checkers;
 internal sealed class PresenceModel : ISequentialModel
 {
     /// <summary>Output is 1 if a create or delete succeeded or a read found the node, and 0 otherwise.</summary>
-    public const int Look = 0, Create = 1, Delete = 2;
+    public const int Look = 0,
+        Create = 1,
+        Delete = 2;
 
     public (long A, long B) Initial => default;
 
     public bool Step((long A, long B) state, Operation operation, out (long A, long B) next)
     {
-        next = operation.Kind switch { Create => (1, 0), Delete => (0, 0), _ => state };
+        next = operation.Kind switch
+        {
+            Create => (1, 0),
+            Delete => (0, 0),
+            _ => state,
+        };
         return operation.Unknown || operation.Output == (operation.Kind == Create ? 1 - state.A : state.A);
     }
 

@@ -12,8 +12,10 @@ internal sealed class SessionChecker(int client, int nodes)
 
     public void Replied(long zxid)
     {
-        if (zxid == 0) return;
-        if (zxid < _zxid) throw new BreachException("ZxidMonotone", $"client {client} saw 0x{_zxid:x} and then 0x{zxid:x}");
+        if (zxid == 0)
+            return;
+        if (zxid < _zxid)
+            throw new BreachException("ZxidMonotone", $"client {client} saw 0x{_zxid:x} and then 0x{zxid:x}");
         _zxid = zxid;
     }
 
@@ -21,10 +23,16 @@ internal sealed class SessionChecker(int client, int nodes)
     public void Saw(int node, int version, bool own)
     {
         Grow(node);
-        if (version < _version[node]) throw new BreachException(own ? "VersionMonotone" : "ReadsAfterOwnWrites", $"client {client} saw version {_version[node]} of node {node} and then {version}");
+        if (version < _version[node])
+            throw new BreachException(
+                own ? "VersionMonotone" : "ReadsAfterOwnWrites",
+                $"client {client} saw version {_version[node]} of node {node} and then {version}"
+            );
         if (_armedAt[node] >= 0 && version > _armedAt[node])
-            throw new BreachException("EventBeforeReply",
-                $"client {client} watched node {node} at version {_armedAt[node]} and read version {version} before receiving the event");
+            throw new BreachException(
+                "EventBeforeReply",
+                $"client {client} watched node {node} at version {_armedAt[node]} and read version {version} before receiving the event"
+            );
         _version[node] = version;
     }
 
@@ -46,14 +54,17 @@ internal sealed class SessionChecker(int client, int nodes)
     public void Check(int node, int version)
     {
         if (_armedAt[node] >= 0 && version > _armedAt[node])
-            throw new BreachException("EventNotLost",
-                $"client {client} watched node {node} at version {_armedAt[node]} and received no event, but the node is at version " +
-                $"{version}");
+            throw new BreachException(
+                "EventNotLost",
+                $"client {client} watched node {node} at version {_armedAt[node]} and received no event, but the node is at version "
+                    + $"{version}"
+            );
     }
 
     private void Grow(int node)
     {
-        if (node < _version.Length) return;
+        if (node < _version.Length)
+            return;
         int[] armed = NeverArmed(2 * node);
         _armedAt.CopyTo(armed, 0);
         _armedAt = armed;

@@ -12,7 +12,8 @@ internal static class StartChecker
 {
     public static void Refused(string who, Harm harm, string reason)
     {
-        if (harm is not (Harm.Headers or Harm.Identity)) throw new BreachException("RefusesOnlyDamage", $"{who} ({harm}) refuses to start: {reason}");
+        if (harm is not (Harm.Headers or Harm.Identity))
+            throw new BreachException("RefusesOnlyDamage", $"{who} ({harm}) refuses to start: {reason}");
     }
 
     /// <summary>
@@ -21,7 +22,9 @@ internal static class StartChecker
     /// </summary>
     public static void Started(string who, Harm harm, IReadOnlyList<StorageDamage> damage, bool fresh, bool full)
     {
-        if (harm <= Harm.OneCopy && damage.Count > 0) throw new BreachException("DamageIsNamed", $"{who} ({harm}) finds damage: {damage[0]}");
-        if (harm <= Harm.Entries && fresh) throw new BreachException("DirectoryKept", $"{who} ({harm}) draws a new directory id{(full ? " on a full disk" : "")}");
+        if (harm <= Harm.OneCopy && damage.Count > 0)
+            throw new BreachException("DamageIsNamed", $"{who} ({harm}) finds damage: {damage[0]}");
+        if (harm <= Harm.Entries && fresh)
+            throw new BreachException("DirectoryKept", $"{who} ({harm}) draws a new directory id{(full ? " on a full disk" : "")}");
     }
 }

@@ -20,10 +20,13 @@ internal sealed class TreeChecker
         }
         foreach (var (path, shown) in _first)
         {
-            if (!tree.TryGetValue(path, out string? other)) throw new BreachException("ReplicasEqual", $"member {_member} shows {path}, and member {member} does not");
-            if (shown != other) throw new BreachException("ReplicasEqual", $"member {_member} shows {path} as {shown}, and member {member} as {other}");
+            if (!tree.TryGetValue(path, out string? other))
+                throw new BreachException("ReplicasEqual", $"member {_member} shows {path}, and member {member} does not");
+            if (shown != other)
+                throw new BreachException("ReplicasEqual", $"member {_member} shows {path} as {shown}, and member {member} as {other}");
         }
         foreach (string path in tree.Keys)
-            if (!_first.ContainsKey(path)) throw new BreachException("ReplicasEqual", $"member {member} shows {path}, and member {_member} does not");
+            if (!_first.ContainsKey(path))
+                throw new BreachException("ReplicasEqual", $"member {member} shows {path}, and member {_member} does not");
     }
 }

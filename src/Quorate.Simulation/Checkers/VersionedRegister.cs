@@ -7,28 +7,51 @@ namespace Quorate.Simulation.Checkers;
 /// <param name="Returned">The order number of the response, or <see cref="long.MaxValue"/> if there was none.</param>
 /// <param name="Done">False for a write that was refused.</param>
 /// <param name="Version">The version that the operation created or observed.</param>
-internal readonly record struct VersionedOperation(int Client, bool Writes, long Value, long Expected, long Called, long Returned, bool Done, long Version)
+internal readonly record struct VersionedOperation(
+    int Client,
+    bool Writes,
+    long Value,
+    long Expected,
+    long Called,
+    long Returned,
+    bool Done,
+    long Version
+)
 {
     public bool Unknown => Returned == long.MaxValue;
 
     public static VersionedOperation Of(Operation o)
     {
         bool writes = o.Kind == VersionedModel.Write;
-        return new(o.Client, writes, writes ? o.Input : o.Output, writes ? o.Input2 : -1, o.Called, o.Returned, !writes || o.Output == 1, o.Output2);
+        return new(
+            o.Client,
+            writes,
+            writes ? o.Input : o.Output,
+            writes ? o.Input2 : -1,
+            o.Called,
+            o.Returned,
+            !writes || o.Output == 1,
+            o.Output2
+        );
     }
 
-    public Operation At(long key) => new()
-    {
-        Client = Client,
-        Key = key,
-        Kind = Writes ? VersionedModel.Write : VersionedModel.Read,
-        Input = Writes ? Value : 0,
-        Input2 = Expected,
-        Called = Called,
-        Returned = Returned,
-        Output = Unknown ? 0 : !Writes ? Value : Done ? 1 : 0,
-        Output2 = Unknown ? 0 : Version,
-    };
+    public Operation At(long key) =>
+        new()
+        {
+            Client = Client,
+            Key = key,
+            Kind = Writes ? VersionedModel.Write : VersionedModel.Read,
+            Input = Writes ? Value : 0,
+            Input2 = Expected,
+            Called = Called,
+            Returned = Returned,
+            Output =
+                Unknown ? 0
+                : !Writes ? Value
+                : Done ? 1
+                : 0,
+            Output2 = Unknown ? 0 : Version,
+        };
 }
 
 /// <summary>
@@ -42,10 +65,19 @@ internal readonly record struct VersionedOperation(int Client, bool Writes, long
 internal sealed class VersionedRegister(bool valued = true)
 {
     private const int MaxAhead = 1 << 20; // a version this far above all others must be garbage
+
     // The initial state, which needs no write.
-    private Row[] _rows = [new Row { Returned = long.MaxValue, FirstReturn = long.MaxValue, IsWritten = true }];
+    private Row[] _rows =
+    [
+        new Row
+        {
+            Returned = long.MaxValue,
+            FirstReturn = long.MaxValue,
+            IsWritten = true,
+        },
+    ];
     private int _count = 1;
-    private long _first;  // the version of the first row; lower versions are settled
+    private long _first; // the version of the first row; lower versions are settled
     private long _before; // the latest call of any operation on a settled version
     private readonly List<VersionedOperation> _unanswered = []; // writes
     private long _writes;
@@ -56,18 +88,24 @@ internal sealed class VersionedRegister(bool valued = true)
     /// <summary>Adds an operation that has completed or was abandoned.</summary>
     public void Add(in VersionedOperation o)
     {
-        if (o.Writes) _writes++;
+        if (o.Writes)
+            _writes++;
         if (o.Unknown)
         {
-            if (o.Writes) _unanswered.Add(o);
+            if (o.Writes)
+                _unanswered.Add(o);
             return;
         }
-        if (o.Version < 0 || !Fits(o)) Break($"{o} has an impossible result");
-        else if (o.Version < _first) Break($"{o} saw an older version than an operation that returned before it was called");
-        else if (o.Version > Newest + MaxAhead) Break($"{o} saw a version that no write can have created");
+        if (o.Version < 0 || !Fits(o))
+            Break($"{o} has an impossible result");
+        else if (o.Version < _first)
+            Break($"{o} saw an older version than an operation that returned before it was called");
+        else if (o.Version > Newest + MaxAhead)
+            Break($"{o} saw a version that no write can have created");
         else
         {
-            if (o.Version > Newest) Reach(o.Version);
+            if (o.Version > Newest)
+                Reach(o.Version);
             AddTo(ref _rows[o.Version - _first], o);
         }
     }
@@ -75,7 +113,8 @@ internal sealed class VersionedRegister(bool valued = true)
     /// <summary>Returns why the history is not linearizable, or null if it is. Call it once, at the end.</summary>
     public string? Check()
     {
-        if (Newest > _writes) Break($"version {Newest} was seen, but only {_writes} writes were requested");
+        if (Newest > _writes)
+            Break($"version {Newest} was seen, but only {_writes} writes were requested");
         Check(_count);
         return _broken;
     }
@@ -87,8 +126,10 @@ internal sealed class VersionedRegister(bool valued = true)
     public void Settle(long called)
     {
         int newest = _count - 1;
-        while (newest > 0 && Math.Min(_rows[newest].FirstReturn, _rows[newest].Returned) >= called) newest--;
-        if (newest == 0) return;
+        while (newest > 0 && Math.Min(_rows[newest].FirstReturn, _rows[newest].Returned) >= called)
+            newest--;
+        if (newest == 0)
+            return;
         Check(newest);
         _rows.AsSpan(newest, _count - newest).CopyTo(_rows);
         _first += newest;
@@ -99,17 +140,23 @@ internal sealed class VersionedRegister(bool valued = true)
     {
         var rows = _rows.AsSpan(0, count);
         int gap = 0;
-        while (gap < count && rows[gap].IsWritten) gap++;
-        if (gap < count && valued) FindSeen(rows);
-        if (gap < count && _broken is null) FillGaps(rows);
-        if (_broken is null) Follow(rows);
+        while (gap < count && rows[gap].IsWritten)
+            gap++;
+        if (gap < count && valued)
+            FindSeen(rows);
+        if (gap < count && _broken is null)
+            FillGaps(rows);
+        if (_broken is null)
+            Follow(rows);
     }
 
     // Checks the rules that apply to a single response.
     private bool Fits(in VersionedOperation o)
     {
-        if (!o.Writes) return !valued || o.Version > 0 || o.Value == 0;
-        if (o.Done) return o.Version > 0 && (o.Expected < 0 || o.Version == o.Expected + 1);
+        if (!o.Writes)
+            return !valued || o.Version > 0 || o.Value == 0;
+        if (o.Done)
+            return o.Version > 0 && (o.Expected < 0 || o.Version == o.Expected + 1);
         return o.Expected >= 0 && o.Version != o.Expected;
     }
 
@@ -118,12 +165,14 @@ internal sealed class VersionedRegister(bool valued = true)
         bool makes = o.Writes && o.Done;
         if (valued && o.Version > 0 && (makes || !o.Writes))
         {
-            if (row.HasValue && row.Value != o.Value) Break($"version {o.Version} has both the values {row.Value} and {o.Value}");
+            if (row.HasValue && row.Value != o.Value)
+                Break($"version {o.Version} has both the values {row.Value} and {o.Value}");
             (row.Value, row.HasValue) = (o.Value, true);
         }
         if (makes)
         {
-            if (row.IsWritten) Break($"two writes made version {o.Version}; one is {o}");
+            if (row.IsWritten)
+                Break($"two writes made version {o.Version}; one is {o}");
             (row.Called, row.Returned, row.IsWritten) = (o.Called, o.Returned, true);
             return;
         }
@@ -135,11 +184,13 @@ internal sealed class VersionedRegister(bool valued = true)
     private void FindSeen(Span<Row> rows)
     {
         var unknown = new SortedDictionary<long, VersionedOperation>();
-        foreach (var o in _unanswered) unknown.Add(o.Value, o);
+        foreach (var o in _unanswered)
+            unknown.Add(o.Value, o);
         for (int i = 0; i < rows.Length; i++)
         {
             ref var row = ref rows[i];
-            if (row.IsWritten || !row.HasValue) continue;
+            if (row.IsWritten || !row.HasValue)
+                continue;
             if (!unknown.Remove(row.Value, out var o) || (o.Expected >= 0 && o.Expected + 1 != _first + i))
             {
                 Break($"no write can have stored {row.Value} as version {_first + i}, or another version has the same value");
@@ -161,13 +212,19 @@ internal sealed class VersionedRegister(bool valued = true)
         var free = new Queue<VersionedOperation>();
         _unanswered.Sort(static (a, b) => a.Called.CompareTo(b.Called));
         foreach (var o in _unanswered)
-            if (o.Expected < 0) free.Enqueue(o);
-            else conditional.TryAdd(o.Expected + 1, o);
+            if (o.Expected < 0)
+                free.Enqueue(o);
+            else
+                conditional.TryAdd(o.Expected + 1, o);
         for (int i = 0; i < rows.Length; i++)
         {
             ref var row = ref rows[i];
-            if (row.IsWritten) continue;
-            if ((!conditional.TryGetValue(_first + i, out var o) || o.Called >= deadlines[i]) && (!free.TryDequeue(out o) || o.Called >= deadlines[i]))
+            if (row.IsWritten)
+                continue;
+            if (
+                (!conditional.TryGetValue(_first + i, out var o) || o.Called >= deadlines[i])
+                && (!free.TryDequeue(out o) || o.Called >= deadlines[i])
+            )
             {
                 Break($"no write can have created version {_first + i}");
                 return;
@@ -182,7 +239,8 @@ internal sealed class VersionedRegister(bool valued = true)
     {
         var first = new long[_count];
         long min = long.MaxValue;
-        for (int i = _count - 1; i >= 0; i--) first[i] = min = Math.Min(min, Math.Min(_rows[i].FirstReturn, _rows[i].Returned));
+        for (int i = _count - 1; i >= 0; i--)
+            first[i] = min = Math.Min(min, Math.Min(_rows[i].FirstReturn, _rows[i].Returned));
         return first;
     }
 
@@ -203,7 +261,8 @@ internal sealed class VersionedRegister(bool valued = true)
     private void Reach(long version)
     {
         int count = (int)(version - _first) + 1;
-        if (count > _rows.Length) Array.Resize(ref _rows, Math.Max(count, _rows.Length * 2));
+        if (count > _rows.Length)
+            Array.Resize(ref _rows, Math.Max(count, _rows.Length * 2));
         _rows.AsSpan(_count, count - _count).Fill(new Row { Returned = long.MaxValue, FirstReturn = long.MaxValue });
         _count = count;
     }
@@ -214,8 +273,11 @@ internal sealed class VersionedRegister(bool valued = true)
     private struct Row
     {
         public long Value;
-        public long Called, Returned;
-        public long LastCall, FirstReturn;
-        public bool HasValue, IsWritten;
+        public long Called,
+            Returned;
+        public long LastCall,
+            FirstReturn;
+        public bool HasValue,
+            IsWritten;
     }
 }

@@ -13,12 +13,14 @@ internal static class VersionedRegisters
         var keys = new SortedDictionary<long, List<Operation>>();
         foreach (var operation in all)
         {
-            if (!keys.TryGetValue(operation.Key, out var history)) keys.Add(operation.Key, history = []);
+            if (!keys.TryGetValue(operation.Key, out var history))
+                keys.Add(operation.Key, history = []);
             history.Add(operation);
         }
         foreach (var history in keys.Values)
         {
-            if (IsLinearizable(refusalsShowVersion ? history : WithVersions(history))) continue;
+            if (IsLinearizable(refusalsShowVersion ? history : WithVersions(history)))
+                continue;
             broken = history;
             return LinearizabilityResult.Broken;
         }
@@ -38,14 +40,25 @@ internal static class VersionedRegisters
         for (int i = 0; i < shown.Count; i++)
         {
             var o = shown[i];
-            if (o.Unknown) continue;
+            if (o.Unknown)
+                continue;
             while (ended.TryPeek(out long version, out long returned) && returned < o.Called)
             {
                 min = Math.Max(min, version);
                 ended.Dequeue();
             }
             if (o is { Kind: VersionedModel.Write, Output: 0 })
-                shown[i] = o = new Operation { Client = o.Client, Key = o.Key, Kind = o.Kind, Input = o.Input, Input2 = o.Input2, Called = o.Called, Returned = o.Returned, Output2 = min == o.Input2 ? min + 1 : min };
+                shown[i] = o = new Operation
+                {
+                    Client = o.Client,
+                    Key = o.Key,
+                    Kind = o.Kind,
+                    Input = o.Input,
+                    Input2 = o.Input2,
+                    Called = o.Called,
+                    Returned = o.Returned,
+                    Output2 = min == o.Input2 ? min + 1 : min,
+                };
             ended.Enqueue(o.Output2, o.Returned);
         }
         return shown;
@@ -59,7 +72,8 @@ internal static class VersionedRegisters
 
     private static bool IsLinearizable(List<Operation> history, VersionedRegister register)
     {
-        foreach (var operation in history) register.Add(VersionedOperation.Of(operation));
+        foreach (var operation in history)
+            register.Add(VersionedOperation.Of(operation));
         return register.Check() is null;
     }
 }

@@ -10,9 +10,11 @@ namespace Quorate.Simulation.Checkers;
 /// </summary>
 internal sealed class WatchChecker(int client)
 {
-    private readonly SortedDictionary<string, Watch> _data = new(StringComparer.Ordinal), _children = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, Watch> _data = new(StringComparer.Ordinal),
+        _children = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, long> _changed = new(StringComparer.Ordinal);
-    private long _replied, _fired;
+    private long _replied,
+        _fired;
 
     /// <summary>An active watch and the state in which it was set.</summary>
     private readonly record struct Watch(long Zxid, bool Existed);
@@ -27,10 +29,13 @@ internal sealed class WatchChecker(int client)
     /// <summary>Records the zxid of a reply, which is 0 if the reply was lost.</summary>
     public void Replied(long zxid)
     {
-        if (zxid <= 0) return;
+        if (zxid <= 0)
+            return;
         if (zxid < _fired)
-            throw new BreachException("EventNotEarly",
-                $"client {client} received an event at 0x{_fired:x} and then an older reply at 0x{zxid:x}");
+            throw new BreachException(
+                "EventNotEarly",
+                $"client {client} received an event at 0x{_fired:x} and then an older reply at 0x{zxid:x}"
+            );
         _replied = Math.Max(_replied, zxid);
     }
 
@@ -48,10 +53,13 @@ internal sealed class WatchChecker(int client)
         if (!data && !children)
             throw new BreachException("EventOnce", $"client {client} received event {type} for {path}, which it does not watch");
         if (zxid > 0 && zxid <= _replied)
-            throw new BreachException("EventInOrder",
-                $"client {client} received an event for {path} at 0x{zxid:x} after a reply at 0x{_replied:x}");
+            throw new BreachException(
+                "EventInOrder",
+                $"client {client} received an event for {path} at 0x{zxid:x} after a reply at 0x{_replied:x}"
+            );
         _fired = Math.Max(_fired, zxid);
-        if (type is WatchEvent.Created or WatchEvent.DataChanged) _changed[path] = Math.Max(zxid, data ? watch.Zxid + 1 : 0);
+        if (type is WatchEvent.Created or WatchEvent.DataChanged)
+            _changed[path] = Math.Max(zxid, data ? watch.Zxid + 1 : 0);
     }
 
     /// <summary>Checks a reply that shows a node or its absence. If the reply sets a watch, call this before <see cref="Armed"/>.</summary>
@@ -59,16 +67,22 @@ internal sealed class WatchChecker(int client)
     {
         long changed = exists ? Math.Max(stat.Czxid, stat.Mzxid) : 0;
         if (_changed.Remove(path, out long min) && exists && changed < min)
-            throw new BreachException("EventNotEarly",
-                $"client {client} was notified that {path} changed at 0x{min:x} or later, but then read it as of 0x{changed:x}");
+            throw new BreachException(
+                "EventNotEarly",
+                $"client {client} was notified that {path} changed at 0x{min:x} or later, but then read it as of 0x{changed:x}"
+            );
         if (_data.TryGetValue(path, out var watch) && (exists ? changed > watch.Zxid : watch.Existed))
-            throw new BreachException("EventBeforeReply",
-                $"client {client} has watched {path} since 0x{watch.Zxid:x} and saw " +
-                $"{(exists ? $"the change at 0x{changed:x}" : "its deletion")} before any event");
+            throw new BreachException(
+                "EventBeforeReply",
+                $"client {client} has watched {path} since 0x{watch.Zxid:x} and saw "
+                    + $"{(exists ? $"the change at 0x{changed:x}" : "its deletion")} before any event"
+            );
         if (_children.TryGetValue(path, out var list) && (!exists || stat.Pzxid > list.Zxid))
-            throw new BreachException("EventBeforeReply",
-                $"client {client} has watched the children of {path} since 0x{list.Zxid:x} and saw " +
-                $"{(exists ? $"the change at 0x{stat.Pzxid:x}" : "its deletion")} before any event");
+            throw new BreachException(
+                "EventBeforeReply",
+                $"client {client} has watched the children of {path} since 0x{list.Zxid:x} and saw "
+                    + $"{(exists ? $"the change at 0x{stat.Pzxid:x}" : "its deletion")} before any event"
+            );
     }
 
     /// <summary>Discards all watches, because the session ended or the client drops them on disconnect, as kazoo does.</summary>

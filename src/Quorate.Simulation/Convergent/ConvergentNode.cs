@@ -71,15 +71,18 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
 
     public void Receive(byte from, byte[] frame)
     {
-        if (IsDown) return;
+        if (IsDown)
+            return;
         if (!Groups.OnFrame(new ReplicaId(from), frame))
             throw new BreachException("MessagesAreRead", $"n{Number} cannot read what n{from} sent");
-        if (Now >= PausedUntil) Poll();
+        if (Now >= PausedUntil)
+            Poll();
     }
 
     public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
     {
-        if (_knowsGroup) return null;
+        if (_knowsGroup)
+            return null;
         _knowsGroup = true;
         return [(Group, 1)];
     }
@@ -99,7 +102,8 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (kind == LogEvent.PartitionClosed && level == 0) throw new BreachException("GroupsStayOpen", $"n{Number}: {text}");
+        if (kind == LogEvent.PartitionClosed && level == 0)
+            throw new BreachException("GroupsStayOpen", $"n{Number}: {text}");
     }
 
     /// <summary>Executes a request as a client's connection does. Returns the answer after its code, or null if it was refused.</summary>
@@ -114,17 +118,21 @@ internal sealed class ConvergentNode : IGossipHost, IEventLog
 
     public void TraceLine(string what)
     {
-        if (_world.Trace.Verbose) _world.Trace.Line(Now, $"n{Number}", what);
+        if (_world.Trace.Verbose)
+            _world.Trace.Line(Now, $"n{Number}", what);
     }
 
     private void Tick()
     {
         _world.Schedule.After(TickMicros, Tick);
-        if (IsDown || Now < PausedUntil) return;
+        if (IsDown || Now < PausedUntil)
+            return;
         Poll();
-        if (!_world.IsLoaded || Groups.UnavailableReasonOf(Group) is not null) return;
+        if (!_world.IsLoaded || Groups.UnavailableReasonOf(Group) is not null)
+            return;
         _user.Act();
-        if (Groups.NextWake <= Now) Poll();
+        if (Groups.NextWake <= Now)
+            Poll();
     }
 
     private void Poll() => Groups.Poll(new Instant(Now, 1_700_000_000_000 + _wallOffsetMillis + Now / 1000));

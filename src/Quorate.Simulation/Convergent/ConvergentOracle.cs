@@ -12,7 +12,8 @@ internal sealed class ConvergentOracle
     /// <summary>The counter to which only positive amounts are added.</summary>
     public const int Rising = 0;
 
-    private readonly List<(Author By, Dot Dot)> _written = [], _removed = [];
+    private readonly List<(Author By, Dot Dot)> _written = [],
+        _removed = [];
     private readonly List<(Author By, int Counter, long Amount)> _counted = [];
     private long _risen;
 
@@ -26,7 +27,7 @@ internal sealed class ConvergentOracle
 
     /// <summary>Gets the keys of map entries. Some share a leaf, so that pages end within it.</summary>
     public IReadOnlyList<byte[]> Entries { get; } =
-        [.. Enumerable.Range(0, 16).Select(static i => Key(PrimitiveKind.Map, i)), .. InLeafOf(Key(PrimitiveKind.Map, 0)).Take(5)];
+    [.. Enumerable.Range(0, 16).Select(static i => Key(PrimitiveKind.Map, i)), .. InLeafOf(Key(PrimitiveKind.Map, 0)).Take(5)];
 
     public long Operations { get; private set; }
 
@@ -34,13 +35,15 @@ internal sealed class ConvergentOracle
 
     public void Removed(ConvergentNode by, List<Dot> dots)
     {
-        foreach (var dot in dots) _removed.Add((Record(by), dot));
+        foreach (var dot in dots)
+            _removed.Add((Record(by), dot));
     }
 
     public void Counted(ConvergentNode by, int counter, long amount)
     {
         _counted.Add((Record(by), counter, amount));
-        if (counter == Rising) _risen += amount;
+        if (counter == Rising)
+            _risen += amount;
     }
 
     /// <summary>Describes a difference between the members, or returns null if their states are identical.</summary>
@@ -48,7 +51,8 @@ internal sealed class ConvergentOracle
     {
         foreach (var node in nodes)
         {
-            if (node.State.Tree.Sum != nodes[0].State.Tree.Sum) return $"n{node.Number} has different data from n1";
+            if (node.State.Tree.Sum != nodes[0].State.Tree.Sum)
+                return $"n{node.Number} has different data from n1";
             foreach (byte[] key in Counters.Concat(Entries))
                 if (!node.State.Find(key).SequenceEqual(nodes[0].State.Find(key)))
                     throw new BreachException("SumsAreOfTheData", $"n{node.Number} and n1 differ in {Convert.ToHexString(key)}");
@@ -68,14 +72,18 @@ internal sealed class ConvergentOracle
     {
         var held = HeldAt(node);
         foreach (var (by, dot) in _removed)
-            if (by.Survived && held.Contains(dot)) throw new BreachException("NothingComesBack", $"{dot} was removed by n{by.Node.Number}");
+            if (by.Survived && held.Contains(dot))
+                throw new BreachException("NothingComesBack", $"{dot} was removed by n{by.Node.Number}");
         CheckHolds(node, _written.Count, "NothingIsLost");
         CheckRising(node, node.State.Find(Counters[Rising]));
-        if (_counted.Exists(static c => !c.By.Survived)) return;
+        if (_counted.Exists(static c => !c.By.Survived))
+            return;
         for (int counter = 0; counter < Counters.Count; counter++)
         {
-            long sum = SumOfAll(node.State.Find(Counters[counter])), added = _counted.Where(c => c.Counter == counter).Sum(c => c.Amount);
-            if (sum != added) throw new BreachException("CountersCount", $"counter {counter} is {sum}, and {added} was added");
+            long sum = SumOfAll(node.State.Find(Counters[counter])),
+                added = _counted.Where(c => c.Counter == counter).Sum(c => c.Amount);
+            if (sum != added)
+                throw new BreachException("CountersCount", $"counter {counter} is {sum}, and {added} was added");
         }
     }
 
@@ -116,7 +124,8 @@ internal sealed class ConvergentOracle
     private static long SumOfAll(ReadOnlySpan<byte> siblings)
     {
         long sum = 0;
-        for (var r = new ByteReader(siblings); !r.AtEnd;) sum += GossipCounters.Share(Sibling.Read(ref r).Value);
+        for (var r = new ByteReader(siblings); !r.AtEnd; )
+            sum += GossipCounters.Share(Sibling.Read(ref r).Value);
         return sum;
     }
 
@@ -127,6 +136,7 @@ internal sealed class ConvergentOracle
         int leaf = ConvergentState.LeafOf(first);
         byte[] key = [.. first];
         for (int number = 1_000; ; number++)
-            if (BitConverter.TryWriteBytes(key.AsSpan(^sizeof(int)), number) && ConvergentState.LeafOf(key) == leaf) yield return [.. key];
+            if (BitConverter.TryWriteBytes(key.AsSpan(^sizeof(int)), number) && ConvergentState.LeafOf(key) == leaf)
+                yield return [.. key];
     }
 }

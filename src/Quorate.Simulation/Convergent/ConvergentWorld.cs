@@ -14,7 +14,10 @@ namespace Quorate.Simulation.Convergent;
 /// </summary>
 internal sealed class ConvergentWorld
 {
-    private const long Second = 1_000_000, AgreeWithin = 30 * Second, LongestDelay = 3 * Second, LongestRetry = 4 * Second;
+    private const long Second = 1_000_000,
+        AgreeWithin = 30 * Second,
+        LongestDelay = 3 * Second,
+        LongestRetry = 4 * Second;
 
     /// <summary>The bytes by which a message may exceed its limits: the hashes of all branches or one value, plus its header.</summary>
     private const int SlackBytes = HashTree.Width * sizeof(ulong) + 128;
@@ -23,7 +26,8 @@ internal sealed class ConvergentWorld
     private readonly List<ConvergentNode> _nodes = [];
     private readonly bool[,] _isCut;
     private readonly double _loss;
-    private readonly bool _kills, _seesCuts;
+    private readonly bool _kills,
+        _seesCuts;
     private Prng _random;
     private bool _hasFaults = true;
 
@@ -36,13 +40,18 @@ internal sealed class ConvergentWorld
         _isCut = new bool[nodes + 1, nodes + 1];
         _loss = _random.Chance(0.5) ? _random.Below(30) / 100.0 : 0;
         (_kills, _seesCuts) = (_random.Chance(0.4), _random.Chance(0.5));
-        Limits = _random.Chance(0.3) ? GossipLimits.Default : new GossipLimits
-        {
-            PageBytes = 64 << (int)_random.Below(7), ContextBytes = 32 << (int)_random.Below(6),
-            QueueBytes = 4_096 << (int)_random.Below(3), EntryBytes = 1_024 << (int)_random.Below(3),
-        };
+        Limits = _random.Chance(0.3)
+            ? GossipLimits.Default
+            : new GossipLimits
+            {
+                PageBytes = 64 << (int)_random.Below(7),
+                ContextBytes = 32 << (int)_random.Below(6),
+                QueueBytes = 4_096 << (int)_random.Below(3),
+                EntryBytes = 1_024 << (int)_random.Below(3),
+            };
         double legacy = _random.Chance(0.3) ? 0.5 : 0;
-        for (byte i = 1; i <= nodes; i++) _nodes.Add(new ConvergentNode(this, i, _random.Next()) { IsLegacy = _random.Chance(legacy) });
+        for (byte i = 1; i <= nodes; i++)
+            _nodes.Add(new ConvergentNode(this, i, _random.Next()) { IsLegacy = _random.Chance(legacy) });
     }
 
     public Schedule Schedule { get; } = new();
@@ -54,7 +63,7 @@ internal sealed class ConvergentWorld
 
     public void Run()
     {
-        for (long until = _options.FaultMicros; Schedule.NowMicros < until;)
+        for (long until = _options.FaultMicros; Schedule.NowMicros < until; )
         {
             Inject();
             Schedule.RunFor(_random.Between(Second / 20, Second / 2));
@@ -64,7 +73,8 @@ internal sealed class ConvergentWorld
         Converge(LongestDelay + LongestRetry);
         Oracle.Settle(_nodes[0]);
         IsLoaded = true;
-        foreach (var node in _nodes) Restart(node);
+        foreach (var node in _nodes)
+            Restart(node);
         Converge(0);
     }
 
@@ -79,21 +89,33 @@ internal sealed class ConvergentWorld
     {
         if (kind is not (GossipMessage.Leaves or GossipMessage.Items) && frame.Length > Limits.PageBytes + Limits.ContextBytes + SlackBytes)
             throw new BreachException("MessagesFit", $"n{from.Number} sends {kind} of {frame.Length} bytes with {Limits}");
-        if (_isCut[from.Number, to]) return;
-        if (_random.Chance(_hasFaults ? _loss : kind == GossipMessage.Changes ? 0.5 : 0))
+        if (_isCut[from.Number, to])
+            return;
+        if (
+            _random.Chance(
+                _hasFaults ? _loss
+                : kind == GossipMessage.Changes ? 0.5
+                : 0
+            )
+        )
         {
             Faults.Struck(FaultKind.MessageLost, 0);
             return;
         }
-        long late = !_hasFaults ? 500 : _random.Chance(0.1) ? _random.Below(2 * Second) : _random.Between(50, 2_000);
+        long late =
+            !_hasFaults ? 500
+            : _random.Chance(0.1) ? _random.Below(2 * Second)
+            : _random.Between(50, 2_000);
         Schedule.After(late, () => Receive(from, to, frame));
-        if (_hasFaults && _random.Chance(0.05)) Schedule.After(late + _random.Below(Second), () => Receive(from, to, frame));
+        if (_hasFaults && _random.Chance(0.05))
+            Schedule.After(late + _random.Below(Second), () => Receive(from, to, frame));
     }
 
     private void Receive(ConvergentNode from, byte to, byte[] frame)
     {
         Trace.Add(Schedule.NowMicros, from.Number, to, frame.Length);
-        if (!from.IsDown) _nodes[to - 1].Receive(from.Number, frame);
+        if (!from.IsDown)
+            _nodes[to - 1].Receive(from.Number, frame);
     }
 
     private void Converge(long afterMicros)
@@ -101,7 +123,8 @@ internal sealed class ConvergentWorld
         IsLoaded = false;
         Schedule.RunFor(afterMicros);
         RunUntil("Convergence", Second / 10, () => Oracle.Difference(_nodes));
-        foreach (var node in _nodes) Oracle.Check(node);
+        foreach (var node in _nodes)
+            Oracle.Check(node);
     }
 
     private void Restart(ConvergentNode node)
@@ -120,13 +143,15 @@ internal sealed class ConvergentWorld
 
     private void Inject()
     {
-        int one = (int)_random.Below(_nodes.Count), other = (int)_random.Below(_nodes.Count);
+        int one = (int)_random.Below(_nodes.Count),
+            other = (int)_random.Below(_nodes.Count);
         switch (_random.Below(6))
         {
             case 0: // two halves
                 ulong side = _random.Next();
                 for (int a = 0; a < _nodes.Count; a++)
-                    for (int b = 0; b < _nodes.Count; b++) _isCut[a + 1, b + 1] = (side >> a & 1) != (side >> b & 1);
+                for (int b = 0; b < _nodes.Count; b++)
+                    _isCut[a + 1, b + 1] = (side >> a & 1) != (side >> b & 1);
                 Faults.Struck(FaultKind.Partition, 0);
                 break;
             case 1:
@@ -154,6 +179,7 @@ internal sealed class ConvergentWorld
     private void RunUntil(string promise, long stepMicros, Func<string?> missing)
     {
         for (long until = Schedule.NowMicros + AgreeWithin; missing() is { } what; Schedule.RunFor(stepMicros))
-            if (Schedule.NowMicros >= until) throw new BreachException(promise, what);
+            if (Schedule.NowMicros >= until)
+                throw new BreachException(promise, what);
     }
 }

@@ -12,15 +12,21 @@ internal sealed class CoreClient : ScheduledEvent
 {
     private const long TimeoutMicros = 400_000;
     private readonly CoreWorld _world;
-    private readonly int _number, _place;
+    private readonly int _number,
+        _place;
     private readonly long[] _seen; // the last known version of each key
     private readonly Alarm _timeout;
-    private Prng _turns, _prng; // each turn has its own generator, so that skipping a turn does not affect the others
-    private int _incarnations, _target, _turn, _finalStep = -1;
+    private Prng _turns,
+        _prng; // each turn has its own generator, so that skipping a turn does not affect the others
+    private int _incarnations,
+        _target,
+        _turn,
+        _finalStep = -1;
 
     // The outstanding request.
     private VersionedOperation _operation;
-    private int _key, _incarnation;
+    private int _key,
+        _incarnation;
     private long _asking;
     private bool _isWaiting;
 
@@ -60,40 +66,68 @@ internal sealed class CoreClient : ScheduledEvent
     public override void Due(long detail)
     {
         var plan = _world.Plan;
-        if (Done) return;
+        if (Done)
+            return;
         if (_finalStep >= 2 * plan.LastKeys)
         {
             Done = true;
             return;
         }
         _prng = new Prng(_turns.Next());
-        if (_target == 0 || _prng.Chance(plan.Wander)) _target = 1 + (int)_prng.Below(_world.NodeCount);
+        if (_target == 0 || _prng.Chance(plan.Wander))
+            _target = 1 + (int)_prng.Below(_world.NodeCount);
         _key = _finalStep >= 0 ? (_number + _finalStep / 2) % plan.Keys : (int)_prng.Below(plan.Keys);
         bool read = _finalStep >= 0 ? _finalStep % 2 == 1 : _prng.Chance(0.4);
         long expected = read || _finalStep >= 0 || _prng.Chance(0.7) ? -1 : _seen[_key];
-        if (_finalStep >= 0 || _world.Asks(_number, ++_turn)) Ask(read, expected);
-        else ScheduleNext();
+        if (_finalStep >= 0 || _world.Asks(_number, ++_turn))
+            Ask(read, expected);
+        else
+            ScheduleNext();
     }
 
     private void Ask(bool read, long expected)
     {
-        _operation = new VersionedOperation(Identity, !read, read ? 0 : _world.NextValue(), expected, _world.NextOrder(), long.MaxValue, false, 0);
+        _operation = new VersionedOperation(
+            Identity,
+            !read,
+            read ? 0 : _world.NextValue(),
+            expected,
+            _world.NextOrder(),
+            long.MaxValue,
+            false,
+            0
+        );
         _asking++;
         _isWaiting = true;
         _timeout.Set(_world.Schedule.NowMicros + TimeoutMicros);
-        _world.Trace.Timeline?.Begins("c" + _number, Picture.TimelineSpanKind.Operation, _world.Schedule.NowMicros,
-            $"{DescribeOperation()} at n{_target}:");
-        if (_world.NodeAt(_target) is not { } node) return;
+        _world.Trace.Timeline?.Begins(
+            "c" + _number,
+            Picture.TimelineSpanKind.Operation,
+            _world.Schedule.NowMicros,
+            $"{DescribeOperation()} at n{_target}:"
+        );
+        if (_world.NodeAt(_target) is not { } node)
+            return;
         _incarnation = node.Incarnation;
-        node.Ask(new CoreRequest(read ? RequestKind.Read : RequestKind.Command) { Client = this, Command = new RegisterCommand(_place, _asking, _key, _operation.Value, expected) });
+        node.Ask(
+            new CoreRequest(read ? RequestKind.Read : RequestKind.Command)
+            {
+                Client = this,
+                Command = new RegisterCommand(_place, _asking, _key, _operation.Value, expected),
+            }
+        );
     }
 
     public void Receive(Reply reply, long value, long version)
     {
         _isWaiting = false;
         _timeout.Clear();
-        _world.Trace.Timeline?.Ends("c" + _number, Picture.TimelineSpanKind.Operation, _world.Schedule.NowMicros,
-            DescribeReply(reply, value, version));
+        _world.Trace.Timeline?.Ends(
+            "c" + _number,
+            Picture.TimelineSpanKind.Operation,
+            _world.Schedule.NowMicros,
+            DescribeReply(reply, value, version)
+        );
         if (reply == Reply.Refused)
         {
             // Prefer the leader, but keep some requests going to the other nodes.
@@ -101,9 +135,19 @@ internal sealed class CoreClient : ScheduledEvent
             ScheduleNext();
             return;
         }
-        _world.Record(_key, _operation with { Value = _operation.Writes ? _operation.Value : value, Returned = _world.NextOrder(), Done = reply == Reply.Done, Version = version });
+        _world.Record(
+            _key,
+            _operation with
+            {
+                Value = _operation.Writes ? _operation.Value : value,
+                Returned = _world.NextOrder(),
+                Done = reply == Reply.Done,
+                Version = version,
+            }
+        );
         _seen[_key] = version;
-        if (_finalStep >= 0) _finalStep++;
+        if (_finalStep >= 0)
+            _finalStep++;
         ScheduleNext();
     }
 
@@ -117,19 +161,21 @@ internal sealed class CoreClient : ScheduledEvent
         ScheduleNext();
     }
 
-    private string DescribeOperation() => _operation switch
-    {
-        { Writes: false } => $"read register {_key}",
-        { Expected: < 0 } => $"write {_operation.Value} into register {_key}",
-        _ => $"write {_operation.Value} into register {_key} if it has version {_operation.Expected}",
-    };
+    private string DescribeOperation() =>
+        _operation switch
+        {
+            { Writes: false } => $"read register {_key}",
+            { Expected: < 0 } => $"write {_operation.Value} into register {_key}",
+            _ => $"write {_operation.Value} into register {_key} if it has version {_operation.Expected}",
+        };
 
-    private string DescribeReply(Reply reply, long value, long version) => reply switch
-    {
-        Reply.Refused => "refused",
-        Reply.Unfit => $"it has version {version}",
-        _ => _operation.Writes ? $"done, version {version}" : $"read {value}, version {version}",
-    };
+    private string DescribeReply(Reply reply, long value, long version) =>
+        reply switch
+        {
+            Reply.Refused => "refused",
+            Reply.Unfit => $"it has version {version}",
+            _ => _operation.Writes ? $"done, version {version}" : $"read {value}, version {version}",
+        };
 
     // Covers the response's transit, the think time and the next request's transit.
     private void ScheduleNext() => _world.Schedule.After(60 + _prng.Below(200) + 1 + _prng.Below(_world.Plan.ThinkMicros), this, 0);

@@ -15,9 +15,11 @@ internal sealed class CoreDigestOracle
 
     public void OnDigest(int node, long index, ulong digest)
     {
-        if (index >= _digests.Count) CollectionsMarshal.SetCount(_digests, (int)index + 1);
+        if (index >= _digests.Count)
+            CollectionsMarshal.SetCount(_digests, (int)index + 1);
         ref var seen = ref CollectionsMarshal.AsSpan(_digests)[(int)index];
-        if (seen.Node == 0) seen = (digest, node);
+        if (seen.Node == 0)
+            seen = (digest, node);
         else if (seen.Digest != digest)
             throw new BreachException("ReplicasEqual", $"the states of n{node} and n{seen.Node} differ at index {index}");
     }

@@ -14,36 +14,52 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         Every(world.Plan.FalseHints, FaultKind.LyingHint, FalseHint);
         Every(world.Plan.Rot, FaultKind.BitFlipped, Rot, "rot");
         Every(world.Plan.Upgrade, FaultKind.Upgrade, Upgrade);
-        if (world.Plan.Dwindle > 0) Every(world.Plan.Dwindle, FaultKind.Kill, Dwindle, "one by one");
+        if (world.Plan.Dwindle > 0)
+            Every(world.Plan.Dwindle, FaultKind.Kill, Dwindle, "one by one");
         Every(world.Plan.Membership, FaultKind.MembershipChange, world.ChangeMembership);
         // A wiped member rejoins through two changes (storage.md §6.3), and a demoted member is promoted again.
-        if (world.Plan.Wipe + world.Plan.Damage + world.Plan.Membership > 0) world.Operate();
+        if (world.Plan.Wipe + world.Plan.Damage + world.Plan.Membership > 0)
+            world.Operate();
     }
 
     protected override void Block(int from, int to)
     {
         Network.Block(from, to, true);
-        if (Random.Chance(0.5)) Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
+        if (Random.Chance(0.5))
+            Machines[to - 1].Notify(new LinkDown(Machines[from - 1].Self));
     }
 
     protected override void Unblock(int from, int to)
     {
         Network.Block(from, to, false);
         var (sender, receiver) = (Machines[from - 1], Machines[to - 1]);
-        if (sender.Alive && receiver.Alive && Random.Chance(0.5)) receiver.Notify(new LinkUp(sender.Self, sender.Directory, sender.Run));
+        if (sender.Alive && receiver.Alive && Random.Chance(0.5))
+            receiver.Notify(new LinkUp(sender.Self, sender.Directory, sender.Run));
     }
 
     protected override bool Transfer()
     {
-        if (world.Leader() is not { } leader) return false;
+        if (world.Leader() is not { } leader)
+            return false;
         leader.Ask(new CoreRequest(RequestKind.Transfer) { Target = Random.Chance(0.5) ? ReplicaId.None : AnyMachine().Self });
         return true;
     }
 
-    protected override bool ChangesMembership => world.Leader() is { } leader && (leader.Status.ConfigurationIndex > leader.Status.Commit || leader.Core.Configuration.VoterCount < leader.Core.Configuration.Members.Length);
+    protected override bool ChangesMembership =>
+        world.Leader() is { } leader
+        && (
+            leader.Status.ConfigurationIndex > leader.Status.Commit
+            || leader.Core.Configuration.VoterCount < leader.Core.Configuration.Members.Length
+        );
 
     protected override bool TakesPart(CoreNode node) =>
-        node.Number > world.Plan.Members || world.Leader() is { } leader && world.Protocol.RulesAlone(leader) && leader.Core.Configuration is { } now && now.VoterCount >= Math.Min(3, world.Plan.Members) && now.Find(node.Self) is { Voter: true } me && me.Directory == node.Directory;
+        node.Number > world.Plan.Members
+        || world.Leader() is { } leader
+            && world.Protocol.RulesAlone(leader)
+            && leader.Core.Configuration is { } now
+            && now.VoterCount >= Math.Min(3, world.Plan.Members)
+            && now.Find(node.Self) is { Voter: true } me
+            && me.Directory == node.Directory;
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
 
@@ -54,10 +70,12 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         long at = 0;
         foreach (var node in Machines)
         {
-            if (node == last) continue;
+            if (node == last)
+                continue;
             Later(at += 300_000 + Random.Below(400_000), () =>
             {
-                if (!Healed) EndFor(node, power: Random.Chance(0.5), 1_500_000);
+                if (!Healed)
+                    EndFor(node, power: Random.Chance(0.5), 1_500_000);
             });
         }
         return true;
@@ -66,7 +84,8 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     private bool Upgrade()
     {
         var node = AnyMachine();
-        if (!node.UsesV010 || !EndFor(node, power: Random.Chance(0.2), 5_000 + Random.Below(100_000))) return false;
+        if (!node.UsesV010 || !EndFor(node, power: Random.Chance(0.2), 5_000 + Random.Below(100_000)))
+            return false;
         node.UsesV010 = false;
         return true;
     }
@@ -74,7 +93,8 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
     private bool FalseHint()
     {
         var (at, about) = (AnyMachine(), AnyMachine());
-        if (at == about || !at.Alive || !about.Alive) return false;
+        if (at == about || !at.Alive || !about.Alive)
+            return false;
         at.Notify(new LinkDown(about.Self));
         at.Notify(new LinkUp(about.Self, about.Directory, about.Run));
         return true;
@@ -87,20 +107,24 @@ internal sealed class CoreFaults(CoreWorld world, LossyNetwork network, List<Cor
         if (world.Leader() is { } leader && Random.Chance(0.5))
         {
             foreach (var other in Machines)
-                if (other != leader) BlockForAWhile(leader.Number, other.Number);
+                if (other != leader)
+                    BlockForAWhile(leader.Number, other.Number);
             Later(5_000 + Random.Below(60_000), () => RotAt(leader));
             return false;
         }
         int spared = (int)Random.Below(Machines.Count + 1);
         foreach (var node in Machines)
-            if (node.Number != spared && Random.Chance(0.6)) RotAt(node);
+            if (node.Number != spared && Random.Chance(0.6))
+                RotAt(node);
         return false;
     }
 
     private void RotAt(CoreNode node)
     {
-        if (Healed || !node.Alive || node.Number > world.Plan.Members) return;
+        if (Healed || !node.Alive || node.Number > world.Plan.Members)
+            return;
         EndFor(node, power: true, 1_000 + Random.Below(150_000));
-        if (DiskDamage.InjectIntoNewest(node.Disk, node.Directory, ref Random)) MarkAsDamaged(node, Harm.Entries);
+        if (DiskDamage.InjectIntoNewest(node.Disk, node.Directory, ref Random))
+            MarkAsDamaged(node, Harm.Entries);
     }
 }

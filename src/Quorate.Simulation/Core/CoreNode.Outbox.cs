@@ -12,7 +12,11 @@ internal sealed partial class CoreNode
                 case OutboxActionKind.Persist:
                     Busy++;
                     _storeWake = 0;
-                    if (_world.Trace.Verbose) _world.Log(this, $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount} t{(action.Persist == PersistKind.Promise ? action.Promise.Term : action.Term)}");
+                    if (_world.Trace.Verbose)
+                        _world.Log(
+                            this,
+                            $"persists {action.Persist} ticket {action.Ticket.Value} from {action.First} x{action.EntryCount} t{(action.Persist == PersistKind.Promise ? action.Promise.Term : action.Term)}"
+                        );
                     _log!.Gather(action, _outbox.EntriesOf(action));
                     Shadow.OnPersist(action, _outbox.EntriesOf(action));
                     _log.Map.TryTermOf(action.First - 1, out ulong before);
@@ -38,7 +42,8 @@ internal sealed partial class CoreNode
                     _world.Protocol.Asked(this, action.Result);
                     break;
                 default:
-                    if (_world.Trace.Verbose) _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
+                    if (_world.Trace.Verbose)
+                        _world.Log(this, $"note {action.Text} {action.A} {action.B} {action.C}");
                     break;
             }
         }
@@ -48,8 +53,10 @@ internal sealed partial class CoreNode
     /// <summary>Applies the delivered entries that are in memory. The others follow when their disk read completes.</summary>
     private void ApplyDelivered()
     {
-        while (TryReadDelivered(out var entry)) Apply(Applied + 1, entry);
-        if (_reads.Count > 0) AnswerReads();
+        while (TryReadDelivered(out var entry))
+            Apply(Applied + 1, entry);
+        if (_reads.Count > 0)
+            AnswerReads();
     }
 
     private void Apply(long index, in EntryView entry)
@@ -62,9 +69,11 @@ internal sealed partial class CoreNode
             var command = RegisterCommand.Decode(entry.Payload);
             var (done, version) = Machine.Apply(command);
             var client = _world.ClientAt(command.Client);
-            if (client.WaitsFor(command.Asking, this)) client.Receive(done ? Reply.Done : Reply.Unfit, command.Value, version);
+            if (client.WaitsFor(command.Asking, this))
+                client.Receive(done ? Reply.Done : Reply.Unfit, command.Value, version);
         }
-        else if (entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(entry.Payload) is { } configuration) Machine.Configuration = new ConfigurationAt(index, configuration);
+        else if (entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(entry.Payload) is { } configuration)
+            Machine.Configuration = new ConfigurationAt(index, configuration);
         _world.DigestOracle.OnDigest(Number, index, Machine.Digest);
         _world.Trace.Add(_world.Schedule.NowMicros, 3, Number, index);
     }
@@ -74,12 +83,16 @@ internal sealed partial class CoreNode
         var tag = ProposalTag.Of(action.Proposal);
         if (action.Answer == AnswerKind.ReadAt)
         {
-            if (action.A <= Applied) AnswerRead(tag);
-            else _reads.Add((action.A, tag));
+            if (action.A <= Applied)
+                AnswerRead(tag);
+            else
+                _reads.Add((action.A, tag));
             return;
         }
-        if (_world.Trace.Verbose) _world.Log(this, $"answers {tag.Kind}: {action.Answer} {action.Text}");
-        if (tag.Kind == RequestKind.Read && _world.ClientAt(tag.Client) is var client && client.WaitsFor(tag.Asking, this)) client.Receive(Reply.Refused, 0, 0);
+        if (_world.Trace.Verbose)
+            _world.Log(this, $"answers {tag.Kind}: {action.Answer} {action.Text}");
+        if (tag.Kind == RequestKind.Read && _world.ClientAt(tag.Client) is var client && client.WaitsFor(tag.Asking, this))
+            client.Receive(Reply.Refused, 0, 0);
     }
 
     private void AnswerReads()
@@ -87,8 +100,10 @@ internal sealed partial class CoreNode
         int kept = 0;
         for (int i = 0; i < _reads.Count; i++)
         {
-            if (_reads[i].Position <= Applied) AnswerRead(_reads[i].Asked);
-            else _reads[kept++] = _reads[i];
+            if (_reads[i].Position <= Applied)
+                AnswerRead(_reads[i].Asked);
+            else
+                _reads[kept++] = _reads[i];
         }
         _reads.RemoveRange(kept, _reads.Count - kept);
     }
@@ -96,22 +111,28 @@ internal sealed partial class CoreNode
     private void AnswerRead(ProposalTag tag)
     {
         var client = _world.ClientAt(tag.Client);
-        if (!client.WaitsFor(tag.Asking, this)) return;
+        if (!client.WaitsFor(tag.Asking, this))
+            return;
         var (value, version) = Machine[client.Key];
         client.Receive(Reply.Done, value, version);
     }
 
     protected override void Send(ReplicaId to, ProtocolMessage message)
     {
-        if (_delayed!.HoldsUp(to, message)) _delayed.Add(to, message);
-        else Transmit(to, message, _log!);
+        if (_delayed!.HoldsUp(to, message))
+            _delayed.Add(to, message);
+        else
+            Transmit(to, message, _log!);
     }
 
     private void SendDelayed()
     {
-        if (_delayed!.IsIdle) return;
-        while (_delayed.TryTake(out var to, out var message, out var entries)) Transmit(to, message, entries);
-        while (_delayed.NextNotification() is { } news) _hostInputs.Enqueue(news);
+        if (_delayed!.IsIdle)
+            return;
+        while (_delayed.TryTake(out var to, out var message, out var entries))
+            Transmit(to, message, entries);
+        while (_delayed.NextNotification() is { } news)
+            _hostInputs.Enqueue(news);
     }
 
     private void Transmit(ReplicaId to, ProtocolMessage message, IEntrySource entries)
@@ -129,7 +150,9 @@ internal sealed partial class CoreNode
                 _world.Recycle(corePacket);
                 return;
         }
-        if (message is BodyMessage { Body.Snapshot: var snapshot }) BeginBody(to, snapshot, corePacket, message);
-        else _world.Transmit(this, to, corePacket, message);
+        if (message is BodyMessage { Body.Snapshot: var snapshot })
+            BeginBody(to, snapshot, corePacket, message);
+        else
+            _world.Transmit(this, to, corePacket, message);
     }
 }

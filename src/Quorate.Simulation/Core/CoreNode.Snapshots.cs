@@ -17,9 +17,11 @@ internal sealed partial class CoreNode
         if (_writing is null)
         {
             _snapshotSeenAt = Applied;
-            if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2) return;
+            if (Applied == 0 || _snapshotPending || Machine.Configuration is null && Applied < 2)
+                return;
             // Like the real host, take no second snapshot at one index: unapplied entries alone can keep a snapshot due.
-            if (!(_log!.SnapshotDue(64) || Status.WantsSnapshot) || Applied <= _store!.Snapshots.Newest(0).Snapshot.Index) return;
+            if (!(_log!.SnapshotDue(64) || Status.WantsSnapshot) || Applied <= _store!.Snapshots.Newest(0).Snapshot.Index)
+                return;
             BeginSnapshot(Machine.Encode(), Machine.Digest);
         }
         WriteSlice(_world.Plan.SliceBytes, _world.Plan.Keys);
@@ -41,15 +43,18 @@ internal sealed partial class CoreNode
                     break;
                 case SnapshotEventKind.Received when _receiving is { } corePacket:
                     _receiving = null;
-                    if (Codec.Decode(corePacket.Bytes.Written, _chunks, e.Body) is { } message) Hand(corePacket, message);
+                    if (Codec.Decode(corePacket.Bytes.Written, _chunks, e.Body) is { } message)
+                        Hand(corePacket, message);
                     break;
                 default:
-                    if (_receiving is { } lost) _hostInputs.Enqueue(new ReceiveFailed(new ReplicaId((byte)lost.From), e.Identity));
+                    if (_receiving is { } lost)
+                        _hostInputs.Enqueue(new ReceiveFailed(new ReplicaId((byte)lost.From), e.Identity));
                     _receiving = null;
                     break;
             }
         }
-        if (_receiving is null && _bodies.TryDequeue(out var next)) BeginReceiving(next);
+        if (_receiving is null && _bodies.TryDequeue(out var next))
+            BeginReceiving(next);
         Feed();
     }
 
@@ -76,8 +81,10 @@ internal sealed partial class CoreNode
     private void BeginBody(ReplicaId to, SnapshotIdentity wanted, CorePacket corePacket, ProtocolMessage message)
     {
         var handle = _store!.Snapshots.Newest(0);
-        if (handle.Snapshot != wanted) _hostInputs.Enqueue(new Undelivered(to));
-        else _outgoing.Add(new OutgoingBody(to, message, corePacket, _store.Snapshots.OpenBody(handle)!, new byte[handle.Bytes]));
+        if (handle.Snapshot != wanted)
+            _hostInputs.Enqueue(new Undelivered(to));
+        else
+            _outgoing.Add(new OutgoingBody(to, message, corePacket, _store.Snapshots.OpenBody(handle)!, new byte[handle.Bytes]));
     }
 
     private void SendBodies()
@@ -86,14 +93,21 @@ internal sealed partial class CoreNode
         {
             var body = _outgoing[i];
             int count;
-            while ((count = body.Stream.Read(body.Read, body.Bytes.AsSpan(body.Read))) > 0) body.Read += count;
-            if (count == BodyStream.Later && body.Read < body.Bytes.Length) continue;
+            while ((count = body.Stream.Read(body.Read, body.Bytes.AsSpan(body.Read))) > 0)
+                body.Read += count;
+            if (count == BodyStream.Later && body.Read < body.Bytes.Length)
+                continue;
             _outgoing.RemoveAt(i);
             body.Stream.End();
-            if (body.Read < body.Bytes.Length) _hostInputs.Enqueue(new Undelivered(body.To));
+            if (body.Read < body.Bytes.Length)
+                _hostInputs.Enqueue(new Undelivered(body.To));
             else
             {
-                (body.Packet.Body, body.Packet.Snapshot, body.Packet.SentMicros) = (body.Bytes, body.Stream.Body.Snapshot, _world.Schedule.NowMicros);
+                (body.Packet.Body, body.Packet.Snapshot, body.Packet.SentMicros) = (
+                    body.Bytes,
+                    body.Stream.Body.Snapshot,
+                    _world.Schedule.NowMicros
+                );
                 _world.Transmit(this, body.To, body.Packet, body.Message);
             }
         }

@@ -19,9 +19,11 @@ internal sealed partial class CoreNode : PacketNode
     private DelayedSends? _delayed;
     private long _appliedReported;
     private Role _lastRole;
-    private long _operated, _lastTurn, _gapEnd;
-    private Instant _now;     // the start of the current turn
-    private long _storeWake;  // the storage's next deadline, or 0 after a new write
+    private long _operated,
+        _lastTurn,
+        _gapEnd;
+    private Instant _now; // the start of the current turn
+    private long _storeWake; // the storage's next deadline, or 0 after a new write
     private bool _isFullTurn; // set at startup and when the core's timer fires: the turn also does work that no input asked for
 
     public CoreNode(CoreWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
@@ -54,17 +56,22 @@ internal sealed partial class CoreNode : PacketNode
     public override void Open()
     {
         BeginIncarnation();
-        _store = MemberStore.Open(Disk, new StorageOptions
-        {
-            DataDirectory = "/data",
-            Level = StorageLevel.Disk,
-            SegmentBytes = _world.Plan.SegmentBytes,
-            SnapshotDueBytes = _world.Plan.SnapshotBytes,
-            MaxEntryBytes = CoreWorld.MaxEntryBytes,
-            RecentBytes = _world.Plan.RecentBytes,
-            EntriesAreVotes = _world.Protocol.EntriesAreVotes,
-            Self = Self,
-        }, Seed, this);
+        _store = MemberStore.Open(
+            Disk,
+            new StorageOptions
+            {
+                DataDirectory = "/data",
+                Level = StorageLevel.Disk,
+                SegmentBytes = _world.Plan.SegmentBytes,
+                SnapshotDueBytes = _world.Plan.SnapshotBytes,
+                MaxEntryBytes = CoreWorld.MaxEntryBytes,
+                RecentBytes = _world.Plan.RecentBytes,
+                EntriesAreVotes = _world.Protocol.EntriesAreVotes,
+                Self = Self,
+            },
+            Seed,
+            this
+        );
         SeeDirectory();
     }
 
@@ -78,9 +85,11 @@ internal sealed partial class CoreNode : PacketNode
         var recovered = _log.Recover(Self, _world.NextSeed());
         Machine = new RegisterMachine(_world.Plan.Keys);
         Applied = _deliverTo = _appliedReported = 0;
-        if (!recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0), recovered.Snapshot);
+        if (!recovered.Snapshot.IsNone)
+            Restore(_store.Snapshots.Newest(0), recovered.Snapshot);
         recovered = WithBootstrap(recovered);
-        if (ShadowOf != Directory) Shadow = new CoreShadow { EntriesAreVotes = _world.Protocol.EntriesAreVotes };
+        if (ShadowOf != Directory)
+            Shadow = new CoreShadow { EntriesAreVotes = _world.Protocol.EntriesAreVotes };
         ShadowOf = Directory;
         Shadow.OnRecovered(Number, recovered.Log, recovered.Promise, recovered.Snapshot);
         _world.Protocol.Starting(this);
@@ -119,14 +128,16 @@ internal sealed partial class CoreNode : PacketNode
 
     public void Arrive(CorePacket corePacket)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _inbox.Enqueue(corePacket);
         Hear();
     }
 
     public void Ask(CoreRequest request)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _asked.Enqueue(request);
         Hear();
     }
@@ -137,11 +148,14 @@ internal sealed partial class CoreNode : PacketNode
     {
         _now = Now;
         // Messages sent before the end of a pause are marked as old (DESIGN §3, Time). A real host finds that out with a ping.
-        if (_now.Micros - _lastTurn > Limits.MaxCountedGapMicros) _gapEnd = _world.Schedule.NowMicros;
+        if (_now.Micros - _lastTurn > Limits.MaxCountedGapMicros)
+            _gapEnd = _world.Schedule.NowMicros;
         _lastTurn = _now.Micros;
         Feed();
-        while (_inbox.TryDequeue(out var corePacket)) Receive(corePacket);
-        if (_asked.Count > 0) Propose();
+        while (_inbox.TryDequeue(out var corePacket))
+            Receive(corePacket);
+        if (_asked.Count > 0)
+            Propose();
         if (_core!.NextWake <= _now.Micros)
         {
             _core.Wake(_now, _outbox);
@@ -153,15 +167,23 @@ internal sealed partial class CoreNode : PacketNode
             _hostInputs.Enqueue(new Applied(_appliedReported = Applied));
             Feed();
         }
-        if ((_isFullTurn || HasStorageWork) && !Poll()) return;
-        if (_isFullTurn || _writing is not null || Applied != _snapshotSeenAt) WriteSnapshot();
+        if ((_isFullTurn || HasStorageWork) && !Poll())
+            return;
+        if (_isFullTurn || _writing is not null || Applied != _snapshotSeenAt)
+            WriteSnapshot();
         _isFullTurn = false;
         WakeAtOwn(Math.Min(_core!.NextWake, _storeWake), minPause: 5);
         WatchDisk();
     }
 
     /// <summary>Whether polling the storage could change anything. Most turns only handle a message.</summary>
-    private bool HasStorageWork => _storeWake <= _now.Micros || Disk.HasCompleted || _store!.Snapshots.IsBusy || !_delayed!.IsIdle || _outgoing.Count > 0 || _bodies.Count > 0;
+    private bool HasStorageWork =>
+        _storeWake <= _now.Micros
+        || Disk.HasCompleted
+        || _store!.Snapshots.IsBusy
+        || !_delayed!.IsIdle
+        || _outgoing.Count > 0
+        || _bodies.Count > 0;
 
     // Returns false if the node stopped.
     private bool Poll()
@@ -180,8 +202,7 @@ internal sealed partial class CoreNode : PacketNode
             SendDelayed();
             SendBodies();
             ProcessSnapshots();
-        }
-        while (ProcessDurable());
+        } while (ProcessDurable());
         _storeWake = _store!.NextWake;
         return true;
     }
@@ -197,17 +218,25 @@ internal sealed partial class CoreNode : PacketNode
             BeginReceiving(corePacket);
             return;
         }
-        if (Codec.Decode(corePacket.Bytes.Written, _chunks, default) is { } message) Hand(corePacket, message);
-        if (--corePacket.Copies == 0) _world.Recycle(corePacket);
+        if (Codec.Decode(corePacket.Bytes.Written, _chunks, default) is { } message)
+            Hand(corePacket, message);
+        if (--corePacket.Copies == 0)
+            _world.Recycle(corePacket);
     }
 
     private void Hand(CorePacket corePacket, ProtocolMessage message)
     {
-        if (_world.Trace.Verbose) _world.Log(this, $"<- n{corePacket.From} {_world.Protocol.Describe(message)}");
-        var from = new Sender(new ReplicaId((byte)corePacket.From), corePacket.Directory, corePacket.Link,
-            corePacket.SentMicros <= _gapEnd);
+        if (_world.Trace.Verbose)
+            _world.Log(this, $"<- n{corePacket.From} {_world.Protocol.Describe(message)}");
+        var from = new Sender(
+            new ReplicaId((byte)corePacket.From),
+            corePacket.Directory,
+            corePacket.Link,
+            corePacket.SentMicros <= _gapEnd
+        );
         var role = Status.Role;
-        if (role == Role.Follower && _core!.Configuration is var now && !now.IsVoter(Self, Directory)) role = Role.Learner;
+        if (role == Role.Follower && _core!.Configuration is var now && !now.IsVoter(Self, Directory))
+            role = Role.Learner;
         _core!.Receive(_now, from, message, _outbox);
         _world.Seen.Add(message, role, from.Id, _outbox);
         Stepped();
@@ -218,15 +247,19 @@ internal sealed partial class CoreNode : PacketNode
         int room = Status.MayPropose;
         while (_asked.TryDequeue(out var request))
         {
-            long id = new ProposalTag(request.Kind, request.Command.Client,
-                request.Client is null ? ++_operated : request.Command.Asking).Number;
+            long id = new ProposalTag(
+                request.Kind,
+                request.Command.Client,
+                request.Client is null ? ++_operated : request.Command.Asking
+            ).Number;
             switch (request.Kind)
             {
                 case RequestKind.Command:
                     var payload = request.Command.Encode(_chunks, _world.Plan.ValueBytes);
                     if (payload.Length > room)
                     {
-                        if (request.Client!.WaitsFor(request.Command.Asking, this)) request.Client.Receive(Reply.Refused, 0, 0);
+                        if (request.Client!.WaitsFor(request.Command.Asking, this))
+                            request.Client.Receive(Reply.Refused, 0, 0);
                         continue;
                     }
                     room -= payload.Length;
@@ -243,7 +276,8 @@ internal sealed partial class CoreNode : PacketNode
                     continue;
             }
         }
-        if (_batch.Count == 0) return;
+        if (_batch.Count == 0)
+            return;
         _core!.Propose(_now, CollectionsMarshal.AsSpan(_batch), _outbox);
         _batch.Clear();
         Stepped();
@@ -253,21 +287,30 @@ internal sealed partial class CoreNode : PacketNode
     {
         _core!.CheckInvariants();
         _world.Protocol.Stepped(this);
-        if ((!_world.Trace.Verbose && _world.Trace.Timeline is null) || (Status.Role is var role && role == _lastRole)) return;
+        if ((!_world.Trace.Verbose && _world.Trace.Timeline is null) || (Status.Role is var role && role == _lastRole))
+            return;
         _lastRole = role;
-        _world.Trace.Timeline?.Begins("n" + Number, Picture.TimelineSpanKind.Role, _world.Schedule.NowMicros,
-            $"{role} of term {Status.Term}");
-        if (_world.Trace.Verbose) _world.Log(this, $"is {role} of term {Status.Term}");
+        _world.Trace.Timeline?.Begins(
+            "n" + Number,
+            Picture.TimelineSpanKind.Role,
+            _world.Schedule.NowMicros,
+            $"{role} of term {Status.Term}"
+        );
+        if (_world.Trace.Verbose)
+            _world.Log(this, $"is {role} of term {Status.Term}");
     }
 
     private Recovered WithBootstrap(Recovered recovered)
     {
         // The same order as in the real host: the initial configuration, then the snapshot's, then those in the log.
         var configurations = new List<ConfigurationAt>();
-        if (ClusterConfiguration.Decode(_store!.Identity.BootstrapState.Span) is { Members.Length: > 0 } formed) configurations.Add(new ConfigurationAt(0, formed));
-        if (Machine.Configuration is { } snapshots) configurations.Add(snapshots);
+        if (ClusterConfiguration.Decode(_store!.Identity.BootstrapState.Span) is { Members.Length: > 0 } formed)
+            configurations.Add(new ConfigurationAt(0, formed));
+        if (Machine.Configuration is { } snapshots)
+            configurations.Add(snapshots);
         foreach (var c in recovered.Configurations)
-            if (configurations.Count == 0 || c.Index > configurations[^1].Index) configurations.Add(c);
+            if (configurations.Count == 0 || c.Index > configurations[^1].Index)
+                configurations.Add(c);
         return recovered with { Configurations = configurations };
     }
 }

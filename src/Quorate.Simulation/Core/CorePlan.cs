@@ -3,9 +3,14 @@ namespace Quorate.Simulation.Core;
 /// <summary>The parameters that a seed selects for a core simulation.</summary>
 internal sealed class CorePlan : PacketPlan
 {
-    public CorePlan(ref Prng prng, SimOptions options) : base(ref prng, rarity: options.World == WorldKind.Core ? 1 : 100)
+    public CorePlan(ref Prng prng, SimOptions options)
+        : base(ref prng, rarity: options.World == WorldKind.Core ? 1 : 100)
     {
-        Members = prng.Chance(0.75) ? 3 : prng.Chance(0.7) ? 5 : prng.Chance(0.5) ? 1 : 4;
+        Members =
+            prng.Chance(0.75) ? 3
+            : prng.Chance(0.7) ? 5
+            : prng.Chance(0.5) ? 1
+            : 4;
         Spares = prng.Chance(0.15) ? 1 : 0;
         Clients = 2 + (int)prng.Below(5);
         Keys = 1 + (int)prng.Below(3);
@@ -16,7 +21,8 @@ internal sealed class CorePlan : PacketPlan
         LateMicros = Pick(ref prng, 5_000, 100_000, 800_000);
         FalseHints = Rate(ref prng, 0.3);
         Membership = Rate(ref prng, 0.35);
-        if (Membership > 0) Wipe = Damage = 0; // demoting a healthy member while another is damaged exceeds the guarantees
+        if (Membership > 0)
+            Wipe = Damage = 0; // demoting a healthy member while another is damaged exceeds the guarantees
         SnapshotBytes = Pick(ref prng, 2_000, 20_000, 1_000_000);
         TrailingBytes = Pick(ref prng, 0, 500, 20_000);
         ValueBytes = Pick(ref prng, 0, 50, 2_000);
@@ -24,17 +30,23 @@ internal sealed class CorePlan : PacketPlan
         SmallWindows = prng.Chance(0.4);
         RecentBytes = Pick(ref prng, 8 * 1024, 32L * 1024 * 1024);
         var aside = prng; // a copy, so that the following draws do not affect the rest of the simulation
-        if (Members >= 3 && Membership + Wipe + Damage == 0) Rot = Rate(ref aside, 0.6);
+        if (Members >= 3 && Membership + Wipe + Damage == 0)
+            Rot = Rate(ref aside, 0.6);
         aside = new Prng(aside.Next() ^ 0x0101);
         Upgrade = Rate(ref aside, 0.2);
-        if (Upgrade > 0) UseV010 = 1 + aside.Below(63);
+        if (Upgrade > 0)
+            UseV010 = 1 + aside.Below(63);
         LastKeys = Keys;
         Wander = 0.1;
-        if (options.World != WorldKind.Core) UseLongRun(ref aside, options.World == WorldKind.Busy);
-        if (options.Members > 0) (Members, Spares) = (options.Members, 0);
-        if (options.Protocol != "primary-backup") return;
+        if (options.World != WorldKind.Core)
+            UseLongRun(ref aside, options.World == WorldKind.Busy);
+        if (options.Members > 0)
+            (Members, Spares) = (options.Members, 0);
+        if (options.Protocol != "primary-backup")
+            return;
         Membership = Rot = Upgrade = UseV010 = Spares = 0; // the catalog assigns replicas, and a replica that lost entries is not in sync
-        if (Members > 1 && options.World == WorldKind.Core) Dwindle = Rate(ref aside, 0.3);
+        if (Members > 1 && options.World == WorldKind.Core)
+            Dwindle = Rate(ref aside, 0.3);
     }
 
     /// <summary>Selects a long run with few faults, at either 100 operations per second or full load.</summary>

@@ -1,7 +1,13 @@
 namespace Quorate.Simulation.Core;
 
 /// <summary>The kinds of <see cref="CoreRequest"/>.</summary>
-internal enum RequestKind { Command, Read, Configuration, Transfer }
+internal enum RequestKind
+{
+    Command,
+    Read,
+    Configuration,
+    Transfer,
+}
 
 /// <summary>A request from a client or an operator to one node.</summary>
 internal readonly record struct CoreRequest(RequestKind Kind)
@@ -16,12 +22,14 @@ internal readonly record struct CoreRequest(RequestKind Kind)
 /// <summary>Packs the request kind, the client and its attempt number into the proposal id that a core returns with its response.</summary>
 internal readonly record struct ProposalTag(RequestKind Kind, int Client, long Asking)
 {
-    private const int KindBits = 2, ClientBits = 14;
+    private const int KindBits = 2,
+        ClientBits = 14;
     public const int MaxClients = 1 << ClientBits;
 
     public long Number => Asking << (ClientBits + KindBits) | (long)Client << KindBits | (long)Kind;
 
-    public static ProposalTag Of(long number) => new((RequestKind)(number & ((1 << KindBits) - 1)), (int)(number >> KindBits) & (MaxClients - 1), number >> (ClientBits + KindBits));
+    public static ProposalTag Of(long number) =>
+        new((RequestKind)(number & ((1 << KindBits) - 1)), (int)(number >> KindBits) & (MaxClients - 1), number >> (ClientBits + KindBits));
 }
 
 /// <summary>The outcome of a client request.</summary>

@@ -8,16 +8,22 @@ internal sealed partial class CoreWorld
     // Adds, promotes, demotes or removes a random node. Operate() repairs the configuration later.
     public bool ChangeMembership()
     {
-        if (Leader() is not { } leader) return false;
+        if (Leader() is not { } leader)
+            return false;
         var configuration = leader.Core.Configuration;
         var node = _nodes[(int)_prng.Below(_nodes.Count)];
         var me = configuration.Find(node.Self);
         ClusterConfiguration next;
-        if (me is null) next = configuration.With(new ConfiguredMember(node.Self, node.Alive ? node.Directory : 0, false, "n" + node.Number));
-        else if (!me.Voter) next = _prng.Chance(0.5) ? configuration.With(me with { Voter = true }) : configuration.Without(node.Self);
-        else if (configuration.VoterCount <= 1) return false;
-        else next = _prng.Chance(0.5) ? configuration.With(me with { Voter = false }) : configuration.Without(node.Self);
-        if (me is null && !node.Alive) return false;
+        if (me is null)
+            next = configuration.With(new ConfiguredMember(node.Self, node.Alive ? node.Directory : 0, false, "n" + node.Number));
+        else if (!me.Voter)
+            next = _prng.Chance(0.5) ? configuration.With(me with { Voter = true }) : configuration.Without(node.Self);
+        else if (configuration.VoterCount <= 1)
+            return false;
+        else
+            next = _prng.Chance(0.5) ? configuration.With(me with { Voter = false }) : configuration.Without(node.Self);
+        if (me is null && !node.Alive)
+            return false;
         Change(next);
         return true;
     }
@@ -28,7 +34,8 @@ internal sealed partial class CoreWorld
         if (Plan.Membership > 0 && !_faults.Healed && _prng.Chance(0.5))
             Schedule.After(1 + _prng.Below(300), () =>
             {
-                if (ChangeMembership()) _faults.Count(FaultKind.MembershipChange);
+                if (ChangeMembership())
+                    _faults.Count(FaultKind.MembershipChange);
             });
     }
 
@@ -38,7 +45,8 @@ internal sealed partial class CoreWorld
         foreach (var node in _nodes)
             if (node.Alive && node.Status.Role is Role.Leader or Role.Peer)
             {
-                if (Trace.Verbose) Log(node, $"is asked for [{next}]");
+                if (Trace.Verbose)
+                    Log(node, $"is asked for [{next}]");
                 node.Ask(new CoreRequest(RequestKind.Configuration) { Configuration = next });
             }
     }
@@ -47,18 +55,21 @@ internal sealed partial class CoreWorld
     {
         Schedule.After(30_000 + _prng.Below(100_000), () =>
         {
-            if (Loaded) Repair();
+            if (Loaded)
+                Repair();
             Operate();
         });
     }
 
     private void Repair()
     {
-        if (Leader() is not { } leader) return;
+        if (Leader() is not { } leader)
+            return;
         var configuration = leader.Core.Configuration;
         foreach (var node in _nodes)
         {
-            if (!node.Alive) continue;
+            if (!node.Alive)
+                continue;
             var me = configuration.Find(node.Self);
             if (me is null && node.Number <= Plan.Members && _prng.Chance(_faults.Healed ? 1 : 0.2))
             {

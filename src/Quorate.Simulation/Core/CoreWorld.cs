@@ -10,23 +10,26 @@ namespace Quorate.Simulation.Core;
 internal sealed partial class CoreWorld : PacketWorld<CoreNode>
 {
     public const int MaxEntryBytes = 6 * 1024;
-    private const int SearchedOperations = 300, SearchedSteps = 20_000;
+    private const int SearchedOperations = 300,
+        SearchedSteps = 20_000;
     private const long StepsASecond = 1_000_000; // the busiest of a thousand seeds took 14,000
     private const long CheckEveryMicros = 1_000_000;
 
     private readonly List<CoreClient> _clients = [];
     private readonly VersionedRegister[] _registers; // one checker per key
-    private readonly List<Operation> _history = [];  // kept for short runs only
+    private readonly List<Operation> _history = []; // kept for short runs only
     private readonly Stack<CorePacket> _packets = new();
     private readonly LossyNetwork _network;
     private readonly CoreFaults _faults;
     private readonly long _maxSteps;
 
-    public CoreWorld(ulong seed, SimOptions options) : base(seed, 0x5EED, options)
+    public CoreWorld(ulong seed, SimOptions options)
+        : base(seed, 0x5EED, options)
     {
         Plan = new CorePlan(ref _prng, options);
         _registers = new VersionedRegister[Plan.Keys];
-        for (int i = 0; i < _registers.Length; i++) _registers[i] = new VersionedRegister();
+        for (int i = 0; i < _registers.Length; i++)
+            _registers[i] = new VersionedRegister();
         _network = NewNetwork(Plan);
         _faults = new CoreFaults(this, _network, _nodes, NextSeed()) { Script = options.Script, Record = options.Record };
         Protocol = ProtocolUnderTest.Of(options.Protocol, this);
@@ -54,16 +57,19 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         for (int i = 1; i <= Plan.Clients; i++)
         {
             ulong seed = NextSeed(); // drawn for omitted clients too, so that the others keep their seeds
-            if (_options.Script?.Has(i) == false) continue;
+            if (_options.Script?.Has(i) == false)
+                continue;
             _options.Record?.Client(i);
             _clients.Add(new CoreClient(this, i, _clients.Count, seed));
         }
-        foreach (var client in _clients) client.Begin();
+        foreach (var client in _clients)
+            client.Begin();
         _faults.Arrange();
         CheckAll();
         RunUntil(_options.FaultMicros);
         _faults.Heal();
-        foreach (var client in _clients) client.Finish();
+        foreach (var client in _clients)
+            client.Finish();
         if (RunUntilDone())
         {
             Loaded = false;
@@ -76,7 +82,8 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     {
         Operations++;
         _registers[key].Add(operation);
-        if (_options.World == WorldKind.Core) _history.Add(operation.At(key));
+        if (_options.World == WorldKind.Core)
+            _history.Add(operation.At(key));
     }
 
     public CoreClient ClientAt(int place) => _clients[place];
@@ -88,7 +95,8 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     /// <summary>Takes a packet from the pool. <see cref="Recycle"/> returns it.</summary>
     public CorePacket NewPacket(int from, ulong directory, long link)
     {
-        if (!_packets.TryPop(out var corePacket)) corePacket = new CorePacket();
+        if (!_packets.TryPop(out var corePacket))
+            corePacket = new CorePacket();
         (corePacket.From, corePacket.Directory, corePacket.Link, corePacket.SentMicros) = (from, directory, link, Schedule.NowMicros);
         return corePacket;
     }
@@ -102,10 +110,13 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
 
     public void Transmit(CoreNode from, ReplicaId to, CorePacket corePacket, ProtocolMessage message)
     {
-        if (NodeAt(to.Value) is not { } target) return;
+        if (NodeAt(to.Value) is not { } target)
+            return;
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(corePacket.Bytes.Written));
-        if (corePacket.Body is null && Trace.Timeline is null) _network.Send(from.Number, to.Value, corePacket, target.Arriving);
-        else TransmitTracked(from, target, corePacket, message);
+        if (corePacket.Body is null && Trace.Timeline is null)
+            _network.Send(from.Number, to.Value, corePacket, target.Arriving);
+        else
+            TransmitTracked(from, target, corePacket, message);
     }
 
     // The slow path: records arrivals in the timeline, and reports a lost snapshot body to its sender.
@@ -120,29 +131,34 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
             arrived = target.Alive;
             target.Arrive(p);
         });
-        if (corePacket.Body is null) return;
+        if (corePacket.Body is null)
+            return;
         Schedule.After(200_000, () =>
         {
-            if (!arrived && from.Incarnation == life) from.Notify(new Undelivered(target.Self));
+            if (!arrived && from.Incarnation == life)
+                from.Notify(new Undelivered(target.Self));
         });
     }
 
     private void Form()
     {
-        for (int i = 1; i <= Plan.Members + Plan.Spares; i++) _nodes.Add(NewNode(i));
+        for (int i = 1; i <= Plan.Members + Plan.Spares; i++)
+            _nodes.Add(NewNode(i));
         _faults.Attend();
         var list = new List<ConfiguredMember>();
         foreach (var node in _nodes)
         {
             node.Open();
-            if (node.Number <= Plan.Members) list.Add(new ConfiguredMember(node.Self, node.Directory, true, "n" + node.Number));
+            if (node.Number <= Plan.Members)
+                list.Add(new ConfiguredMember(node.Self, node.Directory, true, "n" + node.Number));
         }
         foreach (var node in _nodes)
         {
             node.Form(node.Number <= Plan.Members ? new ClusterConfiguration(list) : ClusterConfiguration.None);
             node.Begin();
         }
-        foreach (var node in _nodes) node.NotifyLinks(_nodes);
+        foreach (var node in _nodes)
+            node.NotifyLinks(_nodes);
     }
 
     private CoreNode NewNode(int number) =>
@@ -153,8 +169,10 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     {
         Protocol.CheckAll(_nodes);
         long called = _order + 1;
-        foreach (var client in _clients) called = Math.Min(called, client.WaitsSince);
-        foreach (var register in _registers) register.Settle(called);
+        foreach (var client in _clients)
+            called = Math.Min(called, client.WaitsSince);
+        foreach (var register in _registers)
+            register.Settle(called);
         Schedule.After(CheckEveryMicros, CheckAll);
     }
 
@@ -171,8 +189,10 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
         long deadline = Schedule.NowMicros + _options.HealMicros;
         while (!AllDone())
         {
-            if (Schedule.NowMicros >= deadline && MarksPreventElection()) return false;
-            if (Schedule.NowMicros >= deadline) throw NoProgress(_clients.Count(c => !c.Done));
+            if (Schedule.NowMicros >= deadline && MarksPreventElection())
+                return false;
+            if (Schedule.NowMicros >= deadline)
+                throw NoProgress(_clients.Count(c => !c.Done));
             RunUntil(Math.Min(deadline, Schedule.NowMicros + 50_000));
         }
         return true;
@@ -180,15 +200,18 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
 
     private bool MarksPreventElection()
     {
-        if (Plan.Rot == 0 || !(Protocol.LostBasesForbidProgress(_nodes) || (Leader() is null && Protocol.MarksForbidProgress(_nodes)))) return false;
-        if (Trace.Verbose) Trace.Line(Schedule.NowMicros, "", "*** so much rotted that nobody may lead, or decide");
+        if (Plan.Rot == 0 || !(Protocol.LostBasesForbidProgress(_nodes) || (Leader() is null && Protocol.MarksForbidProgress(_nodes))))
+            return false;
+        if (Trace.Verbose)
+            Trace.Line(Schedule.NowMicros, "", "*** so much rotted that nobody may lead, or decide");
         return true;
     }
 
     private bool AllDone()
     {
         foreach (var client in _clients)
-            if (!client.Done) return false;
+            if (!client.Done)
+                return false;
         _faults.Calm();
         return AllCaughtUp();
     }
@@ -198,8 +221,13 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     {
         long end = DigestOracle.Last;
         foreach (var node in _nodes)
-            if (node.Alive && Leader()?.Core.Configuration.Find(node.Self) is { } me && me.Directory == node.Directory
-                && node.Applied < end) return false;
+            if (
+                node.Alive
+                && Leader()?.Core.Configuration.Find(node.Self) is { } me
+                && me.Directory == node.Directory
+                && node.Applied < end
+            )
+                return false;
         return true;
     }
 
@@ -208,21 +236,43 @@ internal sealed partial class CoreWorld : PacketWorld<CoreNode>
     {
         CoreNode? best = null;
         foreach (var node in _nodes)
-            if (node.Alive && node.Status is { Role: Role.Leader } or { Role: Role.Peer, MayPropose: > 0 } && (best is null || node.Status.Term > best.Status.Term)) best = node;
+            if (
+                node.Alive
+                && node.Status is { Role: Role.Leader } or { Role: Role.Peer, MayPropose: > 0 }
+                && (best is null || node.Status.Term > best.Status.Term)
+            )
+                best = node;
         return best;
     }
 
     private void Check()
     {
         for (int key = 0; key < _registers.Length; key++)
-            if (_registers[key].Check() is { } reason) throw new BreachException("Linearizable", string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {reason}")));
+            if (_registers[key].Check() is { } reason)
+                throw new BreachException(
+                    "Linearizable",
+                    string.Join("\n  ", _history.FindAll(o => o.Key == key).Prepend((object)$"no order explains key {key}: {reason}"))
+                );
         // For short histories, an independent search with a step limit cross-checks the result.
-        if (_history.Count <= SearchedOperations && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps) == LinearizabilityResult.Broken)
-            throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):")));
+        if (
+            _history.Count <= SearchedOperations
+            && Linearizability.Check(new VersionedModel(refusalsShowVersion: true), _history, out var broken, SearchedSteps)
+                == LinearizabilityResult.Broken
+        )
+            throw new BreachException(
+                "Linearizable",
+                string.Join("\n  ", broken.Prepend((object)$"no order explains key {broken[0].Key} (found by the search alone):"))
+            );
     }
 
-    protected override string DescribeMembers() => string.Join("; ", _nodes.Select(n => n.Alive
-        ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} " +
-            $"log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]"
-        : $"n{n.Number} down"));
+    protected override string DescribeMembers() =>
+        string.Join(
+            "; ",
+            _nodes.Select(n =>
+                n.Alive
+                    ? $"n{n.Number} {n.Status.Role} t{n.Status.Term} applied {n.Applied} "
+                        + $"log {n.Log.Map.BeginIndex}..{n.Log.Map.Last} of [{n.Core.Configuration}]"
+                    : $"n{n.Number} down"
+            )
+        );
 }

@@ -5,8 +5,14 @@ namespace Quorate.Simulation.Core;
 
 /// <summary>The faults of every simulation whose members are connected by a <see cref="LossyNetwork"/>.</summary>
 internal abstract class LossyFaults<TNode>(
-    FaultPlan plan, Schedule schedule, Trace trace, LossyNetwork network, List<TNode> nodes, ulong seed)
-    : FaultSchedule<TNode>(plan, schedule, trace, nodes, seed) where TNode : PacketNode
+    FaultPlan plan,
+    Schedule schedule,
+    Trace trace,
+    LossyNetwork network,
+    List<TNode> nodes,
+    ulong seed
+) : FaultSchedule<TNode>(plan, schedule, trace, nodes, seed)
+    where TNode : PacketNode
 {
     protected LossyNetwork Network => network;
     protected override int Endpoints => Machines.Count;
@@ -25,7 +31,8 @@ internal abstract class LossyFaults<TNode>(
         network.LateMicros = Math.Min(network.LateMicros, 20_000); // slow links must not prevent progress
         // Running nodes learn of each other here. A node that starts now is announced at its start.
         foreach (var node in Machines)
-            if (node.Alive) node.NotifyLinks(Machines);
+            if (node.Alive)
+                node.NotifyLinks(Machines);
     }
 
     protected override void Quiesce() => network.Late = 0;
@@ -39,6 +46,7 @@ internal abstract class LossyFaults<TNode>(
     protected override void Ended(TNode node, bool power)
     {
         foreach (var other in Machines)
-            if (other.Alive && (!power || Random.Chance(0.3))) other.Notify(new LinkDown(node.Self));
+            if (other.Alive && (!power || Random.Chance(0.3)))
+                other.Notify(new LinkDown(node.Self));
     }
 }

@@ -50,13 +50,18 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
 
     public Func<int, int>? IncarnationOf { get; set; }
 
-    private readonly long[] _arrived = new long[machines * machines], _newest = new long[machines * machines];
+    private readonly long[] _arrived = new long[machines * machines],
+        _newest = new long[machines * machines];
     private long _sent;
 
     public void Send(int from, int to, CorePacket corePacket, Action<CorePacket> arrive)
     {
-        int copies = Loss > 0 && _prng.Chance(Loss) ? 0 : Double > 0 && _prng.Chance(Double) ? 2 : 1;
-        if (copies != 1) Struck?.Invoke(copies == 0 ? Faults.FaultKind.MessageLost : Faults.FaultKind.MessageDoubled);
+        int copies =
+            Loss > 0 && _prng.Chance(Loss) ? 0
+            : Double > 0 && _prng.Chance(Double) ? 2
+            : 1;
+        if (copies != 1)
+            Struck?.Invoke(copies == 0 ? Faults.FaultKind.MessageLost : Faults.FaultKind.MessageDoubled);
         corePacket.Copies = copies;
         var delivery = new Delivery(from, to, corePacket, arrive, ++_sent, IncarnationsOf(from, to));
         for (int i = 0; i < copies; i++)
@@ -67,8 +72,10 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
                 delay += _prng.Below(LateMicros);
                 Struck?.Invoke(Faults.FaultKind.MessageDelayed);
             }
-            if (corePacket.Body is { } body) delay += body.Length / 100;
-            if (_free.TryPop(out int slot)) _flying[slot] = delivery;
+            if (corePacket.Body is { } body)
+                delay += body.Length / 100;
+            if (_free.TryPop(out int slot))
+                _flying[slot] = delivery;
             else
             {
                 slot = _flying.Count;
@@ -76,7 +83,8 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
             }
             long due = schedule.NowMicros + delay;
             ref long newest = ref _newest[from * machines + to];
-            if (Overtaking < 1 && due < newest && !_prng.Chance(Overtaking)) due = newest;
+            if (Overtaking < 1 && due < newest && !_prng.Chance(Overtaking))
+                due = newest;
             newest = Math.Max(newest, due);
             schedule.At(due, this, slot);
         }
@@ -87,11 +95,14 @@ internal sealed class LossyNetwork(Schedule schedule, ulong seed, int machines) 
         var (from, to, corePacket, arrive, number, lives) = _flying[(int)detail];
         _flying[(int)detail] = default;
         _free.Push((int)detail);
-        if (IsBlocked(from, to)) return;
+        if (IsBlocked(from, to))
+            return;
         ref long last = ref _arrived[from * machines + to];
-        if (number < last) Struck?.Invoke(Faults.FaultKind.MessageReordered);
+        if (number < last)
+            Struck?.Invoke(Faults.FaultKind.MessageReordered);
         last = Math.Max(last, number);
-        if (IncarnationsOf(from, to) != lives) Struck?.Invoke(Faults.FaultKind.MessageOfEarlierLife);
+        if (IncarnationsOf(from, to) != lives)
+            Struck?.Invoke(Faults.FaultKind.MessageOfEarlierLife);
         arrive(corePacket);
     }
 

@@ -9,7 +9,8 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
 {
     private protected readonly Queue<CorePacket> _inbox = new();
     private protected readonly Queue<HostMessage> _hostInputs = new();
-    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [], _released = [];
+    private readonly List<(ReplicaId To, ProtocolMessage Message, Ticket After, long Order)> _held = [],
+        _released = [];
     private protected PayloadChunks _chunks = new();
     private protected SnapshotWriter? _writing;
     private protected long _link;
@@ -28,7 +29,8 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
 
     public void Notify(HostMessage message)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _hostInputs.Enqueue(message);
         WakeAfter(1);
     }
@@ -38,7 +40,8 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
     {
         foreach (var other in nodes)
         {
-            if (other == this || !other.Alive) continue;
+            if (other == this || !other.Alive)
+                continue;
             other.Notify(new LinkUp(Self, Directory, Run));
             Notify(new LinkUp(other.Self, other.Directory, other.Run));
         }
@@ -105,8 +108,10 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
         int kept = 0;
         for (int i = 0; i < _held.Count; i++)
         {
-            if (_held[i].After <= durable) _released.Add(_held[i]);
-            else _held[kept++] = _held[i];
+            if (_held[i].After <= durable)
+                _released.Add(_held[i]);
+            else
+                _held[kept++] = _held[i];
         }
         _held.RemoveRange(kept, _held.Count - kept);
         _released.Sort(static (a, b) => a.After != b.After ? a.After.CompareTo(b.After) : a.Order.CompareTo(b.Order));
@@ -116,7 +121,8 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
             CheckSend(held.To, held.Message);
         }
         OnDurable(durable);
-        foreach (var held in _released) Send(held.To, held.Message);
+        foreach (var held in _released)
+            Send(held.To, held.Message);
         _released.Clear();
     }
 
@@ -146,7 +152,8 @@ internal abstract class PacketNode(Schedule schedule, Trace trace, int number, S
     {
         var whole = new ByteWriter(256);
         var reader = _store!.Snapshots.OpenForRestore(body);
-        while (reader.ReadSlice(out var slice)) whole.Bytes(slice);
+        while (reader.ReadSlice(out var slice))
+            whole.Bytes(slice);
         return whole;
     }
 }

@@ -3,7 +3,8 @@ using Quorate.Simulation.Time;
 namespace Quorate.Simulation.Core;
 
 /// <summary>The common part of simulations in which clients use a group of <see cref="PacketNode"/> members.</summary>
-internal abstract class PacketWorld<TNode>(ulong seed, ulong salt, SimOptions options) where TNode : PacketNode
+internal abstract class PacketWorld<TNode>(ulong seed, ulong salt, SimOptions options)
+    where TNode : PacketNode
 {
     private protected readonly SimOptions _options = options;
     private protected readonly List<TNode> _nodes = [];
@@ -57,8 +58,10 @@ internal abstract class PacketWorld<TNode>(ulong seed, ulong salt, SimOptions op
         RunUntil(Schedule.NowMicros + 1_000_000);
         for (int i = 0; i < _nodes.Count; i++)
             if (_nodes[i].Busy != before[i])
-                throw new BreachException("IdleIsQuiet",
-                    $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {DescribeMembers()}");
+                throw new BreachException(
+                    "IdleIsQuiet",
+                    $"n{i + 1} wrote or delivered {_nodes[i].Busy - before[i]} times in an idle second; {DescribeMembers()}"
+                );
     }
 
     protected abstract string DescribeMembers();

@@ -20,7 +20,13 @@ internal readonly record struct RegisterCommand(int Client, long Asking, int Key
     }
 
     public static RegisterCommand Decode(ReadOnlySpan<byte> bytes) =>
-        new(BinaryPrimitives.ReadInt32LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[4..]), BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]));
+        new(
+            BinaryPrimitives.ReadInt32LittleEndian(bytes),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[4..]),
+            BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[24..])
+        );
 }
 
 /// <summary>
@@ -44,7 +50,8 @@ internal sealed class RegisterMachine(int keys)
     {
         Count++;
         ref var register = ref _registers[command.Key];
-        if (command.Expected >= 0 && command.Expected != register.Version) return (false, register.Version);
+        if (command.Expected >= 0 && command.Expected != register.Version)
+            return (false, register.Version);
         _sum -= FingerprintOf(command.Key, register);
         register = (command.Value, register.Version + 1);
         _sum += FingerprintOf(command.Key, register);
@@ -83,7 +90,8 @@ internal sealed class RegisterMachine(int keys)
         for (int i = 0; i < _registers.Length; i++)
         {
             _registers[i] = (r.Int64(), r.Int64());
-            if (_registers[i].Version > 0) _sum += FingerprintOf(i, _registers[i]);
+            if (_registers[i].Version > 0)
+                _sum += FingerprintOf(i, _registers[i]);
         }
         long index = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
@@ -93,7 +101,8 @@ internal sealed class RegisterMachine(int keys)
 
     private static ulong FingerprintOf(int key, (long Value, long Version) register)
     {
-        if (register.Version == 0) return 0;
+        if (register.Version == 0)
+            return 0;
         var print = new Fingerprint();
         print.Add(key, register.Value, register.Version);
         return print.Value;

@@ -17,8 +17,8 @@ internal abstract class StoredNode : SimMachine
     private protected long _deliverTo;
     private protected bool _alive;
 
-    protected StoredNode(Schedule schedule, Trace trace, int number, SimClock clock, SimDisk disk) : base(schedule, number, clock, disk) =>
-        (_schedule, _trace) = (schedule, trace);
+    protected StoredNode(Schedule schedule, Trace trace, int number, SimClock clock, SimDisk disk)
+        : base(schedule, number, clock, disk) => (_schedule, _trace) = (schedule, trace);
 
     public override bool Alive => _alive;
     public override MemberStore? Store => _store;
@@ -45,7 +45,8 @@ internal abstract class StoredNode : SimMachine
     public override void Note(int level, string text)
     {
         Timeline?.Happens("n" + Number, Picture.TimelineMarkKind.Note, _schedule.NowMicros, text);
-        if (_trace.Verbose) _trace.Line(_schedule.NowMicros, "n" + Number, text);
+        if (_trace.Verbose)
+            _trace.Line(_schedule.NowMicros, "n" + Number, text);
     }
 
     /// <summary>Checks the invariants and processes the outbox after each step of the core.</summary>
@@ -56,9 +57,11 @@ internal abstract class StoredNode : SimMachine
     /// <summary>Reports newly durable writes to the core, and returns whether there were any.</summary>
     protected bool ProcessDurable()
     {
-        if (RunningCore is not { } core) return false;
+        if (RunningCore is not { } core)
+            return false;
         var durable = _log!.Durable;
-        if (durable <= _reported) return false;
+        if (durable <= _reported)
+            return false;
         _reported = durable;
         Release(durable);
         core.Durable(Now, durable, _outbox);
@@ -70,14 +73,16 @@ internal abstract class StoredNode : SimMachine
     protected bool TryReadDelivered(out EntryView entry)
     {
         entry = default;
-        if (Applied >= _deliverTo) return false;
+        if (Applied >= _deliverTo)
+            return false;
         var read = _applying!.Read(Applied + 1, out entry);
         if (read == EntryRead.Later && !_applying.IsReading)
         {
             _applying.Begin(Applied + 1, Math.Min(_deliverTo, _log!.Map.LastWithin(Applied + 1, 64 * 1024)));
             read = _applying.Read(Applied + 1, out entry);
         }
-        if (read == EntryRead.Gone) throw new BreachException("DeliveredReadable", $"n{Number} cannot read delivered entry {Applied + 1}");
+        if (read == EntryRead.Gone)
+            throw new BreachException("DeliveredReadable", $"n{Number} cannot read delivered entry {Applied + 1}");
         return read != EntryRead.Later;
     }
 }

@@ -6,7 +6,8 @@ namespace Quorate.Simulation.Coverage;
 internal sealed class CoverageTally
 {
     private readonly int[] _faults = new int[FaultTally.Kinds.Count];
-    private int[] _pairs = [], _answers = []; // sized for the first seed, because a tally covers one protocol
+    private int[] _pairs = [],
+        _answers = []; // sized for the first seed, because a tally covers one protocol
 
     /// <summary>The number of (message, role) pairs seen so far. Builds without rule coverage show it as their progress.</summary>
     public int Reached { get; private set; }
@@ -27,13 +28,16 @@ internal sealed class CoverageTally
         Seeds++;
         Faults.Add(outcome.FaultsByKind);
         foreach (var kind in FaultTally.Kinds)
-            if (outcome.FaultsByKind[kind] > 0) _faults[(int)kind]++;
+            if (outcome.FaultsByKind[kind] > 0)
+                _faults[(int)kind]++;
 #if MUTANTS
         if (outcome.Rules is { Count: > 0 } rules)
             for (int i = 0; i < _rules.Length; i++)
-                if ((rules[i >> 6] >> (i & 63) & 1) != 0) _rules[i]++;
+                if ((rules[i >> 6] >> (i & 63) & 1) != 0)
+                    _rules[i]++;
 #endif
-        if (outcome.Seen is not { } seen) return;
+        if (outcome.Seen is not { } seen)
+            return;
         int kinds = seen.Classifier.Names.Count;
         if (Classifier is null)
         {
@@ -48,18 +52,21 @@ internal sealed class CoverageTally
                 bool any = false;
                 for (int answer = 0; answer < kinds; answer++)
                 {
-                    if (!seen.Has(kind, (Role)role, answer)) continue;
+                    if (!seen.Has(kind, (Role)role, answer))
+                        continue;
                     any = true;
                     _answers[(kind * MessageCoverage.Roles + role) * kinds + answer]++;
                 }
-                if (any && _pairs[kind * MessageCoverage.Roles + role]++ == 0) Reached++;
+                if (any && _pairs[kind * MessageCoverage.Roles + role]++ == 0)
+                    Reached++;
             }
         }
     }
 
     public int SeedsOf(int message, Role role) => _pairs[message * MessageCoverage.Roles + (int)role];
 
-    public int SeedsOf(int message, Role role, int answer) => _answers[(message * MessageCoverage.Roles + (int)role) * Classifier!.Names.Count + answer];
+    public int SeedsOf(int message, Role role, int answer) =>
+        _answers[(message * MessageCoverage.Roles + (int)role) * Classifier!.Names.Count + answer];
 
 #if MUTANTS
     private readonly int[] _rules = new int[Enum.GetValues<Rule>().Length];

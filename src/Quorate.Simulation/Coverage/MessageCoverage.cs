@@ -29,7 +29,8 @@ internal sealed class MessageCoverage(MessageClassifier classifier) : IEquatable
         int answer = 0;
         foreach (ref readonly var action in outbox.Actions)
         {
-            if (action.Kind != OutboxActionKind.Send || action.To != from) continue;
+            if (action.Kind != OutboxActionKind.Send || action.To != from)
+                continue;
             answer = Classifier.Of(action.Message!);
             break;
         }

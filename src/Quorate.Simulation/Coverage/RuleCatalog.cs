@@ -12,14 +12,16 @@ internal static class RuleCatalog
 
     private static List<NumberedRule> Read()
     {
-        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("coverage/rules.txt") ?? throw new FileNotFoundException("rules.txt");
+        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("coverage/rules.txt")
+            ?? throw new FileNotFoundException("rules.txt");
         using var reader = new StreamReader(stream);
         var rules = new List<NumberedRule>();
         string section = "";
         int number = 0;
         while (reader.ReadLine() is { } line)
         {
-            if (line.StartsWith("//", StringComparison.Ordinal) || line.Length == 0) continue;
+            if (line.StartsWith("//", StringComparison.Ordinal) || line.Length == 0)
+                continue;
             if (line[0] == '#')
             {
                 (section, number) = (line[1..].Trim(), 0);

@@ -6,9 +6,15 @@ internal sealed partial class SimDisk
     /// <summary>Creates a copy on which all contents are durable.</summary>
     public SimDisk Copy(ulong seed)
     {
-        var copy = new SimDisk(seed) { BootId = BootId, _boots = _boots, JournalMicros = JournalMicros,
-            BackgroundMicros = BackgroundMicros };
-        foreach (string directory in _directories.Keys) copy._directories.Add(directory, true);
+        var copy = new SimDisk(seed)
+        {
+            BootId = BootId,
+            _boots = _boots,
+            JournalMicros = JournalMicros,
+            BackgroundMicros = BackgroundMicros,
+        };
+        foreach (string directory in _directories.Keys)
+            copy._directories.Add(directory, true);
         foreach (string path in _names.Keys)
         {
             byte[] bytes = Peek(path);

@@ -27,7 +27,8 @@ internal sealed partial class SimDisk
     private string[] _trapParts = [];
     private long _trapAfter;
     private string _strayPart = "";
-    private long _strayAfter = -1, _strayBy;
+    private long _strayAfter = -1,
+        _strayBy;
 
     /// <summary>The number of operations so far, as <see cref="CrashAfter"/> counts them.</summary>
     public long Operations { get; private set; }
@@ -57,7 +58,8 @@ internal sealed partial class SimDisk
         get
         {
             long used = 0;
-            foreach (var file in _names.Values) used += file.Length;
+            foreach (var file in _names.Values)
+                used += file.Length;
             return used;
         }
     }
@@ -114,7 +116,8 @@ internal sealed partial class SimDisk
     /// <summary>Flips one bit, both on the device and in the page cache.</summary>
     public void FlipBit(string path, long offset, int bit = 0)
     {
-        if (Find(path).Flip(offset, bit)) Struck?.Invoke(Faults.FaultKind.BitFlipped);
+        if (Find(path).Flip(offset, bit))
+            Struck?.Invoke(Faults.FaultKind.BitFlipped);
     }
 
     /// <summary>Makes reads of a 4 KiB block fail with EIO.</summary>
@@ -150,7 +153,8 @@ internal sealed partial class SimDisk
     // Returns the offset at which the device stores a write, or -1 if it drops the write.
     private long LandingOf(string path, long offset)
     {
-        if (_strayAfter < 0 || !path.Contains(_strayPart, StringComparison.Ordinal) || _strayAfter-- > 0) return offset;
+        if (_strayAfter < 0 || !path.Contains(_strayPart, StringComparison.Ordinal) || _strayAfter-- > 0)
+            return offset;
         Struck?.Invoke(_strayBy == 0 ? Faults.FaultKind.WriteDropped : Faults.FaultKind.WriteMisdirected);
         return _strayBy == 0 ? -1 : Math.Max(0, offset + _strayBy);
     }
@@ -158,14 +162,18 @@ internal sealed partial class SimDisk
     private SimFile Find(string path) => _names.TryGetValue(path, out var file) ? file : throw new ArgumentException($"no file {path}");
 
     /// <summary>Returns whether a subdirectory has no file with this extension, without counting as an operation.</summary>
-    public bool HasBareDirectory(string parent, string ending) => _directories.Keys.Any(directory =>
-        Path.GetDirectoryName(directory) == parent
-        && !_names.Keys.Any(path => Path.GetDirectoryName(path) == directory && path.EndsWith(ending, StringComparison.Ordinal)));
+    public bool HasBareDirectory(string parent, string ending) =>
+        _directories.Keys.Any(directory =>
+            Path.GetDirectoryName(directory) == parent
+            && !_names.Keys.Any(path => Path.GetDirectoryName(path) == directory && path.EndsWith(ending, StringComparison.Ordinal))
+        );
 
     private void ReserveSpace(string path, SimFile file, long end)
     {
-        if (end <= file.Length || UsedBytes + end - file.Length <= Capacity) return;
-        if (!_refusedSince) Struck?.Invoke(Faults.FaultKind.DiskFull);
+        if (end <= file.Length || UsedBytes + end - file.Length <= Capacity)
+            return;
+        if (!_refusedSince)
+            Struck?.Invoke(Faults.FaultKind.DiskFull);
         _refusedSince = true;
         throw new DiskException(DiskFailure.Full, $"{path}: no space left on device");
     }
@@ -186,9 +194,13 @@ internal sealed partial class SimDisk
             _stopped = true;
             throw new SimCrash();
         }
-        if ((_failOps & op) == 0 || !path.Contains(_failPath, StringComparison.Ordinal) || _failAfter-- > 0) return;
+        if ((_failOps & op) == 0 || !path.Contains(_failPath, StringComparison.Ordinal) || _failAfter-- > 0)
+            return;
         _failOps = SimDiskOp.None;
         Struck?.Invoke(Faults.FaultKind.DiskError);
-        throw new DiskException(_failure, $"{path}: {op} failed: {(_failure == DiskFailure.Full ? "no space left on device" : "input/output error")}");
+        throw new DiskException(
+            _failure,
+            $"{path}: {op} failed: {(_failure == DiskFailure.Full ? "no space left on device" : "input/output error")}"
+        );
     }
 }

@@ -12,7 +12,9 @@ internal sealed partial class SimDisk
         public bool StallSeen;
     }
 
-    private readonly Queue _journal = new(), _background = new(), _reads = new();
+    private readonly Queue _journal = new(),
+        _background = new(),
+        _reads = new();
     private readonly Queue<DiskWork> _done = new();
     private long _now;
 
@@ -35,7 +37,10 @@ internal sealed partial class SimDisk
     public void Submit(DiskQueue queue, DiskWork work)
     {
         var q = Of(queue);
-        var (min, max) = q == _journal ? JournalMicros : q == _reads ? ReadMicros : BackgroundMicros;
+        var (min, max) =
+            q == _journal ? JournalMicros
+            : q == _reads ? ReadMicros
+            : BackgroundMicros;
         ref var chance = ref (queue == DiskQueue.Reads ? ref _readRandom : ref _random);
         work.Failure = null;
         CountStall(q);
@@ -67,24 +72,27 @@ internal sealed partial class SimDisk
         var q = Of(queue);
         q.StalledUntil = Math.Max(q.StalledUntil, untilMicros);
         q.StallSeen = false;
-        if (q.Works.Count > 0) CountStall(q);
+        if (q.Works.Count > 0)
+            CountStall(q);
         SeeNext();
     }
 
     // Counts a stall once, and only if it delays some work.
     private void CountStall(Queue q)
     {
-        if (q.StallSeen || q.StalledUntil <= _now) return;
+        if (q.StallSeen || q.StalledUntil <= _now)
+            return;
         q.StallSeen = true;
         Struck?.Invoke(Faults.FaultKind.DiskStalled);
     }
 
-    private Queue Of(DiskQueue queue) => queue switch
-    {
-        DiskQueue.Journal or DiskQueue.Unsynced => _journal,
-        DiskQueue.Reads => _reads,
-        _ => _background,
-    };
+    private Queue Of(DiskQueue queue) =>
+        queue switch
+        {
+            DiskQueue.Journal or DiskQueue.Unsynced => _journal,
+            DiskQueue.Reads => _reads,
+            _ => _background,
+        };
 
     private Queue Next()
     {

@@ -18,13 +18,15 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
     /// <summary>A directory change that has not been synced.</summary>
     private readonly record struct NameChange(string Directory, string? Removed, string? Added, SimFile? File);
 
-    private readonly SortedDictionary<string, SimFile> _names = new(StringComparer.Ordinal);        // the visible names
+    private readonly SortedDictionary<string, SimFile> _names = new(StringComparer.Ordinal); // the visible names
+
     // The names that survive a power failure.
     private readonly SortedDictionary<string, SimFile> _durableNames = new(StringComparer.Ordinal);
     private readonly List<NameChange> _unsyncedNames = [];
-    private readonly SortedDictionary<string, bool> _directories = new(StringComparer.Ordinal);     // the value is whether it is durable
+    private readonly SortedDictionary<string, bool> _directories = new(StringComparer.Ordinal); // the value is whether it is durable
     private readonly SortedSet<string> _locks = new(StringComparer.Ordinal);
-    private Prng _random = new(seed), _readRandom = new(~seed); // separate, so that reads do not affect other random choices
+    private Prng _random = new(seed),
+        _readRandom = new(~seed); // separate, so that reads do not affect other random choices
     private long _generation; // incremented at a crash, which invalidates all handles
     private int _boots = 1;
 
@@ -52,7 +54,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
     public void CreateDirectory(string directory)
     {
         Step(SimDiskOp.Name, directory);
-        for (string? d = directory; !string.IsNullOrEmpty(d) && !_directories.ContainsKey(d); d = Path.GetDirectoryName(d)) _directories.Add(d, Path.GetDirectoryName(d) is null or "/" or "");
+        for (string? d = directory; !string.IsNullOrEmpty(d) && !_directories.ContainsKey(d); d = Path.GetDirectoryName(d))
+            _directories.Add(d, Path.GetDirectoryName(d) is null or "/" or "");
     }
 
     public bool Exists(string path) => _names.ContainsKey(path);
@@ -62,7 +65,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         Step(create && !_names.ContainsKey(path) ? SimDiskOp.Name | SimDiskOp.Change : SimDiskOp.Name, path);
         if (!_names.TryGetValue(path, out var file))
         {
-            if (!create) throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
+            if (!create)
+                throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
             file = new SimFile();
             Change(new NameChange(Directory(path), null, path, file));
         }
@@ -72,14 +76,16 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
     public void Rename(string from, string to)
     {
         Step(SimDiskOp.Name | SimDiskOp.Change, from);
-        if (!_names.TryGetValue(from, out var file)) throw new DiskException(DiskFailure.NotFound, $"{from}: no such file");
+        if (!_names.TryGetValue(from, out var file))
+            throw new DiskException(DiskFailure.NotFound, $"{from}: no such file");
         Change(new NameChange(Directory(to), from, to, file));
     }
 
     public void Delete(string path)
     {
         Step(SimDiskOp.Name | SimDiskOp.Change, path);
-        if (!_names.ContainsKey(path)) throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
+        if (!_names.ContainsKey(path))
+            throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
         Change(new NameChange(Directory(path), path, null, null));
     }
 
@@ -89,18 +95,22 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         var rest = new List<NameChange>();
         foreach (var change in _unsyncedNames)
         {
-            if (change.Directory == directory) Apply(_durableNames, change);
-            else rest.Add(change);
+            if (change.Directory == directory)
+                Apply(_durableNames, change);
+            else
+                rest.Add(change);
         }
         _unsyncedNames.Clear();
         _unsyncedNames.AddRange(rest);
         foreach (string child in _directories.Keys.ToArray())
-            if (Path.GetDirectoryName(child) == directory) _directories[child] = true;
+            if (Path.GetDirectoryName(child) == directory)
+                _directories[child] = true;
     }
 
     public IDisposable Lock(string directory)
     {
-        if (!_locks.Add(directory)) throw new DiskException(DiskFailure.Locked, $"{directory} is in use by another process");
+        if (!_locks.Add(directory))
+            throw new DiskException(DiskFailure.Locked, $"{directory} is in use by another process");
         return new HeldLock(this, directory, _generation);
     }
 
@@ -110,13 +120,20 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         StopWorks();
         // Visit each file once, in name order. A file without any name is lost.
         var files = new List<SimFile>();
-        foreach (var file in _names.Values.Concat(_durableNames.Values).Concat(_unsyncedNames.Where(c => c.File is not null).Select(c => c.File!)))
-            if (!files.Contains(file)) files.Add(file);
+        foreach (
+            var file in _names
+                .Values.Concat(_durableNames.Values)
+                .Concat(_unsyncedNames.Where(c => c.File is not null).Select(c => c.File!))
+        )
+            if (!files.Contains(file))
+                files.Add(file);
         foreach (var file in files)
         {
             var (lost, torn) = file.CutPower(ref _random);
-            if (lost) Struck?.Invoke(FaultKind.UnsyncedLost);
-            if (torn) Struck?.Invoke(FaultKind.WriteTorn);
+            if (lost)
+                Struck?.Invoke(FaultKind.UnsyncedLost);
+            if (torn)
+                Struck?.Invoke(FaultKind.WriteTorn);
         }
         LoseNames();
         _boots++;
@@ -145,28 +162,38 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         var cut = new SortedSet<string>(StringComparer.Ordinal); // directories whose further changes are lost
         foreach (var change in _unsyncedNames)
         {
-            if (cut.Contains(change.Directory)) continue;
-            if (_random.Chance(0.5)) Apply(_durableNames, change);
-            else cut.Add(change.Directory);
+            if (cut.Contains(change.Directory))
+                continue;
+            if (_random.Chance(0.5))
+                Apply(_durableNames, change);
+            else
+                cut.Add(change.Directory);
         }
-        if (cut.Count > 0) Struck?.Invoke(FaultKind.NameLost);
+        if (cut.Count > 0)
+            Struck?.Invoke(FaultKind.NameLost);
         _unsyncedNames.Clear();
         foreach (string directory in _directories.Keys.ToArray())
         {
-            if (!_directories.TryGetValue(directory, out bool durable) || durable) continue;
-            if (_random.Chance(0.5)) _directories[directory] = true;
-            else Forget(directory);
+            if (!_directories.TryGetValue(directory, out bool durable) || durable)
+                continue;
+            if (_random.Chance(0.5))
+                _directories[directory] = true;
+            else
+                Forget(directory);
         }
         _names.Clear();
-        foreach (var (path, file) in _durableNames) _names.Add(path, file);
+        foreach (var (path, file) in _durableNames)
+            _names.Add(path, file);
     }
 
     private void Forget(string directory)
     {
         foreach (string path in _durableNames.Keys.ToArray())
-            if (path.StartsWith(directory + "/", StringComparison.Ordinal)) _durableNames.Remove(path);
+            if (path.StartsWith(directory + "/", StringComparison.Ordinal))
+                _durableNames.Remove(path);
         foreach (string child in _directories.Keys.ToArray())
-            if (child == directory || child.StartsWith(directory + "/", StringComparison.Ordinal)) _directories.Remove(child);
+            if (child == directory || child.StartsWith(directory + "/", StringComparison.Ordinal))
+                _directories.Remove(child);
     }
 
     private void Change(in NameChange change)
@@ -177,8 +204,10 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
 
     private static void Apply(SortedDictionary<string, SimFile> names, in NameChange change)
     {
-        if (change.Removed is not null) names.Remove(change.Removed);
-        if (change.Added is not null) names[change.Added] = change.File!;
+        if (change.Removed is not null)
+            names.Remove(change.Removed);
+        if (change.Added is not null)
+            names[change.Added] = change.File!;
     }
 
     private static string Directory(string path) => Path.GetDirectoryName(path) ?? "";
@@ -188,7 +217,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
     {
         public void Dispose()
         {
-            if (disk._generation == generation) disk._locks.Remove(directory);
+            if (disk._generation == generation)
+                disk._locks.Remove(directory);
         }
     }
 
@@ -230,7 +260,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
             }
             catch (DiskException)
             {
-                if (file.FailSync(ref disk._random)) disk.Struck?.Invoke(FaultKind.StaleAfterFailedSync);
+                if (file.FailSync(ref disk._random))
+                    disk.Struck?.Invoke(FaultKind.StaleAfterFailedSync);
                 throw;
             }
             file.Sync();
@@ -239,7 +270,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         public void Allocate(long length)
         {
             Check(SimDiskOp.Write);
-            if (length <= file.Length) return;
+            if (length <= file.Length)
+                return;
             disk.ReserveSpace(path, file, length);
             file.SetLength(length);
         }
@@ -247,7 +279,8 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
         public void Truncate(long length)
         {
             Check(SimDiskOp.Write);
-            if (length != file.Length) file.SetLength(length);
+            if (length != file.Length)
+                file.SetLength(length);
         }
 
         public void Dispose()
@@ -257,14 +290,16 @@ internal sealed partial class SimDisk(ulong seed) : IDisk
 
         private void Check(SimDiskOp op)
         {
-            if (disk._generation != _opened) throw new InvalidOperationException($"{path} was opened before the crash");
+            if (disk._generation != _opened)
+                throw new InvalidOperationException($"{path} was opened before the crash");
             disk.Step(op, path);
         }
 
         private void CheckReadable(long offset, int bytes)
         {
             foreach (long block in file.Unreadable)
-                if (block + Limits.BlockBytes > offset && block < offset + bytes) throw new DiskException(DiskFailure.Broken, $"{path}: read: input/output error at {block}");
+                if (block + Limits.BlockBytes > offset && block < offset + bytes)
+                    throw new DiskException(DiskFailure.Broken, $"{path}: read: input/output error at {block}");
         }
     }
 }

@@ -34,20 +34,24 @@ internal sealed class SimPage
 
     public void Clear(int from, int count)
     {
-        if (from + count >= _end) _end = Math.Min(_end, from);
-        else _bytes.AsSpan(from, count).Clear();
+        if (from + count >= _end)
+            _end = Math.Min(_end, from);
+        else
+            _bytes.AsSpan(from, count).Clear();
     }
 
     public void Read(int from, Span<byte> into)
     {
         int count = Math.Clamp(_end - from, 0, into.Length);
-        if (count > 0) _bytes.AsSpan(from, count).CopyTo(into);
+        if (count > 0)
+            _bytes.AsSpan(from, count).CopyTo(into);
         into[count..].Clear();
     }
 
     public void Flip(int at, byte mask)
     {
-        if (at >= _end) Reach(at + 1, at + 1);
+        if (at >= _end)
+            Reach(at + 1, at + 1);
         _bytes[at] ^= mask;
     }
 
@@ -55,15 +59,18 @@ internal sealed class SimPage
     public void Be(SimPage? other)
     {
         _end = 0;
-        if (other is not null) Write(0, other._bytes.AsSpan(0, other._end));
+        if (other is not null)
+            Write(0, other._bytes.AsSpan(0, other._end));
     }
 
     /// <summary>Copies a range from another page.</summary>
     public void Write(int from, int count, SimPage other)
     {
         int filled = Math.Clamp(other._end - from, 0, count);
-        if (filled > 0) Write(from, other._bytes.AsSpan(from, filled));
-        if (filled < count) Clear(from + filled, count - filled);
+        if (filled > 0)
+            Write(from, other._bytes.AsSpan(from, filled));
+        if (filled < count)
+            Clear(from + filled, count - filled);
     }
 
     /// <summary>
@@ -71,8 +78,10 @@ internal sealed class SimPage
     /// </summary>
     private void Reach(int from, int end)
     {
-        if (end > _bytes.Length) Array.Resize(ref _bytes, Math.Max(MinCapacity, (int)BitOperations.RoundUpToPowerOf2((uint)end)));
-        if (from > _end) _bytes.AsSpan(_end, from - _end).Clear();
+        if (end > _bytes.Length)
+            Array.Resize(ref _bytes, Math.Max(MinCapacity, (int)BitOperations.RoundUpToPowerOf2((uint)end)));
+        if (from > _end)
+            _bytes.AsSpan(_end, from - _end).Clear();
         _end = end;
     }
 }

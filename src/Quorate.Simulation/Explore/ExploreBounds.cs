@@ -62,19 +62,24 @@ public sealed record ExploreBounds
     internal Reductions Reductions { get; init; } = Reductions.All;
 
     /// <summary>The name of a bound that is set but does not apply to the protocol, or null if there is none.</summary>
-    public string? Meaningless => Protocol is not ("caspaxos" or "pbft" or "primary-backup" or "2pc" or "3pc") ? null : this switch
-    {
-        { Protocol: "primary-backup" } => Changes > 0 ? "changes" : Resets > 0 ? "resets" : null,
-        { Protocol: "pbft", Led: true, Members: > 3 } => (this with { Led = false }).Meaningless,
-        { Protocol: "pbft" or "2pc" or "3pc", Reads: > 0 } => "reads",
-        { Protocol: "pbft" or "2pc" or "3pc", Changes: > 0 } => "changes",
-        { Beats: > 0 } => "beats",
-        { Snapshots: > 0 } => "snapshots",
-        { Transfers: > 0 } => "transfers",
-        { Resets: > 0 } => "resets",
-        { Led: true } => "led",
-        _ => null,
-    };
+    public string? Meaningless =>
+        Protocol is not ("caspaxos" or "pbft" or "primary-backup" or "2pc" or "3pc")
+            ? null
+            : this switch
+            {
+                { Protocol: "primary-backup" } => Changes > 0 ? "changes"
+                : Resets > 0 ? "resets"
+                : null,
+                { Protocol: "pbft", Led: true, Members: > 3 } => (this with { Led = false }).Meaningless,
+                { Protocol: "pbft" or "2pc" or "3pc", Reads: > 0 } => "reads",
+                { Protocol: "pbft" or "2pc" or "3pc", Changes: > 0 } => "changes",
+                { Beats: > 0 } => "beats",
+                { Snapshots: > 0 } => "snapshots",
+                { Transfers: > 0 } => "transfers",
+                { Resets: > 0 } => "resets",
+                { Led: true } => "led",
+                _ => null,
+            };
 
     /// <summary>The maximum value of each total.</summary>
     public const int Most = StepBudget.Max;

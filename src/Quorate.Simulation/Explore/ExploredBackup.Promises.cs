@@ -10,6 +10,7 @@ internal sealed partial class ExploredBackup
     {
         public PrimaryBackupGlobalInvariants All { get; } = all;
         public override long Known => All.DecidedLast;
+
         public override void AddTo(ref Fingerprint print, ReadOnlySpan<byte> names) => All.AddTo(ref print);
     }
 
@@ -17,35 +18,52 @@ internal sealed partial class ExploredBackup
 
     public override void Survived(ExploredWrite write, List<Event> events)
     {
-        if (write.Kind == PersistKind.Record) events.Add(new Event(EventKind.Recorded, Entry: write.Entries[0].Entry));
+        if (write.Kind == PersistKind.Record)
+            events.Add(new Event(EventKind.Recorded, Entry: write.Entries[0].Entry));
     }
 
     public override void See(ExploredNode node, in OutboxAction action, List<Event> events) => CheckRead(node, action, "ReadsAreFresh");
 
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
     {
-        if (StateOf(node) is not { TermIsOpen: true } s) return;
+        if (StateOf(node) is not { TermIsOpen: true } s)
+            return;
         bool had = before is not null && StateOf(before) is { TermIsOpen: true } was && was.Term == s.Term;
-        if (!had) events.Add(new Event(EventKind.Leads));
+        if (!had)
+            events.Add(new Event(EventKind.Leads));
     }
 
     public override History Verify(History history, NodeStep step, ExploredNode[] members)
     {
         _everybody = members;
-        if (!step.Remembers && !step.Visible && step.Left.Length == 0) return history;
+        if (!step.Remembers && !step.Visible && step.Left.Length == 0)
+            return history;
         var (all, node) = (((BackupHistory)history).All, step.After);
-        if (step.Remembers) all = all.Copy(this);
+        if (step.Remembers)
+            all = all.Copy(this);
         int left = 0;
         foreach (ref readonly var e in step.Events.AsSpan())
         {
             switch (e.Kind)
             {
-                case EventKind.Started: all.Started(node.Id, e.Index); break;
-                case EventKind.Appended: all.Appended(e.Index, e.Term, e.Other, e.Entry.Kind, e.Entry.Payload.Checksum); break;
-                case EventKind.Delivered: all.Delivered(node.Id, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum); break;
-                case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
-                case EventKind.Recorded: all.Ruled(View.Decode(e.Entry.Payload.Span)!); break;
-                case EventKind.Leads: all.Opened(StateOf(node)!); break;
+                case EventKind.Started:
+                    all.Started(node.Id, e.Index);
+                    break;
+                case EventKind.Appended:
+                    all.Appended(e.Index, e.Term, e.Other, e.Entry.Kind, e.Entry.Payload.Checksum);
+                    break;
+                case EventKind.Delivered:
+                    all.Delivered(node.Id, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum);
+                    break;
+                case EventKind.Installed:
+                    all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0));
+                    break;
+                case EventKind.Recorded:
+                    all.Ruled(View.Decode(e.Entry.Payload.Span)!);
+                    break;
+                case EventKind.Leads:
+                    all.Opened(StateOf(node)!);
+                    break;
                 case EventKind.Left:
                     all.OnSend(step.Left[left].From, step.Left[left].From.Value, step.Left[left].Message);
                     left++;
@@ -61,14 +79,16 @@ internal sealed partial class ExploredBackup
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {
         foreach (var n in _everybody)
-            if (n is not null && StateOf(n) is { IsPrimary: true } s && s.Term == term) return s.Log;
+            if (n is not null && StateOf(n) is { IsPrimary: true } s && s.Term == term)
+                return s.Log;
         return null;
     }
 
     public override void AddCore(ref Fingerprint print, ExploredNode node, ReadOnlySpan<byte> names)
     {
         node.Core.AddTo(ref print, new Instant(node.Now, 0), node.Durable);
-        if (StateOf(node) is not { } s) return;
+        if (StateOf(node) is not { } s)
+            return;
         print.Add(s.EchoedRound);
         print.Add(s.AckedMatch);
         print.Add(Math.Max(0, s.AckedGate.Value - node.Durable.Value));
@@ -82,7 +102,8 @@ internal sealed partial class ExploredBackup
             print.Add(Math.Min(s.CountedNow - p.CaughtUpAt, _options.LagMicros));
             print.Add(p.RoundSent);
             print.Add(p.CommitSent);
-            foreach (var f in p.Flights) print.Add(f.Last);
+            foreach (var f in p.Flights)
+                print.Add(f.Last);
         }
     }
 }

@@ -13,7 +13,10 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     private static readonly ReplicaId s_catalog = new(1);
     private readonly PrimaryBackupOptions _options = new()
     {
-        LeaseMicros = 0, LeaseMarginMicros = 0, MaxCountedGapMicros = 1_000_000_000_000, TrailingBytes = 0,
+        LeaseMicros = 0,
+        LeaseMarginMicros = 0,
+        MaxCountedGapMicros = 1_000_000_000_000,
+        TrailingBytes = 0,
     };
     private readonly int _replicas;
     private readonly View _founded;
@@ -23,7 +26,8 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
     {
         _replicas = bounds.Members;
         _founded = View.CreateInitial(
-            Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)));
+            Enumerable.Range(2, _replicas).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1))
+        );
     }
 
     public override IProtocolCodec Codec { get; } = new ExploredBackupCodec();
@@ -42,15 +46,23 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
 
     public override void Begun(ExploredNode node, ExploredStep host)
     {
-        if (node.Id == s_catalog) return;
+        if (node.Id == s_catalog)
+            return;
         host.Receive(node, Sender.Host, new Answered(0));
         // Messages sent during setup are dropped, so the first run is registered directly.
-        if (node.Run == 1) host.Receive(node, Sender.Host, new Told(_founded.Encode()));
+        if (node.Run == 1)
+            host.Receive(node, Sender.Host, new Told(_founded.Encode()));
     }
 
     public override OutboxAction? Query(in Payload query) =>
         ViewRequest.Decode(query.Span) is { Kind: not ViewRequestKind.Report }
-            ? new OutboxAction { Kind = OutboxActionKind.Send, To = s_catalog, Message = new CatalogQuery(query) } : null;
+            ? new OutboxAction
+            {
+                Kind = OutboxActionKind.Send,
+                To = s_catalog,
+                Message = new CatalogQuery(query),
+            }
+            : null;
 
     public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
@@ -60,19 +72,24 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
         {
             var row = ((ExploredBackupMember)node.Core).Row;
             for (byte of = 2; left[StepKind.Timeout] > 0 && of <= Members; of++)
-                if (row.Primary.Id.Value != of) acts.Add(new ExplorerAction(StepKind.Timeout, id, of));
+                if (row.Primary.Id.Value != of)
+                    acts.Add(new ExplorerAction(StepKind.Timeout, id, of));
             return;
         }
         if (left[StepKind.Read] > 0 && s.Role != ReplicaRole.Unregistered)
             acts.Add(new ExplorerAction(StepKind.Read, id, (short)state.History.Known));
-        if (!s.IsPrimary) return;
+        if (!s.IsPrimary)
+            return;
         if (left[StepKind.Timeout] > 0 && s.PendingRequest is null && Array.Exists(s.Peers, p => p.GatesCommits))
             acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
-        if (left[StepKind.Beat] > 0) acts.Add(new ExplorerAction(StepKind.Beat, id, 0));
-        if (left[StepKind.Propose] > 0) acts.Add(new ExplorerAction(StepKind.Propose, id, 0));
+        if (left[StepKind.Beat] > 0)
+            acts.Add(new ExplorerAction(StepKind.Beat, id, 0));
+        if (left[StepKind.Propose] > 0)
+            acts.Add(new ExplorerAction(StepKind.Propose, id, 0));
         if (left[StepKind.Transfer] > 0)
             foreach (var p in s.Peers)
-                if (s.View.IsInSync(p.Identity)) acts.Add(new ExplorerAction(StepKind.Transfer, id, p.Id.Value));
+                if (s.View.IsInSync(p.Identity))
+                    acts.Add(new ExplorerAction(StepKind.Transfer, id, p.Id.Value));
     }
 
     public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
@@ -95,9 +112,14 @@ internal sealed partial class ExploredBackup : ExploredProtocol, IPrimaryBackupW
             case StepKind.Propose:
                 host.Propose(node, new Proposal(1, ProposalKind.Command, Payload.Of([(byte)s!.Term, (byte)node.Memory.Last])));
                 break;
-            case StepKind.Read: host.Ask(node, action.Of, id => new Proposal(id, ProposalKind.Read)); break;
-            case StepKind.Transfer: host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of)); break;
-            default: throw new InvalidOperationException($"primary-backup does not support the step {action.Kind}");
+            case StepKind.Read:
+                host.Ask(node, action.Of, id => new Proposal(id, ProposalKind.Read));
+                break;
+            case StepKind.Transfer:
+                host.Propose(node, new Proposal(1, ProposalKind.Transfer, Target: of));
+                break;
+            default:
+                throw new InvalidOperationException($"primary-backup does not support the step {action.Kind}");
         }
     }
 

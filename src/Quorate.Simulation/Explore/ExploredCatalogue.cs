@@ -16,7 +16,8 @@ internal sealed class ExploredBackupCodec : IProtocolCodec
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
-        if (message is not CatalogQuery asked) return _codec.Encode(message, entries, into);
+        if (message is not CatalogQuery asked)
+            return _codec.Encode(message, entries, into);
         into.Byte(Asks);
         into.Bytes(asked.Query.Span);
         return EntryRead.Here;
@@ -49,12 +50,14 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
             return;
         }
         _records = recovered.Records.Count;
-        if (_records > 0) Row = View.Decode(recovered.Records[^1].Span)!;
+        if (_records > 0)
+            Row = View.Decode(recovered.Records[^1].Span)!;
     }
 
     public void Receive(Instant now, Sender from, ProtocolMessage message, Outbox outbox)
     {
-        if (Core is { } replica) replica.Receive(now, from, message, outbox);
+        if (Core is { } replica)
+            replica.Receive(now, from, message, outbox);
         else if (message is CatalogQuery asked && ViewRequest.Decode(asked.Query.Span) is { } request && !Judge(request, outbox))
             outbox.Send(from.Id, new ViewNews(Row.Encode()), _written);
     }
@@ -63,7 +66,8 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
     public bool Judge(ViewRequest request, Outbox outbox)
     {
         var row = ViewRules.Decide(Row, request).View;
-        if (ReferenceEquals(row, Row)) return false;
+        if (ReferenceEquals(row, Row))
+            return false;
         Row = row;
         _written = outbox.PersistRecord(++_records, row.Encode());
         foreach (var incarnation in row.InSync.Concat(row.Eligible).Concat(row.Learners))
@@ -74,12 +78,21 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
     /// <summary>At the root, elects the proposal's target as if all other replicas had gone silent.</summary>
     public void Propose(Instant now, ReadOnlySpan<Proposal> proposals, Outbox outbox)
     {
-        if (Core is { } replica) replica.Propose(now, proposals, outbox);
+        if (Core is { } replica)
+            replica.Propose(now, proposals, outbox);
         else
         {
             var of = Row.IncarnationOf(proposals[0].Target);
             var silent = Row.InSync.Where(s => s != of).ToArray();
-            Judge(new ViewRequest(ViewRequestKind.Elect, Of: of) { Term = Row.Term, Version = Row.Version, Silent = silent }, outbox);
+            Judge(
+                new ViewRequest(ViewRequestKind.Elect, Of: of)
+                {
+                    Term = Row.Term,
+                    Version = Row.Version,
+                    Silent = silent,
+                },
+                outbox
+            );
         }
     }
 
@@ -94,12 +107,19 @@ internal sealed class ExploredBackupMember(PrimaryBackupOptions options, View fo
     public ClusterConfiguration Configuration => Core?.Configuration ?? ClusterConfiguration.None;
 
     public IProtocolCore Fork() =>
-        new ExploredBackupMember(options, Row) { Core = (PrimaryBackupCore?)Core?.Fork(), _records = _records, _written = _written };
+        new ExploredBackupMember(options, Row)
+        {
+            Core = (PrimaryBackupCore?)Core?.Fork(),
+            _records = _records,
+            _written = _written,
+        };
 
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
-        if (Core is { } replica) replica.AddTo(ref print, now, durable);
-        else print.Add(Row.Encode().Span);
+        if (Core is { } replica)
+            replica.AddTo(ref print, now, durable);
+        else
+            print.Add(Row.Encode().Span);
     }
 
     public void CheckInvariants() => Core?.CheckInvariants();

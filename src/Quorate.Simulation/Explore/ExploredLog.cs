@@ -7,10 +7,21 @@ internal readonly record struct Slot(ulong Term, Entry Entry);
 internal sealed record ExploredSnapshot(SnapshotIdentity Identity, ConfigurationAt Configuration);
 
 /// <summary>A write that is not yet durable.</summary>
-internal sealed record ExploredWrite(Ticket Ticket, PersistKind Kind, Promise Promise, long First, long Last, ulong Term, Slot[] Entries, ExploredSnapshot? Snap, bool KeepTail)
+internal sealed record ExploredWrite(
+    Ticket Ticket,
+    PersistKind Kind,
+    Promise Promise,
+    long First,
+    long Last,
+    ulong Term,
+    Slot[] Entries,
+    ExploredSnapshot? Snap,
+    bool KeepTail
+)
 {
     /// <summary>Returns the promise after this write. A switch without a snapshot adopts the staged entries and stores a promise.</summary>
-    public Promise After(in Promise before) => Kind == PersistKind.Promise || (Kind == PersistKind.Switch && Snap is null) ? Promise : before;
+    public Promise After(in Promise before) =>
+        Kind == PersistKind.Promise || (Kind == PersistKind.Switch && Snap is null) ? Promise : before;
 
     public Payload[] After(Payload[] before) => Kind == PersistKind.Record ? [.. before, Entries[0].Entry.Payload] : before;
 
@@ -38,39 +49,59 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
     /// <summary>The log's term map. It is shared and must not be modified.</summary>
     public LogMap Map => _map ??= MakeMap();
 
-    public ExploredLog Write(ExploredWrite w) => w.Kind switch
-    {
-        PersistKind.Stage => With(w.Entries.Length == 0 ? null : (Staged ?? new ExploredLog(w.First - 1, TermOf(w.First - 1), [])).Appended(w)),
-        PersistKind.Switch when w.Snap is null => Staged is not { } staged ? this : new ExploredLog(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(staged.Begin - Begin)), .. staged.Slots]),
-        _ => Written(w).With(Staged),
-    };
+    public ExploredLog Write(ExploredWrite w) =>
+        w.Kind switch
+        {
+            PersistKind.Stage => With(
+                w.Entries.Length == 0 ? null : (Staged ?? new ExploredLog(w.First - 1, TermOf(w.First - 1), [])).Appended(w)
+            ),
+            PersistKind.Switch when w.Snap is null => Staged is not { } staged
+                ? this
+                : new ExploredLog(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(staged.Begin - Begin)), .. staged.Slots]),
+            _ => Written(w).With(Staged),
+        };
 
     private ExploredLog With(ExploredLog? staged) => staged == Staged ? this : new ExploredLog(Begin, beginTerm, Slots) { Staged = staged };
 
     private ExploredLog Appended(ExploredWrite w) => new(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(w.First - Begin - 1)), .. w.Entries]);
 
-    private ExploredLog Written(ExploredWrite w) => w.Kind switch
-    {
-        PersistKind.Promise or PersistKind.Record => this,
-        PersistKind.Append => Appended(w),
-        PersistKind.Put => new ExploredLog(Begin, beginTerm, [.. Slots.AsSpan(0, (int)(w.First - Begin - 1)), .. w.Entries, .. Slots.AsSpan((int)Math.Min(Slots.Length, w.First - Begin - 1 + w.Entries.Length))]),
-        PersistKind.Stamp => new ExploredLog(Begin, beginTerm, [.. Slots.Select((s, i) => Begin + 1 + i >= w.First && Begin + 1 + i <= w.Last ? s with { Term = w.Term } : s)]),
-        PersistKind.LogBegin => From(w.First, w.Term),
-        PersistKind.Switch when w.KeepTail => From(w.Snap!.Identity.Index, w.Snap.Identity.Term),
-        PersistKind.Switch => new ExploredLog(w.Snap!.Identity.Index, w.Snap.Identity.Term, []),
-        _ => throw new InvalidOperationException($"the explorer does not support writes of kind {w.Kind}"),
-    };
+    private ExploredLog Written(ExploredWrite w) =>
+        w.Kind switch
+        {
+            PersistKind.Promise or PersistKind.Record => this,
+            PersistKind.Append => Appended(w),
+            PersistKind.Put => new ExploredLog(
+                Begin,
+                beginTerm,
+                [
+                    .. Slots.AsSpan(0, (int)(w.First - Begin - 1)),
+                    .. w.Entries,
+                    .. Slots.AsSpan((int)Math.Min(Slots.Length, w.First - Begin - 1 + w.Entries.Length)),
+                ]
+            ),
+            PersistKind.Stamp => new ExploredLog(
+                Begin,
+                beginTerm,
+                [.. Slots.Select((s, i) => Begin + 1 + i >= w.First && Begin + 1 + i <= w.Last ? s with { Term = w.Term } : s)]
+            ),
+            PersistKind.LogBegin => From(w.First, w.Term),
+            PersistKind.Switch when w.KeepTail => From(w.Snap!.Identity.Index, w.Snap.Identity.Term),
+            PersistKind.Switch => new ExploredLog(w.Snap!.Identity.Index, w.Snap.Identity.Term, []),
+            _ => throw new InvalidOperationException($"the explorer does not support writes of kind {w.Kind}"),
+        };
 
     /// <summary>Returns the recovered log. One that ends before the snapshot or contradicts it restarts there (storage.md §4.5).</summary>
     public ExploredLog Under(ExploredSnapshot? snapshot, bool keepTail)
     {
         if (snapshot is null || Map.Matches(snapshot.Identity.Index, snapshot.Identity.Term) || snapshot.Identity.Index < Begin)
             return this;
-        return keepTail ? From(snapshot.Identity.Index, snapshot.Identity.Term)
+        return keepTail
+            ? From(snapshot.Identity.Index, snapshot.Identity.Term)
             : new ExploredLog(snapshot.Identity.Index, snapshot.Identity.Term, []);
     }
 
-    private ExploredLog From(long index, ulong term) => index <= Begin ? this : new ExploredLog(index, term, Slots[(int)Math.Min(index - Begin, Slots.Length)..]);
+    private ExploredLog From(long index, ulong term) =>
+        index <= Begin ? this : new ExploredLog(index, term, Slots[(int)Math.Min(index - Begin, Slots.Length)..]);
 
     public void AddTo(ref Fingerprint print)
     {
@@ -94,7 +125,8 @@ internal sealed class ExploredLog(long begin, ulong beginTerm, Slot[] slots)
     {
         var map = new LogMap();
         map.Reset(Begin, beginTerm);
-        foreach (var slot in Slots) map.Append(slot.Term, slot.Entry.Payload.Length);
+        foreach (var slot in Slots)
+            map.Append(slot.Term, slot.Entry.Payload.Length);
         return map;
     }
 }

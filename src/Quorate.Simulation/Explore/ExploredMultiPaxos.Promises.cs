@@ -10,6 +10,7 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
     {
         public MultiPaxosGlobalInvariants All { get; } = all;
         public override long Known => All.DeliveredLast;
+
         public override void AddTo(ref Fingerprint print, ReadOnlySpan<byte> names) => All.AddTo(ref print);
     }
 
@@ -19,8 +20,10 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
     public override void Survived(ExploredWrite write, List<Event> events)
     {
         long last = write.Kind == PersistKind.Stamp ? write.Last : write.First + write.Entries.Length - 1;
-        if (write.Kind is not (PersistKind.Append or PersistKind.Put or PersistKind.Stamp)) return;
-        for (long slot = write.First; slot <= last; slot++) events.Add(new Event(EventKind.Recorded, slot, write.Term));
+        if (write.Kind is not (PersistKind.Append or PersistKind.Put or PersistKind.Stamp))
+            return;
+        for (long slot = write.First; slot <= last; slot++)
+            events.Add(new Event(EventKind.Recorded, slot, write.Term));
     }
 
     // paxos.md §4.6.1
@@ -29,9 +32,15 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
     /// <summary>Records a campaign once its ballot is durably promised. From then on, the ballot's quorums are known.</summary>
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
     {
-        if (!IsCampaigning(node)) return;
-        if (before is null || !IsCampaigning(before) || StateOf(before).Promised != StateOf(node).Promised
-            || StateOf(before).Role != StateOf(node).Role) events.Add(new Event(EventKind.Leads));
+        if (!IsCampaigning(node))
+            return;
+        if (
+            before is null
+            || !IsCampaigning(before)
+            || StateOf(before).Promised != StateOf(node).Promised
+            || StateOf(before).Role != StateOf(node).Role
+        )
+            events.Add(new Event(EventKind.Leads));
     }
 
     private static bool IsCampaigning(ExploredNode node) =>
@@ -43,19 +52,34 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         var node = step.After;
         var all = ((VoteHistory)history).All;
         bool changes = step.Remembers || step.Visible;
-        if (changes) all = all.Copy();
+        if (changes)
+            all = all.Copy();
         int left = 0;
         foreach (ref readonly var e in step.Events.AsSpan())
         {
             switch (e.Kind)
             {
-                case EventKind.Started: all.Started(node.Id, e.Index); break;
-                case EventKind.Appended: all.Written(node.Id, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum); break;
-                case EventKind.Recorded: all.Voted(node.Id, node.Id.Value, e.Index, e.Term); break;
-                case EventKind.Leads: all.OnCampaign(StateOf(node)); break;
-                case EventKind.Delivered: all.Delivered(node.Id, e.Index, e.Entry.Kind, e.Entry.Payload.Checksum); break;
-                case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
-                case EventKind.Left: all.OnSend(node.Id, node.Id.Value, step.Left[left++].Message); break;
+                case EventKind.Started:
+                    all.Started(node.Id, e.Index);
+                    break;
+                case EventKind.Appended:
+                    all.Written(node.Id, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum);
+                    break;
+                case EventKind.Recorded:
+                    all.Voted(node.Id, node.Id.Value, e.Index, e.Term);
+                    break;
+                case EventKind.Leads:
+                    all.OnCampaign(StateOf(node));
+                    break;
+                case EventKind.Delivered:
+                    all.Delivered(node.Id, e.Index, e.Entry.Kind, e.Entry.Payload.Checksum);
+                    break;
+                case EventKind.Installed:
+                    all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0));
+                    break;
+                case EventKind.Left:
+                    all.OnSend(node.Id, node.Id.Value, step.Left[left++].Message);
+                    break;
             }
         }
         return changes ? new VoteHistory(all) : history;
@@ -82,7 +106,8 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
             print.Add(r.Proposal);
             print.Add(r.Token);
         }
-        foreach (var p in s.Peers) AddPeer(ref print, s, p);
+        foreach (var p in s.Peers)
+            AddPeer(ref print, s, p);
     }
 
     private void AddPeer(ref Fingerprint print, MultiPaxosState s, PeerProgress p)
@@ -91,7 +116,8 @@ internal sealed partial class ExploredMultiPaxos : IMultiPaxosWitness
         print.Add(p.LastAsked);
         print.Add(p.LogReport?.Last ?? -1);
         print.Add(p.Known.Index);
-        foreach (var run in p.Restamped) print.Add(run.Last);
+        foreach (var run in p.Restamped)
+            print.Add(run.Last);
         print.Add(p.SnapshotIndex);
         print.Add(p.NeedsSnapshot);
         print.Add(p.RefusedSnapshot);

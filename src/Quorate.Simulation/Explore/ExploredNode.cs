@@ -44,24 +44,52 @@ internal sealed class ExploredNode : IEntrySource
     public long LastProposal;
 
     private ulong _signature;
-    private readonly ulong[] _printedNames = new ulong[6], _fingerprints = new ulong[6]; // a cache for the six orders of three members
+    private readonly ulong[] _printedNames = new ulong[6],
+        _fingerprints = new ulong[6]; // a cache for the six orders of three members
     private int _printed;
 
     /// <summary>Caches the result of each step, which depends only on this member and the step.</summary>
     public Dictionary<ulong, NodeStep> Steps { get; } = [];
 
-    public ExploredNode Fork() => new()
-    {
-        Protocol = Protocol, Core = Core.Fork(), Id = Id, Run = Run, LastTicket = LastTicket, Durable = Durable, Now = Now, Memory = Memory, Disk = Disk, DiskPromise = DiskPromise, DiskRecords = DiskRecords, Pending = Pending, Held = Held,
-        Applied = Applied, AppliedConfiguration = AppliedConfiguration, Snap = Snap, DiskSnap = DiskSnap, Making = Making, Reads = Reads, LastProposal = LastProposal,
-    };
+    public ExploredNode Fork() =>
+        new()
+        {
+            Protocol = Protocol,
+            Core = Core.Fork(),
+            Id = Id,
+            Run = Run,
+            LastTicket = LastTicket,
+            Durable = Durable,
+            Now = Now,
+            Memory = Memory,
+            Disk = Disk,
+            DiskPromise = DiskPromise,
+            DiskRecords = DiskRecords,
+            Pending = Pending,
+            Held = Held,
+            Applied = Applied,
+            AppliedConfiguration = AppliedConfiguration,
+            Snap = Snap,
+            DiskSnap = DiskSnap,
+            Making = Making,
+            Reads = Reads,
+            LastProposal = LastProposal,
+        };
 
     public EntryRead Read(long index, out EntryView entry)
     {
         entry = default;
-        if (index <= Memory.Begin || index > Memory.Last) return EntryRead.Gone;
+        if (index <= Memory.Begin || index > Memory.Last)
+            return EntryRead.Gone;
         var (term, (kind, payload)) = Memory[index];
-        entry = new EntryView { Index = index, Term = term, Kind = kind, Checksum = payload.Checksum, Payload = payload.Span };
+        entry = new EntryView
+        {
+            Index = index,
+            Term = term,
+            Kind = kind,
+            Checksum = payload.Checksum,
+            Payload = payload.Span,
+        };
         return EntryRead.Here;
     }
 
@@ -82,7 +110,8 @@ internal sealed class ExploredNode : IEntrySource
     {
         get
         {
-            if (_signature != 0) return _signature;
+            if (_signature != 0)
+                return _signature;
             Span<byte> none = stackalloc byte[256];
             none.Clear();
             return _signature = FingerprintNamed(none);
@@ -93,7 +122,8 @@ internal sealed class ExploredNode : IEntrySource
     public ulong Fingerprint(ReadOnlySpan<byte> names, ulong key)
     {
         for (int i = 0; i < _fingerprints.Length; i++)
-            if (_printedNames[i] == key) return _fingerprints[i];
+            if (_printedNames[i] == key)
+                return _fingerprints[i];
         int at = _printed++ % _fingerprints.Length;
         _printedNames[at] = key;
         return _fingerprints[at] = FingerprintNamed(names);
@@ -111,7 +141,8 @@ internal sealed class ExploredNode : IEntrySource
         print.Add(DiskSnap?.Identity.Index ?? 0);
         print.Add(Making?.Identity.Index ?? 0);
         print.Add(Pending.Length);
-        if (Pending.Length > 0) AddPending(ref print, names);
+        if (Pending.Length > 0)
+            AddPending(ref print, names);
         foreach (var h in Held)
         {
             print.Add((ulong)names[h.Flying.To.Value]);

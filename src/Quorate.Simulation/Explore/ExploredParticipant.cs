@@ -12,16 +12,26 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
     public const int Ways = 3;
 
     /// <summary>Notes for the invariant checker. Their arguments are the value, the transaction's run and its number.</summary>
-    public const string Votes = "votes", Ends = "ends";
+    public const string Votes = "votes",
+        Ends = "ends";
 
     private readonly IProtocolCore _core = twoPhase
-        ? new TwoPhaseCore(new TwoPhaseOptions { VoteMicros = 1_000, RepeatMicros = 1_000, CoordinatorOnlyInquiries = 0 })
+        ? new TwoPhaseCore(
+            new TwoPhaseOptions
+            {
+                VoteMicros = 1_000,
+                RepeatMicros = 1_000,
+                CoordinatorOnlyInquiries = 0,
+            }
+        )
         : new ThreePhaseCore(new ThreePhaseOptions { AnswerMicros = 1_000, RepeatMicros = 1_000 });
-    private readonly SortedSet<TransactionId> _prepared = [], _finished = [];
+    private readonly SortedSet<TransactionId> _prepared = [],
+        _finished = [];
     private ReplicaId _self;
     private bool _isFirstRun;
 
-    private ExploredParticipant(ExploredParticipant other, bool twoPhase, int members) : this(twoPhase, members)
+    private ExploredParticipant(ExploredParticipant other, bool twoPhase, int members)
+        : this(twoPhase, members)
     {
         _core = other._core.Fork();
         _prepared = new(other._prepared);
@@ -33,13 +43,16 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
 
     public long NextWake => _core.NextWake;
     public ClusterConfiguration Configuration => _core.Configuration;
+
     public ReplicaStatus StatusAt(Instant now) => _core.StatusAt(now);
+
     public void CheckInvariants() => _core.CheckInvariants();
 
     public void Start(Instant now, Recovered recovered, Outbox outbox)
     {
         (_self, _isFirstRun) = (recovered.Self, recovered.Run == 1);
-        foreach (var record in recovered.Records) Recall(record);
+        foreach (var record in recovered.Records)
+            Recall(record);
         _core.Start(now, recovered, outbox);
         Answer(now, outbox);
     }
@@ -71,9 +84,11 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
     public void AddTo(ref Fingerprint print, Instant now, Ticket durable)
     {
         _core.AddTo(ref print, now, durable);
-        foreach (var id in _prepared) id.AddTo(ref print);
+        foreach (var id in _prepared)
+            id.AddTo(ref print);
         print.Add(_isFirstRun ? 1UL : 2UL);
-        foreach (var id in _finished) id.AddTo(ref print);
+        foreach (var id in _finished)
+            id.AddTo(ref print);
     }
 
     private void Recall(in Payload record)
@@ -83,7 +98,8 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
         if (twoPhase)
         {
             var r = TwoPhaseRecord.Decode(record.Span);
-            if (r.Kind is RecordKind.Decided or RecordKind.Ended) return;
+            if (r.Kind is RecordKind.Decided or RecordKind.Ended)
+                return;
             (id, holds) = (r.Id, r.Kind != RecordKind.Closed);
         }
         else
@@ -91,15 +107,18 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
             var r = ThreePhaseRecord.Decode(record.Span);
             (id, holds) = (r.Id, r is { Closed: false, OnlyRead: false });
         }
-        if (holds) _prepared.Add(id);
-        else _prepared.Remove(id);
+        if (holds)
+            _prepared.Add(id);
+        else
+            _prepared.Remove(id);
     }
 
     private void Answer(Instant now, Outbox outbox)
     {
         for (int i = 0; i < outbox.Actions.Length; i++)
         {
-            if (outbox.Actions[i] is not { Kind: OutboxActionKind.Ask } action) continue;
+            if (outbox.Actions[i] is not { Kind: OutboxActionKind.Ask } action)
+                continue;
             var message = ResourceMessage.Decode(action.Result.Span);
             _core.Receive(now, Sender.Host, ResourceMessage.Of(Do(message, outbox), message.Id), outbox);
         }
@@ -111,14 +130,20 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
         bool held = _prepared.Contains(id) || (_isFirstRun && !_finished.Contains(id));
         if (message.Command == ResourceCommand.Prepare)
         {
-            if (!held) return ResourceReply.NothingHere;
+            if (!held)
+                return ResourceReply.NothingHere;
             bool last = _self.Value == members;
-            var vote = !last || id.Number % Ways == 0 ? ResourceReply.Yes : id.Number % Ways == 1 ? ResourceReply.ReadOnly
+            var vote =
+                !last || id.Number % Ways == 0 ? ResourceReply.Yes
+                : id.Number % Ways == 1 ? ResourceReply.ReadOnly
                 : ResourceReply.No;
             outbox.Log(Votes, (long)vote, (long)id.Run, (long)id.Number);
-            if (vote == ResourceReply.Yes) _prepared.Add(id);
-            else _finished.Add(id);
-            if (vote == ResourceReply.No) outbox.Log(Ends, 0, (long)id.Run, (long)id.Number);
+            if (vote == ResourceReply.Yes)
+                _prepared.Add(id);
+            else
+                _finished.Add(id);
+            if (vote == ResourceReply.No)
+                outbox.Log(Ends, 0, (long)id.Run, (long)id.Number);
             return vote;
         }
         bool commits = message.Command == ResourceCommand.Commit;
@@ -128,6 +153,8 @@ internal sealed class ExploredParticipant(bool twoPhase, int members) : IProtoco
             _finished.Add(id);
             outbox.Log(Ends, commits ? 1 : 0, (long)id.Run, (long)id.Number);
         }
-        return commits ? ResourceReply.Done : held ? ResourceReply.Undone : ResourceReply.NothingHere;
+        return commits ? ResourceReply.Done
+            : held ? ResourceReply.Undone
+            : ResourceReply.NothingHere;
     }
 }

@@ -21,18 +21,22 @@ internal sealed partial class ExploredPbft
         print.Add(s.OpenedUpTo);
         print.Add(s.Next);
         for (long n = 1; n <= s.Slots.Length; n++)
-            if (s.Find(n) is { } slot) AddSlot(ref print, slot);
+            if (s.Find(n) is { } slot)
+                AddSlot(ref print, slot);
         if (s is { IsPrimary: true, Active: false, OpensView: false })
-            foreach (var change in s.ViewChanges) AddChange(ref print, change?.Statement);
+            foreach (var change in s.ViewChanges)
+                AddChange(ref print, change?.Statement);
         foreach (var queue in s.Queues.Origins)
-            foreach (var w in queue.Waiting)
-            {
-                print.Add(queue.Origin);
-                w.Envelope.Digest.AddTo(ref print);
-                print.Add(w.Assigned);
-            }
-        if (!_crashes) return;
-        foreach (var record in node.DiskRecords) print.Add((ulong)record.Checksum);
+        foreach (var w in queue.Waiting)
+        {
+            print.Add(queue.Origin);
+            w.Envelope.Digest.AddTo(ref print);
+            print.Add(w.Assigned);
+        }
+        if (!_crashes)
+            return;
+        foreach (var record in node.DiskRecords)
+            print.Add((ulong)record.Checksum);
     }
 
     /// <summary>Ignores whose signatures a certificate contains, and everything in a NEW-VIEW except its view and orders.</summary>
@@ -48,20 +52,23 @@ internal sealed partial class ExploredPbft
             case Signed<NewView> m:
                 print.Add((ulong)StatementTag.NewView);
                 print.Add(m.Statement.View.Packed);
-                foreach (var order in m.Statement.Orders) order.Statement.Digest.AddTo(ref print);
+                foreach (var order in m.Statement.Orders)
+                    order.Statement.Digest.AddTo(ref print);
                 break;
             case Decisions m:
                 print.Add(m.First);
                 AddLog(ref print, sender.Memory);
                 break;
-            default: return base.FingerprintOf(sender, message, bytes);
+            default:
+                return base.FingerprintOf(sender, message, bytes);
         }
         return print.Value;
     }
 
     private static void AddSlot(ref Fingerprint print, PbftSlot slot)
     {
-        if (slot is { Order: null, Early: null, Certificate: null, Decision: null, Fetched.Length: 0, Batch: null }) return;
+        if (slot is { Order: null, Early: null, Certificate: null, Decision: null, Fetched.Length: 0, Batch: null })
+            return;
         print.Add(slot.Number);
         (slot.Order?.Statement.Digest ?? default).AddTo(ref print);
         (slot.Early?.Order.Statement.Digest ?? default).AddTo(ref print);
@@ -71,13 +78,15 @@ internal sealed partial class ExploredPbft
         print.Add(slot.Decision is not null);
         print.Add(slot.Certificate?.View.Packed ?? ulong.MaxValue);
         (slot.Certificate?.Digest ?? default).AddTo(ref print);
-        foreach (var batch in slot.Fetched) batch.Digest.AddTo(ref print);
+        foreach (var batch in slot.Fetched)
+            batch.Digest.AddTo(ref print);
     }
 
     private static void AddChange(ref Fingerprint print, ViewChange? change)
     {
         print.Add(change is not null);
-        if (change is null) return;
+        if (change is null)
+            return;
         print.Add(change.View.Packed);
         foreach (var p in change.Prepared)
         {
@@ -93,7 +102,8 @@ internal sealed partial class ExploredPbft
         print.Add(log.Last);
         foreach (var slot in log.Slots)
         {
-            if (!_decided.TryGetValue(slot.Entry.Payload.Checksum, out var digest)) _decided.Add(slot.Entry.Payload.Checksum, digest = Decision.Read(slot.Entry.Payload.Span.ToArray())!.Batch.Digest);
+            if (!_decided.TryGetValue(slot.Entry.Payload.Checksum, out var digest))
+                _decided.Add(slot.Entry.Payload.Checksum, digest = Decision.Read(slot.Entry.Payload.Span.ToArray())!.Batch.Digest);
             digest.AddTo(ref print);
         }
     }

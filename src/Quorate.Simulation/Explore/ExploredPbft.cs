@@ -24,12 +24,25 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 
     public ExploredPbft(ExploreBounds bounds)
     {
-        _formed = new ConfigurationAt(0, new ClusterConfiguration(Enumerable.Range(1, bounds.Members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))));
+        _formed = new ConfigurationAt(
+            0,
+            new ClusterConfiguration(
+                Enumerable.Range(1, bounds.Members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))
+            )
+        );
         _voters = new Electorate(0, 0, _formed.Configuration);
-        if (_voters.WeakQuorum > 1) _byzantine = _voters.Voters[^1];
+        if (_voters.WeakQuorum > 1)
+            _byzantine = _voters.Voters[^1];
         _first = new View(0, _byzantine is null ? 0 : (ulong)(bounds.Members - (bounds.Led ? 2 : 1)));
         (_proposals, _crashes) = (bounds.Proposals, bounds.Crashes > 0);
-        _options = new PbftOptions { Window = 1, MaxBatchBytes = 1, MonitorsPrimary = false, MaxCountedGapMicros = long.MaxValue / 2, MaxTimeoutMicros = Long };
+        _options = new PbftOptions
+        {
+            Window = 1,
+            MaxBatchBytes = 1,
+            MonitorsPrimary = false,
+            MaxCountedGapMicros = long.MaxValue / 2,
+            MaxTimeoutMicros = Long,
+        };
     }
 
     public override IProtocolCodec Codec => _codec;
@@ -39,12 +52,15 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     public override bool SendsByReceiver => true;
 
     public override IProtocolCore CreateCore() => new PbftCore(_options);
+
     public override IEnumerable<ConfigurationAt> FormedOf(ReplicaId id) => [_formed];
+
     public override IReadOnlyList<Payload> RecordsOf(ExploredNode node) => node.DiskRecords;
 
     private static PbftState StateOf(ExploredNode node) => ((PbftCore)node.Core).State;
 
-    public override ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) => message is Status m ? Wish(m) : SignatureClaims.Sign(message, default, static _ => s_signed);
+    public override ProtocolMessage? Sent(ExploredNode node, ProtocolMessage message) =>
+        message is Status m ? Wish(m) : SignatureClaims.Sign(message, default, static _ => s_signed);
 
     private static readonly byte[] s_signed = [1];
 
@@ -58,36 +74,57 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         return view == _first ? null : WishFor(view, active, active ? m.OpenedUpTo : 0, 2 * (long)view.Number + (active ? 1 : 0));
     }
 
-    private static Status WishFor(View view, bool active, long openedUpTo, long round, bool complains = false) => new()
-    {
-        View = view, Active = active, Complains = complains, OpenedUpTo = openedUpTo, Stable = 0, Decided = 0, First = 1, Snapshot = 0, LowSpace = false, Round = round, Echo = 0, EchoTo = 0, ViewChanges = 0, Slots = [],
-    };
+    private static Status WishFor(View view, bool active, long openedUpTo, long round, bool complains = false) =>
+        new()
+        {
+            View = view,
+            Active = active,
+            Complains = complains,
+            OpenedUpTo = openedUpTo,
+            Stable = 0,
+            Decided = 0,
+            First = 1,
+            Snapshot = 0,
+            LowSpace = false,
+            Round = round,
+            Echo = 0,
+            EchoTo = 0,
+            ViewChanges = 0,
+            Slots = [],
+        };
 
-    public override bool IsDead(ProtocolMessage message, in Promise durable) => ViewOf(message) is { } view && view < View.Unpack(durable.Term);
+    public override bool IsDead(ProtocolMessage message, in Promise durable) =>
+        ViewOf(message) is { } view && view < View.Unpack(durable.Term);
 
-    private static View? ViewOf(ProtocolMessage message) => message switch
-    {
-        Assignment m => m.Order.Statement.View,
-        Signed<Prepare> m => m.Statement.View,
-        Signed<Commit> m => m.Statement.View,
-        Signed<ViewChange> m => m.Statement.View,
-        Signed<NewView> m => m.Statement.View,
-        Status m => m.View,
-        _ => null,
-    };
+    private static View? ViewOf(ProtocolMessage message) =>
+        message switch
+        {
+            Assignment m => m.Order.Statement.View,
+            Signed<Prepare> m => m.Statement.View,
+            Signed<Commit> m => m.Statement.View,
+            Signed<ViewChange> m => m.Statement.View,
+            Signed<NewView> m => m.Statement.View,
+            Status m => m.View,
+            _ => null,
+        };
 
     /// <summary>Duplicates have no effect, and neither do messages about decided slots.</summary>
     public override bool IsPast(ProtocolMessage message, ReplicaId from, ExploredNode receiver)
     {
         var s = StateOf(receiver);
-        if (ViewOf(message) is { } view && view < s.View) return true;
+        if (ViewOf(message) is { } view && view < s.View)
+            return true;
         bool entered = s.Active && ViewOf(message) == s.View;
         return message switch
         {
-            Assignment m => IsDone(s, m.Order.Statement) || (entered && s.Find(m.Order.Statement.Slot)?.Order?.Statement.Digest == m.Order.Statement.Digest),
+            Assignment m => IsDone(s, m.Order.Statement)
+                || (entered && s.Find(m.Order.Statement.Slot)?.Order?.Statement.Digest == m.Order.Statement.Digest),
             Signed<Prepare> m => IsDone(s, m.Statement) || (entered && s.Find(m.Statement.Slot) is { Prepared: true }),
             Signed<Commit> m => IsDone(s, m.Statement),
-            Signed<ViewChange> m => entered || s.Electorate.PrimaryOf(m.Statement.View) != s.Self || (s.View == m.Statement.View && s.OpensView) || s.ViewChanges[s.Electorate.IndexOf(m.By)]?.Statement.View >= m.Statement.View,
+            Signed<ViewChange> m => entered
+                || s.Electorate.PrimaryOf(m.Statement.View) != s.Self
+                || (s.View == m.Statement.View && s.OpensView)
+                || s.ViewChanges[s.Electorate.IndexOf(m.By)]?.Statement.View >= m.Statement.View,
             Signed<NewView> => entered,
             Status m => entered || (m.View == s.View && !m.Active),
             Request m => Array.TrueForAll(m.Envelopes, e => s.Queues.Knows(e.Id)),
@@ -103,11 +140,14 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 
     public override ulong KindOf(ProtocolMessage message)
     {
-        if (message is not (Signed<Prepare> or Signed<Commit> or Status { Active: true })) return 0;
+        if (message is not (Signed<Prepare> or Signed<Commit> or Status { Active: true }))
+            return 0;
         var print = new Fingerprint();
         print.Add(ViewOf(message)!.Value.Packed);
-        if (message is Signed<Prepare> p) AddTo(ref print, p.Statement);
-        if (message is Signed<Commit> c) AddTo(ref print, c.Statement);
+        if (message is Signed<Prepare> p)
+            AddTo(ref print, p.Statement);
+        if (message is Signed<Commit> c)
+            AddTo(ref print, c.Statement);
         return print.Value | 1;
     }
 
@@ -123,15 +163,23 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     /// </summary>
     public override void Begun(ExploredNode node, ExploredStep host)
     {
-        if (_byzantine is { } liar) host.Receive(node, SenderOf(liar), WishFor(_first with { Number = _first.Number + (ulong)ExploreBounds.Most }, true, 0, long.MaxValue / 2, complains: true));
+        if (_byzantine is { } liar)
+            host.Receive(
+                node,
+                SenderOf(liar),
+                WishFor(_first with { Number = _first.Number + (ulong)ExploreBounds.Most }, true, 0, long.MaxValue / 2, complains: true)
+            );
     }
 
     public override void AddActions(ExploredNode node, ExploredState state, List<ExplorerAction> acts)
     {
         var s = StateOf(node);
-        if (state.Left[StepKind.Propose] > 0) acts.Add(new ExplorerAction(StepKind.Propose, node.Id.Value, (short)(_proposals - state.Left[StepKind.Propose] + 1)));
-        if (state.Left[StepKind.Timeout] > 0 && CompanyOf(s, state) is >= 0 and var company) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, (short)company));
-        if (_byzantine is not null) AddByzantineActions(node, s, (PbftHistory)state.History, acts);
+        if (state.Left[StepKind.Propose] > 0)
+            acts.Add(new ExplorerAction(StepKind.Propose, node.Id.Value, (short)(_proposals - state.Left[StepKind.Propose] + 1)));
+        if (state.Left[StepKind.Timeout] > 0 && CompanyOf(s, state) is >= 0 and var company)
+            acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, (short)company));
+        if (_byzantine is not null)
+            AddByzantineActions(node, s, (PbftHistory)state.History, acts);
     }
 
     /// <summary>
@@ -140,8 +188,10 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
     /// </summary>
     private int CompanyOf(PbftState s, ExploredState state)
     {
-        if (s.Active) return 0;
-        int there = 0, count = 1 + (_byzantine is null ? 0 : 1);
+        if (s.Active)
+            return 0;
+        int there = 0,
+            count = 1 + (_byzantine is null ? 0 : 1);
         foreach (var other in state.Nodes)
             if (other.Id != s.Self.Id && StateOf(other).View >= s.View)
             {
@@ -151,16 +201,24 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         return count >= s.Electorate.Quorum ? there : -1;
     }
 
-    public override bool KeepsItsPlace(ExplorerAction action) => action is { Kind: StepKind.Timeout, Of: > 0 } || (action.Kind == StepKind.Lie && RestsOnOthers(_words[action.Of]));
+    public override bool KeepsItsPlace(ExplorerAction action) =>
+        action is { Kind: StepKind.Timeout, Of: > 0 } || (action.Kind == StepKind.Lie && RestsOnOthers(_words[action.Of]));
 
     public override void Do(ExploredNode node, ExplorerAction action, ExploredStep host)
     {
         switch (action.Kind)
         {
-            case StepKind.Timeout: TimeOut(node, action.Of, host); break;
-            case StepKind.Propose: host.Propose(node, new Proposal(1, ProposalKind.Command, EnvelopeOf(node.Id.Value, (byte)action.Of).ToPayload())); break;
-            case StepKind.Lie: host.Receive(node, SenderOf(_byzantine!.Value), _words[action.Of]); break;
-            default: throw new InvalidOperationException($"PBFT does not support the step {action.Kind}");
+            case StepKind.Timeout:
+                TimeOut(node, action.Of, host);
+                break;
+            case StepKind.Propose:
+                host.Propose(node, new Proposal(1, ProposalKind.Command, EnvelopeOf(node.Id.Value, (byte)action.Of).ToPayload()));
+                break;
+            case StepKind.Lie:
+                host.Receive(node, SenderOf(_byzantine!.Value), _words[action.Of]);
+                break;
+            default:
+                throw new InvalidOperationException($"PBFT does not support the step {action.Kind}");
         }
     }
 
@@ -170,7 +228,8 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
         if (company != 0)
         {
             for (byte id = 1; id < 16; id++)
-                if ((company & 1 << id) != 0) host.Receive(node, new Sender(new ReplicaId(id), id, 1), WishFor(s.View, false, 0, 2 * (long)s.View.Number));
+                if ((company & 1 << id) != 0)
+                    host.Receive(node, new Sender(new ReplicaId(id), id, 1), WishFor(s.View, false, 0, 2 * (long)s.View.Number));
             Wait(node, host); // the next heartbeat sees the quorum and starts the view's timer
         }
         Wait(node, host);
@@ -184,14 +243,18 @@ internal sealed partial class ExploredPbft : ExploredProtocol, IPbftWitness
 
     private static Sender SenderOf(Signer who) => new(who.Id, who.Directory, 1);
 
-    private static Envelope EnvelopeOf(ulong origin, byte what) => new(EnvelopeKind.Request, origin, Digest.Of([what]), new[] { what }, s_signed);
+    private static Envelope EnvelopeOf(ulong origin, byte what) =>
+        new(EnvelopeKind.Request, origin, Digest.Of([what]), new[] { what }, s_signed);
 
     public override string Describe(ProtocolMessage message) => Pbft.PbftMessageFormatter.Of(message);
 
-    public override string Describe(ExploredNode node, ExplorerAction action) => action.Kind switch
-    {
-        StepKind.Timeout => action.Of == 0 ? $"timeout {node.Id}: it has waited long enough for {StateOf(node).Primary}" : $"timeout {node.Id}: view {StateOf(node).View} does not open",
-        StepKind.Lie => $"lie {_byzantine} to {node.Id}: {Describe(_words[action.Of])}",
-        _ => $"propose {node.Id}: {action.Of}",
-    };
+    public override string Describe(ExploredNode node, ExplorerAction action) =>
+        action.Kind switch
+        {
+            StepKind.Timeout => action.Of == 0
+                ? $"timeout {node.Id}: it has waited long enough for {StateOf(node).Primary}"
+                : $"timeout {node.Id}: view {StateOf(node).View} does not open",
+            StepKind.Lie => $"lie {_byzantine} to {node.Id}: {Describe(_words[action.Of])}",
+            _ => $"propose {node.Id}: {action.Of}",
+        };
 }

@@ -11,20 +11,21 @@ internal abstract class ExploredProtocol
     private readonly Dictionary<ulong, History> _histories = [];
 
     public static IReadOnlyList<string> Names { get; } =
-        ["raft", "multi-paxos", "zab", "totem", "pbft", "caspaxos", "primary-backup", "2pc", "3pc"];
+    ["raft", "multi-paxos", "zab", "totem", "pbft", "caspaxos", "primary-backup", "2pc", "3pc"];
 
-    public static ExploredProtocol Of(ExploreBounds bounds) => bounds.Protocol switch
-    {
-        "raft" => new ExploredRaft(bounds),
-        "multi-paxos" => new ExploredMultiPaxos(bounds),
-        "caspaxos" => new ExploredCasPaxos(bounds),
-        "zab" => new ExploredZab(bounds),
-        "totem" => new ExploredTotem(bounds),
-        "pbft" => new ExploredPbft(bounds),
-        "primary-backup" => new ExploredBackup(bounds),
-        "2pc" or "3pc" => new ExploredCommit(bounds),
-        _ => throw new ArgumentException($"the explorer does not support the protocol '{bounds.Protocol}'", nameof(bounds)),
-    };
+    public static ExploredProtocol Of(ExploreBounds bounds) =>
+        bounds.Protocol switch
+        {
+            "raft" => new ExploredRaft(bounds),
+            "multi-paxos" => new ExploredMultiPaxos(bounds),
+            "caspaxos" => new ExploredCasPaxos(bounds),
+            "zab" => new ExploredZab(bounds),
+            "totem" => new ExploredTotem(bounds),
+            "pbft" => new ExploredPbft(bounds),
+            "primary-backup" => new ExploredBackup(bounds),
+            "2pc" or "3pc" => new ExploredCommit(bounds),
+            _ => throw new ArgumentException($"the explorer does not support the protocol '{bounds.Protocol}'", nameof(bounds)),
+        };
 
     public abstract IProtocolCodec Codec { get; }
 
@@ -144,7 +145,8 @@ internal abstract class ExploredProtocol
     {
         var print = new Fingerprint();
         after.AddTo(ref print, []);
-        if (!_histories.TryAdd(print.Value, after)) after = _histories[print.Value];
+        if (!_histories.TryAdd(print.Value, after))
+            after = _histories[print.Value];
         step.Histories.Add(before, after);
         return after;
     }
@@ -152,7 +154,8 @@ internal abstract class ExploredProtocol
     /// <summary>Checks that a read sees everything that any member had delivered before the read began.</summary>
     protected static void CheckRead(ExploredNode node, in OutboxAction action, string promise)
     {
-        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt }) return;
+        if (action is not { Kind: OutboxActionKind.Answer, Answer: AnswerKind.ReadAt })
+            return;
         foreach (var r in node.Reads)
             if (r.Proposal == action.Proposal)
                 Invariant.That(action.A >= r.Fresh, promise, $"{node.Id} read at {action.A}, but {r.Fresh} was delivered before the read");

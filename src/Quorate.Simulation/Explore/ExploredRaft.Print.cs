@@ -16,12 +16,14 @@ internal sealed partial class ExploredRaft
         print.Add(s.Commit);
         print.Add(s.Snapshot.Index);
         if (Changes)
-            foreach (var c in s.Configurations) print.Add(c.Index);
+            foreach (var c in s.Configurations)
+                print.Add(c.Index);
         long judged = Judged(node, ViewOf(node));
         print.Add(Math.Min(judged - s.LeaderContactAt, _options.ElectionTimeoutMicros));
         AddDeadlines(ref print, judged, s.ElectionDeadline, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline);
         ulong ballots = 0;
-        foreach (var b in s.Ballots) ballots += Mix(names[b.Id.Value], b.Granted ? 1UL : 2UL);
+        foreach (var b in s.Ballots)
+            ballots += Mix(names[b.Id.Value], b.Granted ? 1UL : 2UL);
         print.Add(ballots);
         s.Spans.AddTo(ref print, node.Durable);
         print.Add(Math.Max(0, s.PromiseTicket.Value - node.Durable.Value));
@@ -33,7 +35,8 @@ internal sealed partial class ExploredRaft
         print.Add(s.Round);
         print.Add(s.Reads.LastToken);
         AddForwardedReads(ref print, s);
-        if (s.Role == Role.Leader) AddLeader(ref print, names, s);
+        if (s.Role == Role.Leader)
+            AddLeader(ref print, names, s);
     }
 
     private void AddLeader(ref Fingerprint print, ReadOnlySpan<byte> names, RaftState s)
@@ -57,10 +60,13 @@ internal sealed partial class ExploredRaft
         {
             var one = new Fingerprint();
             one.Add((ulong)names[p.Id.Value]);
-            one.Add((ulong)p.State | (p.Paused ? 16UL : 0) | (p.Delayed ? 32UL : 0) | (p.NeedsSnapshot ? 64UL : 0) | (p.Leaving ? 128UL : 0));
+            one.Add(
+                (ulong)p.State | (p.Paused ? 16UL : 0) | (p.Delayed ? 32UL : 0) | (p.NeedsSnapshot ? 64UL : 0) | (p.Leaving ? 128UL : 0)
+            );
             one.Add(p.Match);
             one.Add(p.Next);
-            foreach (var f in p.Flights) one.Add(f.Last);
+            foreach (var f in p.Flights)
+                one.Add(f.Last);
             one.Add(p.State == ProgressState.Snapshot ? p.SnapshotIndex : 0);
             one.Add(p.RefusedSnapshot);
             one.Add(Math.Min(s.CountedNow - p.Contact, _options.ElectionTimeoutMicros));
@@ -73,7 +79,8 @@ internal sealed partial class ExploredRaft
         print.Add(peers);
     }
 
-    private static void AddName(ref Fingerprint print, ReadOnlySpan<byte> names, ReplicaId id) => print.Add((ulong)names[id.Value] + (id.IsNone ? 0UL : 256));
+    private static void AddName(ref Fingerprint print, ReadOnlySpan<byte> names, ReplicaId id) =>
+        print.Add((ulong)names[id.Value] + (id.IsNone ? 0UL : 256));
 
     private static ulong Mix(ulong a, ulong b)
     {

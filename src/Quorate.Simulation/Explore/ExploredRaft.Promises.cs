@@ -10,6 +10,7 @@ internal sealed partial class ExploredRaft
     {
         public RaftGlobalInvariants All { get; } = all;
         public override long Known => All.DecidedLast;
+
         public override void AddTo(ref Fingerprint print, ReadOnlySpan<byte> names) => All.AddTo(ref print, names);
     }
 
@@ -17,14 +18,16 @@ internal sealed partial class ExploredRaft
 
     public override void See(ExploredNode node, in OutboxAction action, List<Event> events)
     {
-        if (action.Kind == OutboxActionKind.Deliver && StateOf(node).Role == Role.Leader) events.Add(new Event(EventKind.Committed));
+        if (action.Kind == OutboxActionKind.Deliver && StateOf(node).Role == Role.Leader)
+            events.Add(new Event(EventKind.Committed));
         CheckRead(node, action, "ReadIndexFresh"); // T §6.4
     }
 
     public override void Stepped(ExploredNode? before, ExploredNode node, List<Event> events)
     {
         var s = StateOf(node);
-        if (s.Role == Role.Leader && (before is null || StateOf(before) is var was && (was.Role != Role.Leader || was.Term != s.Term))) events.Add(new Event(EventKind.Leads));
+        if (s.Role == Role.Leader && (before is null || StateOf(before) is var was && (was.Role != Role.Leader || was.Term != s.Term)))
+            events.Add(new Event(EventKind.Leads));
     }
 
     public override History Verify(History history, NodeStep step, ExploredNode[] members)
@@ -35,7 +38,8 @@ internal sealed partial class ExploredRaft
         if (step.Remembers && !step.Histories.TryGetValue(history, out after!))
         {
             var all = ((RaftHistory)history).All.Copy();
-            foreach (ref readonly var e in step.Events.AsSpan()) Remember(all, node, e);
+            foreach (ref readonly var e in step.Events.AsSpan())
+                Remember(all, node, e);
             after = new RaftHistory(all);
             step.Histories.Add(history, after);
         }
@@ -43,7 +47,8 @@ internal sealed partial class ExploredRaft
         foreach (ref readonly var e in step.Events.AsSpan())
         {
             var all = ((RaftHistory)after).All;
-            if (e.Kind == EventKind.Committed) all.Committed(StateOf(node));
+            if (e.Kind == EventKind.Committed)
+                all.Committed(StateOf(node));
             else if (e.Kind == EventKind.Left)
             {
                 var f = step.Left[left++];
@@ -63,17 +68,26 @@ internal sealed partial class ExploredRaft
     {
         switch (e.Kind)
         {
-            case EventKind.Started: all.Started(node.Id, e.Index); break;
-            case EventKind.Appended: all.Appended(e.Index, e.Term, e.Other, e.Entry.Kind, e.Entry.Payload.Checksum); break;
-            case EventKind.Delivered: all.Delivered(node.Id, e.Other, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum); break;
-            case EventKind.Installed: all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0)); break;
+            case EventKind.Started:
+                all.Started(node.Id, e.Index);
+                break;
+            case EventKind.Appended:
+                all.Appended(e.Index, e.Term, e.Other, e.Entry.Kind, e.Entry.Payload.Checksum);
+                break;
+            case EventKind.Delivered:
+                all.Delivered(node.Id, e.Other, e.Index, e.Term, e.Entry.Kind, e.Entry.Payload.Checksum);
+                break;
+            case EventKind.Installed:
+                all.Installed(node.Id, new SnapshotIdentity(e.Index, e.Term, 0));
+                break;
         }
     }
 
     public LogMap? LogOfLeader(ulong term)
     {
         foreach (var n in Everybody)
-            if (n is not null && StateOf(n) is { Role: Role.Leader } s && s.Term == term) return s.Log;
+            if (n is not null && StateOf(n) is { Role: Role.Leader } s && s.Term == term)
+                return s.Log;
         return null;
     }
 }

@@ -25,15 +25,19 @@ internal sealed class ExploredState
     {
         for (int i = 0; i < Net.Length; i++)
         {
-            if (HasEarlierEquivalent(i)) continue;
+            if (HasEarlierEquivalent(i))
+                continue;
             acts.Add(new ExplorerAction(StepKind.Deliver, Net[i].To.Value, (short)i));
-            if (Left[StepKind.Double] > 0) acts.Add(new ExplorerAction(StepKind.Double, Net[i].To.Value, (short)i));
+            if (Left[StepKind.Double] > 0)
+                acts.Add(new ExplorerAction(StepKind.Double, Net[i].To.Value, (short)i));
         }
         foreach (var n in Nodes)
         {
             byte id = n.Id.Value;
-            if (n.Pending.Length > 0) acts.Add(new ExplorerAction(StepKind.Sync, id, 0));
-            if (n.Making is not null) acts.Add(new ExplorerAction(StepKind.Store, id, 0));
+            if (n.Pending.Length > 0)
+                acts.Add(new ExplorerAction(StepKind.Sync, id, 0));
+            if (n.Making is not null)
+                acts.Add(new ExplorerAction(StepKind.Store, id, 0));
             else if (Left[StepKind.Snapshot] > 0 && n.Applied > (n.Snap?.Identity.Index ?? 0))
                 acts.Add(new ExplorerAction(StepKind.Snapshot, id, 0));
             if (Left[StepKind.Crash] > 0)
@@ -50,18 +54,25 @@ internal sealed class ExploredState
     /// limited kind, because the second may depend on the remaining budget.
     /// </summary>
     public bool ComesFirstElsewhere(ExplorerAction action, int newest, ulong key, NodeStep step) =>
-        Last != 0 && action.Member != Last && key < LastKey && !step.Visible && (action.Kind < StepKind.Propose || action.Kind != LastKind) && newest < Before;
+        Last != 0
+        && action.Member != Last
+        && key < LastKey
+        && !step.Visible
+        && (action.Kind < StepKind.Propose || action.Kind != LastKind)
+        && newest < Before;
 
     /// <summary>
     /// Returns whether the step sends to the previous step's member, or consumes a message that this member just resent. The resulting
     /// network may then depend on their order (<see cref="ExploredProtocol.SendsByReceiver"/>).
     /// </summary>
-    public bool Meets(InFlightMessage? taken, NodeStep step) => Array.Exists(step.Left, f => f.To.Value == Last) || (taken is not null && Array.Exists(LastLeft, f => f.Same(taken)));
+    public bool Meets(InFlightMessage? taken, NodeStep step) =>
+        Array.Exists(step.Left, f => f.To.Value == Last) || (taken is not null && Array.Exists(LastLeft, f => f.Same(taken)));
 
     private bool HasEarlierEquivalent(int at)
     {
         for (int i = 0; i < at; i++)
-            if (Net[i].Same(Net[at]) || Net[i].ComesWith(Net[at])) return true;
+            if (Net[i].Same(Net[at]) || Net[i].ComesWith(Net[at]))
+                return true;
         return false;
     }
 }

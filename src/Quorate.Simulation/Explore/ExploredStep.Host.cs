@@ -12,21 +12,29 @@ internal sealed partial class ExploredStep
         {
             case StepKind.Deliver or StepKind.Double:
                 Hand(node, message!);
-                if (message!.Kind == 0) break;
-                foreach (var other in _together) Hand(node, other);
+                if (message!.Kind == 0)
+                    break;
+                foreach (var other in _together)
+                    Hand(node, other);
                 protocol.Came(node, message.Message, this);
                 break;
-            case StepKind.Sync: Sync(node); break;
+            case StepKind.Sync:
+                Sync(node);
+                break;
             case StepKind.Snapshot:
-                node.Making = new ExploredSnapshot(new SnapshotIdentity(node.Applied, node.Memory.TermOf(node.Applied), 0),
-                    node.AppliedConfiguration);
+                node.Making = new ExploredSnapshot(
+                    new SnapshotIdentity(node.Applied, node.Memory.TermOf(node.Applied), 0),
+                    node.AppliedConfiguration
+                );
                 break;
             case StepKind.Store:
                 var made = node.Making!;
                 node.Making = null;
-                if (made.Identity.Index <= (node.Snap?.Identity.Index ?? 0)) break;
+                if (made.Identity.Index <= (node.Snap?.Identity.Index ?? 0))
+                    break;
                 node.Snap = made;
-                if (made.Identity.Index > (node.DiskSnap?.Identity.Index ?? 0)) node.DiskSnap = made;
+                if (made.Identity.Index > (node.DiskSnap?.Identity.Index ?? 0))
+                    node.DiskSnap = made;
                 Receive(node, Sender.Host, new SnapshotStored(made.Identity));
                 break;
             default:
@@ -57,8 +65,10 @@ internal sealed partial class ExploredStep
     private void Settle(ExploredNode node)
     {
         while (protocol.IsAtOnce && (node.Pending.Length > 0 || _own.Count > 0))
-            if (node.Pending.Length > 0) Sync(node);
-            else Hand(node, _own.Dequeue());
+            if (node.Pending.Length > 0)
+                Sync(node);
+            else
+                Hand(node, _own.Dequeue());
     }
 
     public static Instant Time(ExploredNode node) => new(node.Now, 0);
@@ -96,30 +106,59 @@ internal sealed partial class ExploredStep
             protocol.Survived(w, _events);
         }
         disk = disk.Under(snapshot, protocol.EntriesAreVotes);
-        return new ExploredNode { Protocol = old.Protocol, Core = old.Protocol.CreateCore(), Id = old.Id, Run = old.Run + 1, Now = old.Now, Memory = disk, Disk = disk, DiskPromise = promise, DiskRecords = records, Snap = snapshot, DiskSnap = snapshot };
+        return new ExploredNode
+        {
+            Protocol = old.Protocol,
+            Core = old.Protocol.CreateCore(),
+            Id = old.Id,
+            Run = old.Run + 1,
+            Now = old.Now,
+            Memory = disk,
+            Disk = disk,
+            DiskPromise = promise,
+            DiskRecords = records,
+            Snap = snapshot,
+            DiskSnap = snapshot,
+        };
     }
 
     private void Start(ExploredNode node)
     {
         _outbox.LastTicket = default;
         var configurations = new List<ConfigurationAt>(protocol.FormedOf(node.Id));
-        if (node.Snap is { } snapshot) configurations = [.. configurations.Where(c => c.Index > snapshot.Configuration.Index).Prepend(snapshot.Configuration)];
+        if (node.Snap is { } snapshot)
+            configurations = [.. configurations.Where(c => c.Index > snapshot.Configuration.Index).Prepend(snapshot.Configuration)];
         node.Applied = node.Snap?.Identity.Index ?? 0;
-        if (configurations.Count > 0) node.AppliedConfiguration = configurations[^1];
+        if (configurations.Count > 0)
+            node.AppliedConfiguration = configurations[^1];
         for (long i = node.Disk.Begin + 1; i <= node.Disk.Last; i++)
-            if (ConfigurationOf(node.Disk[i], i) is { } c && c.Index > node.AppliedConfiguration.Index) configurations.Add(c);
+            if (ConfigurationOf(node.Disk[i], i) is { } c && c.Index > node.AppliedConfiguration.Index)
+                configurations.Add(c);
         _events.Add(new Event(EventKind.Started, node.Applied));
-        node.Core.Start(Time(node), new Recovered
-        {
-            Self = node.Id, Directory = node.Id.Value, Run = node.Run, Seed = 1, Promise = node.DiskPromise, Log = node.Disk.Map, Configurations = configurations, Snapshot = node.Snap?.Identity ?? default,
-            Records = protocol.RecordsOf(node),
-        }, _outbox);
+        node.Core.Start(
+            Time(node),
+            new Recovered
+            {
+                Self = node.Id,
+                Directory = node.Id.Value,
+                Run = node.Run,
+                Seed = 1,
+                Promise = node.DiskPromise,
+                Log = node.Disk.Map,
+                Configurations = configurations,
+                Snapshot = node.Snap?.Identity ?? default,
+                Records = protocol.RecordsOf(node),
+            },
+            _outbox
+        );
         Process(node);
         protocol.Begun(node, this);
     }
 
     private static ConfigurationAt? ConfigurationOf(in Slot slot, long index) =>
-        slot.Entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(slot.Entry.Payload.Span) is { } c ? new ConfigurationAt(index, c) : null;
+        slot.Entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(slot.Entry.Payload.Span) is { } c
+            ? new ConfigurationAt(index, c)
+            : null;
 
     // ---- Outbox processing
 
@@ -132,12 +171,16 @@ internal sealed partial class ExploredStep
             protocol.See(node, v, _events);
             switch (v.Kind)
             {
-                case OutboxActionKind.Persist: Persist(node, v); break;
+                case OutboxActionKind.Persist:
+                    Persist(node, v);
+                    break;
                 case OutboxActionKind.Send:
-                    if (!Send(node, v)) (undelivered ??= []).Add(v.To);
+                    if (!Send(node, v))
+                        (undelivered ??= []).Add(v.To);
                     break;
                 case OutboxActionKind.Ask:
-                    if (protocol.Query(v.Result) is { } query) Send(node, query);
+                    if (protocol.Query(v.Result) is { } query)
+                        Send(node, query);
                     break;
                 case OutboxActionKind.Deliver:
                     Deliver(node, v.First, v.Last);
@@ -157,42 +200,63 @@ internal sealed partial class ExploredStep
         node.LastTicket = _outbox.LastTicket;
         node.Core.CheckInvariants();
         protocol.Stepped(_stepped, node, _events);
-        if (delivered > 0) Receive(node, Sender.Host, new Applied(delivered));
-        foreach (var to in undelivered ?? []) Receive(node, Sender.Host, new Undelivered(to));
+        if (delivered > 0)
+            Receive(node, Sender.Host, new Applied(delivered));
+        foreach (var to in undelivered ?? [])
+            Receive(node, Sender.Host, new Undelivered(to));
     }
 
     private void Persist(ExploredNode node, in OutboxAction v)
     {
         Slot[] entries = v.EntryCount == 0 ? [] : new Slot[v.EntryCount];
-        for (int i = 0; i < entries.Length; i++) entries[i] = new Slot(v.Term, _outbox.EntriesOf(v)[i]);
-        var write = new ExploredWrite(v.Ticket, v.Persist, v.Promise, v.First, v.Last, v.Term, entries, v.Persist == PersistKind.Switch ? _arrived : null, v.KeepTail);
+        for (int i = 0; i < entries.Length; i++)
+            entries[i] = new Slot(v.Term, _outbox.EntriesOf(v)[i]);
+        var write = new ExploredWrite(
+            v.Ticket,
+            v.Persist,
+            v.Promise,
+            v.First,
+            v.Last,
+            v.Term,
+            entries,
+            v.Persist == PersistKind.Switch ? _arrived : null,
+            v.KeepTail
+        );
         node.Memory = node.Memory.Write(write);
         node.Pending = [.. node.Pending, write];
-        if (v.Persist == PersistKind.Record) return;
+        if (v.Persist == PersistKind.Record)
+            return;
         var log = v.Persist == PersistKind.Stage ? node.Memory.Staged : node.Memory;
         for (int i = 0; i < entries.Length; i++)
         {
             long index = v.First + i;
             _events.Add(new Event(EventKind.Appended, index, v.Term, log!.TermOf(index - 1), entries[i].Entry));
         }
-        if (v.Persist != PersistKind.Stamp) return;
-        for (long index = v.First; index <= v.Last; index++) _events.Add(new Event(EventKind.Appended, index, v.Term, node.Memory.TermOf(index - 1), node.Memory[index].Entry));
+        if (v.Persist != PersistKind.Stamp)
+            return;
+        for (long index = v.First; index <= v.Last; index++)
+            _events.Add(new Event(EventKind.Appended, index, v.Term, node.Memory.TermOf(index - 1), node.Memory[index].Entry));
     }
 
     /// <summary>Returns false if the message cannot be encoded, which the core must be told.</summary>
     private bool Send(ExploredNode node, in OutboxAction v)
     {
-        if (protocol.Sent(node, v.Message!) is not { } message) return true;
-        if (Encoded(node, v.To, message) is not { } flying) return false;
-        if (v.Ticket <= node.Durable) Leave(flying);
-        else node.Held = [.. node.Held, new GatedMessage(flying, v.Ticket)];
+        if (protocol.Sent(node, v.Message!) is not { } message)
+            return true;
+        if (Encoded(node, v.To, message) is not { } flying)
+            return false;
+        if (v.Ticket <= node.Durable)
+            Leave(flying);
+        else
+            node.Held = [.. node.Held, new GatedMessage(flying, v.Ticket)];
         return true;
     }
 
     private void Release(ExploredNode node)
     {
         foreach (var h in node.Held)
-            if (h.After <= node.Durable) Leave(h.Flying);
+            if (h.After <= node.Durable)
+                Leave(h.Flying);
         node.Held = Array.FindAll(node.Held, h => h.After > node.Durable);
     }
 
@@ -202,12 +266,24 @@ internal sealed partial class ExploredStep
         ExploredSnapshot? body = null;
         if (message is BodyMessage m)
         {
-            if (node.Snap is null || node.Snap.Identity != m.Body.Snapshot) return null;
+            if (node.Snap is null || node.Snap.Identity != m.Body.Snapshot)
+                return null;
             body = node.Snap;
         }
         _bytes.Clear();
-        if (protocol.Codec.Encode(message, node, _bytes) != EntryRead.Here) return null;
-        return new InFlightMessage(node.Id, to, message, _bytes.Written.ToArray(), body, protocol.FingerprintOf(node, message, _bytes.Written)) { Kind = protocol.KindOf(message) };
+        if (protocol.Codec.Encode(message, node, _bytes) != EntryRead.Here)
+            return null;
+        return new InFlightMessage(
+            node.Id,
+            to,
+            message,
+            _bytes.Written.ToArray(),
+            body,
+            protocol.FingerprintOf(node, message, _bytes.Written)
+        )
+        {
+            Kind = protocol.KindOf(message),
+        };
     }
 
     private void Leave(InFlightMessage message)
@@ -227,7 +303,8 @@ internal sealed partial class ExploredStep
         {
             var slot = node.Memory[i];
             _events.Add(new Event(EventKind.Delivered, i, slot.Term, protocol.TermOf(node), slot.Entry));
-            if (ConfigurationOf(slot, i) is { } c) node.AppliedConfiguration = c;
+            if (ConfigurationOf(slot, i) is { } c)
+                node.AppliedConfiguration = c;
         }
         node.Applied = last;
     }

@@ -21,8 +21,10 @@ internal sealed partial class ExploredTotem
         print.Add(s.ChangeProposal);
         print.Add(s.ChangeAt.Last);
         s.Owed.AddTo(ref print);
-        foreach (var w in s.Spans) w.Owed.AddTo(ref print);
-        foreach (var r in s.Reads) print.Add(r.Visit);
+        foreach (var w in s.Spans)
+            w.Owed.AddTo(ref print);
+        foreach (var r in s.Reads)
+            print.Add(r.Visit);
         foreach (var f in s.Fetchers)
         {
             print.Add(f.Request.Number);
@@ -40,19 +42,32 @@ internal sealed partial class ExploredTotem
         {
             print.Add(p.GreetingNumber);
             print.Add(p.Dropouts);
-            if (p.Greeting is { } handshake) Add(ref print, handshake, node);
+            if (p.Greeting is { } handshake)
+                Add(ref print, handshake, node);
         }
-        for (int i = ring.QueueFirst; i < ring.Queue.Count; i++) print.Add((ulong)ring.Queue[i].Entry.Payload.Checksum);
-        if (ring.Committed is { } committed) Add(ref print, committed, node);
+        for (int i = ring.QueueFirst; i < ring.Queue.Count; i++)
+            print.Add((ulong)ring.Queue[i].Entry.Payload.Checksum);
+        if (ring.Committed is { } committed)
+            Add(ref print, committed, node);
         AddRing(ref print, ring.Settled, node);
-        if (ring.Forming is { } forming) AddRing(ref print, forming, node);
+        if (ring.Forming is { } forming)
+            AddRing(ref print, forming, node);
     }
 
     private void AddTimes(ref Fingerprint print, ExploredNode node, TotemState s, RingState ring)
     {
         long judged = Judged(node, ViewOf(node));
-        AddDeadlines(ref print, judged, ring.LossDeadline, ring.RetransmitDeadline, ring.RestDeadline, ring.JoinDeadline,
-            ring.ConsensusDeadline, s.FetchDeadline, s.FeedDeadline);
+        AddDeadlines(
+            ref print,
+            judged,
+            ring.LossDeadline,
+            ring.RetransmitDeadline,
+            ring.RestDeadline,
+            ring.JoinDeadline,
+            ring.ConsensusDeadline,
+            s.FetchDeadline,
+            s.FeedDeadline
+        );
         print.Add(ring.Phase == RingPhase.Gather ? Math.Min(judged - ring.GatherSince, _options.SilenceMicros) : 0);
     }
 
@@ -60,7 +75,8 @@ internal sealed partial class ExploredTotem
     {
         Add(ref print, new Token(ring.Id, ring.TokenNumber, ring.Token, [.. ring.Requests], ring.Marks), node);
         for (long seq = ring.Discarded + 1; seq <= ring.High; seq++)
-            if (ring[seq] is { } message) Add(ref print, message, node);
+            if (ring[seq] is { } message)
+                Add(ref print, message, node);
         print.Add(ring.Decided);
         print.Add(ring.AruSent);
         print.Add(ring.SeqSeen);

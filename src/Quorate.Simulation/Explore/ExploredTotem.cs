@@ -14,7 +14,13 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
 
     private readonly TotemOptions _options = new()
     {
-        MaxCountedGapMicros = 1_000_000_000_000, HeardMicros = 6 * Long, ProbeMicros = 2 * Long, FailToReceiveMicros = Long, LongestRestMicros = new TotemOptions().RestMicros, AcceleratedMessages = 0, TrailingBytes = 0,
+        MaxCountedGapMicros = 1_000_000_000_000,
+        HeardMicros = 6 * Long,
+        ProbeMicros = 2 * Long,
+        FailToReceiveMicros = Long,
+        LongestRestMicros = new TotemOptions().RestMicros,
+        AcceleratedMessages = 0,
+        TrailingBytes = 0,
     };
     private readonly TotemCodec _codec = new();
 
@@ -26,14 +32,15 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
     public override ulong TermOf(ExploredNode node) => StateOf(node).Epoch;
 
     /// <summary>A member that has durably entered a ring never returns to an older one.</summary>
-    public override bool IsDead(ProtocolMessage message, in Promise durable) => message switch
-    {
-        Token m => m.Ring.Number < durable.Term,
-        Protocols.Totem.Held m => m.Ring.Number < durable.Term,
-        Wanted m => m.Ring.Number < durable.Term,
-        CommitToken m => m.Ring.Number < durable.Term,
-        _ => false,
-    };
+    public override bool IsDead(ProtocolMessage message, in Promise durable) =>
+        message switch
+        {
+            Token m => m.Ring.Number < durable.Term,
+            Protocols.Totem.Held m => m.Ring.Number < durable.Term,
+            Wanted m => m.Ring.Number < durable.Term,
+            CommitToken m => m.Ring.Number < durable.Term,
+            _ => false,
+        };
 
     /// <summary>Greetings, tokens and marks count only if newer than the last one, and a ring is never reentered.</summary>
     public override bool IsPast(ProtocolMessage message, ReplicaId from, ExploredNode receiver)
@@ -43,11 +50,19 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         return message switch
         {
             Greeting m => s.Peer(from) is { } peer && peer.Run == m.Run && peer.GreetingNumber >= m.Number,
-            Token m => m.Ring.Number <= s.Entered && (s.ActiveRing is not { } ring ? s.Phase == RingPhase.Gather : ring.Id != m.Ring || ring.TokenNumber >= m.Number),
-            CommitToken m => m.Ring.Number <= s.Entered && (s.Phase == RingPhase.Gather || (s.Forming ?? s.Settled).Id != m.Ring || (s.Committed is { } last && last.Hop >= m.Hop)),
-            Protocols.Totem.Held m => m.Ring.Number <= s.Settled.Id.Number && (!turns || s.Settled.Id != m.Ring || (s.Settled.Marks[s.Settled.IndexOf(from)] >= m.Mark && s.Settled.Decided >= m.Decided)),
+            Token m => m.Ring.Number <= s.Entered
+                && (s.ActiveRing is not { } ring ? s.Phase == RingPhase.Gather : ring.Id != m.Ring || ring.TokenNumber >= m.Number),
+            CommitToken m => m.Ring.Number <= s.Entered
+                && (s.Phase == RingPhase.Gather || (s.Forming ?? s.Settled).Id != m.Ring || (s.Committed is { } last && last.Hop >= m.Hop)),
+            Protocols.Totem.Held m => m.Ring.Number <= s.Settled.Id.Number
+                && (
+                    !turns
+                    || s.Settled.Id != m.Ring
+                    || (s.Settled.Marks[s.Settled.IndexOf(from)] >= m.Mark && s.Settled.Decided >= m.Decided)
+                ),
             Wanted m => m.Ring.Number <= s.Settled.Id.Number && (!turns || s.Settled.Id != m.Ring),
-            Regular m => m.Ring.Number < s.Settled.Id.Number || (s.Settled.Id == m.Ring && (m.Seq <= s.Settled.Discarded || s.Settled[m.Seq] is not null)),
+            Regular m => m.Ring.Number < s.Settled.Id.Number
+                || (s.Settled.Id == m.Ring && (m.Seq <= s.Settled.Discarded || s.Settled[m.Seq] is not null)),
             _ => false,
         };
     }
@@ -55,6 +70,7 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
     public override bool CountsOnce(ProtocolMessage message) => message is not Wanted;
 
     private static TotemState StateOf(ExploredNode node) => ((TotemCore)node.Core).State;
+
     private static RingState RingOf(ExploredNode node) => ((TotemCore)node.Core).Ring.State;
 
     /// <summary>Every member of a ring that can decide accepts the requests that a leader would.</summary>
@@ -63,13 +79,25 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         var (s, ring) = (StateOf(node), RingOf(node));
         long lost = Math.Min(ring.LossDeadline, ring.ConsensusDeadline);
         long heartbeat = Math.Min(Math.Min(ring.RetransmitDeadline, ring.RestDeadline), Math.Min(ring.JoinDeadline, s.FeedDeadline));
-        return new LeaderView(((TotemCore)node.Core).IsOpen, s.Configuration, ring.LastNow, ring.CountedNow, Heartbeat: heartbeat < lost ? heartbeat : Instant.Never, Quorum: lost, Transfer: s.FetchDeadline, Election: Instant.Never, Silence: Instant.Never);
+        return new LeaderView(
+            ((TotemCore)node.Core).IsOpen,
+            s.Configuration,
+            ring.LastNow,
+            ring.CountedNow,
+            Heartbeat: heartbeat < lost ? heartbeat : Instant.Never,
+            Quorum: lost,
+            Transfer: s.FetchDeadline,
+            Election: Instant.Never,
+            Silence: Instant.Never
+        );
     }
 
     protected override void AddTimeouts(ExploredNode node, in LeaderView v, List<ExplorerAction> acts)
     {
-        if (v.Quorum != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 0));
-        if (v.Transfer != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 1));
+        if (v.Quorum != Instant.Never)
+            acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 0));
+        if (v.Transfer != Instant.Never)
+            acts.Add(new ExplorerAction(StepKind.Timeout, node.Id.Value, 1));
     }
 
     protected override void TimeOut(ExploredNode node, in LeaderView v, ExplorerAction action, ExploredStep host)
@@ -78,12 +106,15 @@ internal sealed partial class ExploredTotem(ExploreBounds bounds) : ExploredLead
         host.Wake(node);
     }
 
-    protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Epoch, node.Id.Value, (byte)node.Memory.Last, (byte)RingOf(node).Settled.High];
+    protected override byte[] CommandOf(ExploredNode node) =>
+        [(byte)StateOf(node).Epoch, node.Id.Value, (byte)node.Memory.Last, (byte)RingOf(node).Settled.High];
 
     protected override string DescribeTerm(ExploredNode node) => $"epoch {StateOf(node).Epoch}";
 
     protected override string DescribeTimeout(ExploredNode node, ExplorerAction action) =>
-        action.Of == 1 ? $"timeout {node.Id}: nobody answers what it fetches" : RingOf(node).Phase == RingPhase.Gather ? $"timeout {node.Id}: its round ends without an agreement" : $"timeout {node.Id}: the token of {(RingOf(node).Forming ?? RingOf(node).Settled).Id} is lost";
+        action.Of == 1 ? $"timeout {node.Id}: nobody answers what it fetches"
+        : RingOf(node).Phase == RingPhase.Gather ? $"timeout {node.Id}: its round ends without an agreement"
+        : $"timeout {node.Id}: the token of {(RingOf(node).Forming ?? RingOf(node).Settled).Id} is lost";
 
     public override string Describe(ProtocolMessage message) => Core.TotemUnderTest.Format(message);
 }

@@ -12,17 +12,33 @@ internal sealed partial class ExploredZab
         print.Add((ulong)s.Self.Value);
         print.Add(s.Accepted);
         print.Add((ulong)s.PromisedTo.Value);
-        print.Add((ulong)s.Phase | (ulong)s.Role << 8 | (ulong)s.Leader.Value << 16 | (ulong)s.SuspectedLeader.Value << 24 | (s.Opened ? 1UL << 32 : 0) | (s.EpochChosen ? 1UL << 33 : 0));
+        print.Add(
+            (ulong)s.Phase
+                | (ulong)s.Role << 8
+                | (ulong)s.Leader.Value << 16
+                | (ulong)s.SuspectedLeader.Value << 24
+                | (s.Opened ? 1UL << 32 : 0)
+                | (s.EpochChosen ? 1UL << 33 : 0)
+        );
         Add(ref print, s.LeaderEnd);
         print.Add(s.HighestAccepted);
         print.Add(s.Activated);
         print.Add(s.Commit);
         print.Add(s.Snapshot.Index);
         if (Changes)
-            foreach (var c in s.Configurations) print.Add(c.Index);
+            foreach (var c in s.Configurations)
+                print.Add(c.Index);
         AddTickets(ref print, node, s);
-        AddDeadlines(ref print, Judged(node, ViewOf(node)), s.SilenceDeadline, s.InitDeadline, s.HeartbeatDeadline, s.QuorumDeadline,
-            s.TransferDeadline, s.SuspectedLeader.IsNone ? Instant.Never : s.SuspectedUntil);
+        AddDeadlines(
+            ref print,
+            Judged(node, ViewOf(node)),
+            s.SilenceDeadline,
+            s.InitDeadline,
+            s.HeartbeatDeadline,
+            s.QuorumDeadline,
+            s.TransferDeadline,
+            s.SuspectedLeader.IsNone ? Instant.Never : s.SuspectedUntil
+        );
         foreach (var e in s.EarlyCEpochs)
         {
             print.Add((ulong)e.Id.Value | (e.Message.Stands ? 256UL : 0) | (s.CountedNow - e.At < _options.SilenceMicros ? 512UL : 0));
@@ -37,7 +53,8 @@ internal sealed partial class ExploredZab
         print.Add(s.Reads.LastToken);
         AddForwardedReads(ref print, s);
         print.Add(s.Round);
-        if (s.Learners.Length > 0 || s.Role == Role.Leader) AddLeader(ref print, s);
+        if (s.Learners.Length > 0 || s.Role == Role.Leader)
+            AddLeader(ref print, s);
     }
 
     private static void Add(ref Fingerprint print, in LogEnd end)
@@ -71,14 +88,26 @@ internal sealed partial class ExploredZab
         }
         foreach (var p in s.Learners)
         {
-            print.Add((ulong)p.Id.Value | (ulong)p.State << 8 | (p.SentCEpoch ? 1UL << 16 : 0) | (p.GotNewEpoch ? 1UL << 17 : 0) | (p.Promised ? 1UL << 18 : 0) | (p.CanLead ? 1UL << 19 : 0)
-                | (p.IsVoter ? 1UL << 20 : 0) | (p.Leaving ? 1UL << 21 : 0) | (p.Opened ? 1UL << 22 : 0) | (p.StopAndWait ? 1UL << 23 : 0) | (p.Delayed ? 1UL << 24 : 0));
+            print.Add(
+                (ulong)p.Id.Value
+                    | (ulong)p.State << 8
+                    | (p.SentCEpoch ? 1UL << 16 : 0)
+                    | (p.GotNewEpoch ? 1UL << 17 : 0)
+                    | (p.Promised ? 1UL << 18 : 0)
+                    | (p.CanLead ? 1UL << 19 : 0)
+                    | (p.IsVoter ? 1UL << 20 : 0)
+                    | (p.Leaving ? 1UL << 21 : 0)
+                    | (p.Opened ? 1UL << 22 : 0)
+                    | (p.StopAndWait ? 1UL << 23 : 0)
+                    | (p.Delayed ? 1UL << 24 : 0)
+            );
             print.Add(p.Run);
             print.Add(p.Attempt);
             print.Add(p.Begin);
             print.Add(p.Match);
             print.Add(p.Next);
-            foreach (var f in p.Flights) print.Add(f.Last);
+            foreach (var f in p.Flights)
+                print.Add(f.Last);
             print.Add(p.State == LearnerState.Snapshot ? p.SnapshotIndex : 0);
             print.Add(p.Activated);
             print.Add(Math.Min(s.CountedNow - p.Contact, _options.SilenceMicros));

@@ -22,21 +22,32 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     /// <summary>
     /// Accepted epochs only increase, and the receiver checks the epoch first. An old PING or NEWEPOCH still gets a response.
     /// </summary>
-    public override bool IsDead(ProtocolMessage message, in Promise durable) => message switch
-    {
-        AckEpoch m => m.Epoch < durable.Term,
-        Ack m => m.Epoch < durable.Term,
-        Propose m => m.Epoch < durable.Term,
-        HandOver m => m.Epoch > 0 && m.Epoch < durable.Term,
-        _ => false,
-    };
+    public override bool IsDead(ProtocolMessage message, in Promise durable) =>
+        message switch
+        {
+            AckEpoch m => m.Epoch < durable.Term,
+            Ack m => m.Epoch < durable.Term,
+            Propose m => m.Epoch < durable.Term,
+            HandOver m => m.Epoch > 0 && m.Epoch < durable.Term,
+            _ => false,
+        };
 
     private static ZabState StateOf(ExploredNode node) => ((ZabCore)node.Core).State;
 
     protected override LeaderView ViewOf(ExploredNode node)
     {
         var s = StateOf(node);
-        return new LeaderView(s.Role == Role.Leader, s.Configuration, s.LastNow, s.CountedNow, s.HeartbeatDeadline, s.QuorumDeadline, s.TransferDeadline, Election: Instant.Never, s.SilenceDeadline);
+        return new LeaderView(
+            s.Role == Role.Leader,
+            s.Configuration,
+            s.LastNow,
+            s.CountedNow,
+            s.HeartbeatDeadline,
+            s.QuorumDeadline,
+            s.TransferDeadline,
+            Election: Instant.Never,
+            s.SilenceDeadline
+        );
     }
 
     protected override byte[] CommandOf(ExploredNode node) => [(byte)StateOf(node).Accepted, (byte)node.Memory.Last];
@@ -49,13 +60,17 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
         byte id = node.Id.Value;
         if (v.Leads)
         {
-            if (v.Quorum != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
-            if (v.Transfer != Instant.Never) acts.Add(new ExplorerAction(StepKind.Timeout, id, TimeoutWithATransfer));
+            if (v.Quorum != Instant.Never)
+                acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
+            if (v.Transfer != Instant.Never)
+                acts.Add(new ExplorerAction(StepKind.Timeout, id, TimeoutWithATransfer));
         }
-        else if (s.Phase >= ZabPhase.Synchronisation) acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
+        else if (s.Phase >= ZabPhase.Synchronisation)
+            acts.Add(new ExplorerAction(StepKind.Timeout, id, 0));
         else if (s.SelfVotes)
             for (byte named = 0; named <= Members; named++)
-                if (named != id) acts.Add(new ExplorerAction(StepKind.Timeout, id, named)); // 0: itself
+                if (named != id)
+                    acts.Add(new ExplorerAction(StepKind.Timeout, id, named)); // 0: itself
     }
 
     protected override void TimeOut(ExploredNode node, in LeaderView v, ExplorerAction action, ExploredStep host)
@@ -67,15 +82,26 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
             host.Receive(node, new Sender(node.Id, node.Id.Value), new Named(new Vote(of.IsNone ? node.Id : of, s.End)));
             return;
         }
-        Reach(node, v, !v.Leads ? v.Silence : action.Of == 0 ? v.Quorum : v.Transfer);
+        Reach(
+            node,
+            v,
+            !v.Leads ? v.Silence
+                : action.Of == 0 ? v.Quorum
+                : v.Transfer
+        );
         host.Wake(node);
     }
 
     protected override string DescribeTimeout(ExploredNode node, ExplorerAction action)
     {
         var s = StateOf(node);
-        if (s.Role == Role.Leader) return action.Of == 0 ? $"timeout {node.Id}: it hears no quorum (epoch {s.Accepted})" : $"timeout {node.Id}: the transfer took too long";
-        return s.Phase >= ZabPhase.Synchronisation ? $"timeout {node.Id}: its leader {s.Leader} is silent" : $"elect {node.Id}: its election names {(action.Of == 0 ? "itself" : new ReplicaId((byte)action.Of))}";
+        if (s.Role == Role.Leader)
+            return action.Of == 0
+                ? $"timeout {node.Id}: it hears no quorum (epoch {s.Accepted})"
+                : $"timeout {node.Id}: the transfer took too long";
+        return s.Phase >= ZabPhase.Synchronisation
+            ? $"timeout {node.Id}: its leader {s.Leader} is silent"
+            : $"elect {node.Id}: its election names {(action.Of == 0 ? "itself" : new ReplicaId((byte)action.Of))}";
     }
 
     public override string Describe(ProtocolMessage message) => ZabUnderTest.Format(message);
@@ -90,22 +116,21 @@ internal sealed partial class ExploredZab(ExploreBounds bounds) : ExploredLeader
     private sealed class AnyElection : IElection
     {
         public Vote StartLooking(long now, in Vote own, Electorate electorate, Outbox outbox) => Vote.None;
-        public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox) => message is Named named ? named.Vote : Vote.None;
+
+        public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox) =>
+            message is Named named ? named.Vote : Vote.None;
+
         public Vote Wake(long now, Outbox outbox) => Vote.None;
+
         public Vote CurrentVote => Vote.None;
         public long NextWake => Instant.Never;
+
         public IElection Copy() => this;
 
-        public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end)
-        {
-        }
+        public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end) { }
 
-        public void OnLinkUp(ReplicaId peer, Outbox outbox)
-        {
-        }
+        public void OnLinkUp(ReplicaId peer, Outbox outbox) { }
 
-        public void AddTo(ref Fingerprint print)
-        {
-        }
+        public void AddTo(ref Fingerprint print) { }
     }
 }

@@ -23,7 +23,8 @@ internal sealed class Explorer
     private readonly ExploredStep _step;
     private readonly StateSet _seen = new();
     private readonly List<(int Parent, ExplorerAction Act)> _ways = []; // how each state was first reached
-    private long _steps, _leftOut;
+    private long _steps,
+        _leftOut;
 
     public Explorer(ExploreBounds bounds)
     {
@@ -55,9 +56,11 @@ internal sealed class Explorer
         for (int depth = 0; ; depth++)
         {
             onDepth?.Invoke(Reached(depth, level.Count));
-            if (level.Count == 0 || depth == _bounds.Depth) return new Exploration(Reached(depth, level.Count), level.Count == 0, null, null, []);
+            if (level.Count == 0 || depth == _bounds.Depth)
+                return new Exploration(Reached(depth, level.Count), level.Count == 0, null, null, []);
             var next = new List<(ExploredState State, int Way)>();
-            if (Expand(level, next, depth + 1, stop) is { } found) return found;
+            if (Expand(level, next, depth + 1, stop) is { } found)
+                return found;
             level = next;
         }
     }
@@ -65,7 +68,12 @@ internal sealed class Explorer
     private ExplorationProgress Reached(int depth, int frontier) => new(depth, _seen.Count, _steps, _leftOut, frontier);
 
     /// <summary>Takes every step from every state of one depth. Returns the result if the search ends here.</summary>
-    private Exploration? Expand(List<(ExploredState State, int Way)> level, List<(ExploredState State, int Way)> next, int depth, Func<bool>? stop)
+    private Exploration? Expand(
+        List<(ExploredState State, int Way)> level,
+        List<(ExploredState State, int Way)> next,
+        int depth,
+        Func<bool>? stop
+    )
     {
         var acts = new List<ExplorerAction>();
         foreach (var (state, way) in level)
@@ -86,14 +94,22 @@ internal sealed class Explorer
                 catch (InvariantException broken)
                 {
                     _steps++;
-                    return new Exploration(Reached(depth, next.Count), false, broken.Name, broken.Message, ExploredPath.Describe(_protocol, _bounds, Acts(way, action)));
+                    return new Exploration(
+                        Reached(depth, next.Count),
+                        false,
+                        broken.Name,
+                        broken.Message,
+                        ExploredPath.Describe(_protocol, _bounds, Acts(way, action))
+                    );
                 }
                 _steps++;
-                if (!_seen.Add(print)) continue;
+                if (!_seen.Add(print))
+                    continue;
                 _ways.Add((way, action));
                 next.Add((_step.Taken(), _ways.Count - 1));
             }
-            if (_seen.Count >= _bounds.States || stop?.Invoke() == true) return new Exploration(Reached(depth, next.Count), false, null, null, []);
+            if (_seen.Count >= _bounds.States || stop?.Invoke() == true)
+                return new Exploration(Reached(depth, next.Count), false, null, null, []);
         }
         return null;
     }
@@ -101,7 +117,8 @@ internal sealed class Explorer
     private List<ExplorerAction> Acts(int way, ExplorerAction last)
     {
         var acts = new List<ExplorerAction> { last };
-        for (; way >= 0; way = _ways[way].Parent) acts.Add(_ways[way].Act);
+        for (; way >= 0; way = _ways[way].Parent)
+            acts.Add(_ways[way].Act);
         acts.Reverse();
         return acts;
     }

@@ -1,8 +1,24 @@
 namespace Quorate.Simulation.Explore;
 
 /// <summary>The kinds of step. Those from <see cref="Propose"/> on are limited in number. Not all apply to every protocol.</summary>
-internal enum StepKind
-    : byte { Deliver, Sync, Quiet, Store, Lie, Propose, Crash, Timeout, Beat, Double, Snapshot, Read, Change, Transfer, Reset }
+internal enum StepKind : byte
+{
+    Deliver,
+    Sync,
+    Quiet,
+    Store,
+    Lie,
+    Propose,
+    Crash,
+    Timeout,
+    Beat,
+    Double,
+    Snapshot,
+    Read,
+    Change,
+    Transfer,
+    Reset,
+}
 
 /// <summary>One step: its kind, the member, and an argument, such as a message index or the number of surviving writes.</summary>
 internal readonly record struct ExplorerAction(StepKind Kind, byte Member, short Of)
@@ -22,10 +38,18 @@ internal readonly record struct StepBudget(ulong Packed)
 
     public StepBudget Without(StepKind stepKind) => stepKind < StepKind.Propose ? this : new(Packed - (1UL << Shift(stepKind)));
 
-    public static StepBudget Of(ExploreBounds b) => default(StepBudget)
-        .With(StepKind.Propose, b.Proposals).With(StepKind.Crash, b.Crashes).With(StepKind.Timeout, b.Timeouts)
-        .With(StepKind.Beat, b.Beats).With(StepKind.Double, b.Doubles).With(StepKind.Snapshot, b.Snapshots).With(StepKind.Read, b.Reads)
-        .With(StepKind.Change, b.Changes).With(StepKind.Transfer, b.Transfers).With(StepKind.Reset, b.Resets);
+    public static StepBudget Of(ExploreBounds b) =>
+        default(StepBudget)
+            .With(StepKind.Propose, b.Proposals)
+            .With(StepKind.Crash, b.Crashes)
+            .With(StepKind.Timeout, b.Timeouts)
+            .With(StepKind.Beat, b.Beats)
+            .With(StepKind.Double, b.Doubles)
+            .With(StepKind.Snapshot, b.Snapshots)
+            .With(StepKind.Read, b.Reads)
+            .With(StepKind.Change, b.Changes)
+            .With(StepKind.Transfer, b.Transfers)
+            .With(StepKind.Reset, b.Resets);
 
     private static int Shift(StepKind stepKind) => (stepKind - StepKind.Propose) * Bits;
 }

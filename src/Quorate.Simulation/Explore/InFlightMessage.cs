@@ -5,7 +5,13 @@ namespace Quorate.Simulation.Explore;
 /// fingerprint omits the sender and receiver, because members may be interchangeable.
 /// </summary>
 internal sealed record InFlightMessage(
-    ReplicaId From, ReplicaId To, ProtocolMessage Message, byte[] Bytes, ExploredSnapshot? Body, ulong Fingerprint)
+    ReplicaId From,
+    ReplicaId To,
+    ProtocolMessage Message,
+    byte[] Bytes,
+    ExploredSnapshot? Body,
+    ulong Fingerprint
+)
 {
     /// <summary>The group with which the message is delivered (<see cref="ExploredProtocol.KindOf"/>), or 0 for none.</summary>
     public ulong Kind { get; init; }

@@ -1,7 +1,20 @@
 namespace Quorate.Simulation.Explore;
 
 /// <summary>The kinds of <see cref="Event"/>.</summary>
-internal enum EventKind : byte { Started, Appended, Delivered, Installed, Committed, Left, Leads, Recorded, Claimed, Told, Entered }
+internal enum EventKind : byte
+{
+    Started,
+    Appended,
+    Delivered,
+    Installed,
+    Committed,
+    Left,
+    Leads,
+    Recorded,
+    Claimed,
+    Told,
+    Entered,
+}
 
 /// <summary>
 /// An effect of a step that matters to the global invariants. Other is the preceding term for an appended entry, and the member's term for
@@ -20,10 +33,31 @@ internal sealed class NodeStep(ExploredNode after, InFlightMessage[] left, Event
     public Event[] Events { get; } = events;
 
     /// <summary>Whether the step changes the history.</summary>
-    public bool Remembers { get; } = events.Any(e => e.Kind is EventKind.Started or EventKind.Appended or EventKind.Delivered or EventKind.Installed or EventKind.Recorded or EventKind.Claimed or EventKind.Told or EventKind.Entered);
+    public bool Remembers { get; } =
+        events.Any(e =>
+            e.Kind
+                is EventKind.Started
+                    or EventKind.Appended
+                    or EventKind.Delivered
+                    or EventKind.Installed
+                    or EventKind.Recorded
+                    or EventKind.Claimed
+                    or EventKind.Told
+                    or EventKind.Entered
+        );
 
     /// <summary>Whether the step's checks interact with other members' states, so that it must not be reordered.</summary>
-    public bool Visible { get; } = events.Any(e => e.Kind is EventKind.Delivered or EventKind.Installed or EventKind.Committed or EventKind.Leads or EventKind.Recorded or EventKind.Told or EventKind.Entered);
+    public bool Visible { get; } =
+        events.Any(e =>
+            e.Kind
+                is EventKind.Delivered
+                    or EventKind.Installed
+                    or EventKind.Committed
+                    or EventKind.Leads
+                    or EventKind.Recorded
+                    or EventKind.Told
+                    or EventKind.Entered
+        );
 
     /// <summary>Caches the history after this step for each history before it.</summary>
     public Dictionary<History, History> Histories { get; } = new(ReferenceEqualityComparer.Instance);

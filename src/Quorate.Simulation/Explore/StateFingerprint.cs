@@ -1,7 +1,13 @@
 namespace Quorate.Simulation.Explore;
 
 /// <summary>Computes a state fingerprint that does not depend on member names.</summary>
-internal readonly ref struct StateFingerprint(ReadOnlySpan<ExploredNode> nodes, ReadOnlySpan<InFlightMessage> net, History history, StepBudget left, bool interchangeable)
+internal readonly ref struct StateFingerprint(
+    ReadOnlySpan<ExploredNode> nodes,
+    ReadOnlySpan<InFlightMessage> net,
+    History history,
+    StepBudget left,
+    bool interchangeable
+)
 {
     private readonly ReadOnlySpan<ExploredNode> _nodes = nodes;
     private readonly ReadOnlySpan<InFlightMessage> _net = net;
@@ -16,7 +22,8 @@ internal readonly ref struct StateFingerprint(ReadOnlySpan<ExploredNode> nodes, 
         names.Clear();
         if (!interchangeable)
         {
-            for (int i = 0; i < order.Length; i++) order[i] = i;
+            for (int i = 0; i < order.Length; i++)
+                order[i] = i;
             return In(order, names);
         }
         for (int i = 0; i < order.Length; i++)
@@ -60,9 +67,11 @@ internal readonly ref struct StateFingerprint(ReadOnlySpan<ExploredNode> nodes, 
         }
         var print = new Fingerprint();
         print.Add(left.Packed);
-        foreach (int i in order) print.Add(_nodes[i].Fingerprint(names, key));
+        foreach (int i in order)
+            print.Add(_nodes[i].Fingerprint(names, key));
         ulong flying = 0;
-        foreach (var f in _net) flying += f.Named(names);
+        foreach (var f in _net)
+            flying += f.Named(names);
         print.Add(flying);
         history.AddTo(ref print, names);
         return print.Value;

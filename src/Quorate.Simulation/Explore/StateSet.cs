@@ -10,19 +10,24 @@ internal sealed class StateSet
     /// <summary>Returns whether the fingerprint is new.</summary>
     public bool Add(ulong print)
     {
-        if (print == 0) print = 1;
-        if (Count * 10 >= _slots.Length * 7L) Grow();
-        if (!Place(_slots, print)) return false;
+        if (print == 0)
+            print = 1;
+        if (Count * 10 >= _slots.Length * 7L)
+            Grow();
+        if (!Place(_slots, print))
+            return false;
         Count++;
         return true;
     }
 
     private static bool Place(ulong[] slots, ulong print)
     {
-        int mask = slots.Length - 1, at = (int)(print & (ulong)mask);
+        int mask = slots.Length - 1,
+            at = (int)(print & (ulong)mask);
         while (slots[at] != 0)
         {
-            if (slots[at] == print) return false;
+            if (slots[at] == print)
+                return false;
             at = (at + 1) & mask;
         }
         slots[at] = print;
@@ -33,7 +38,8 @@ internal sealed class StateSet
     {
         var larger = new ulong[_slots.Length * 2];
         foreach (ulong print in _slots)
-            if (print != 0) Place(larger, print);
+            if (print != 0)
+                Place(larger, print);
         _slots = larger;
     }
 }

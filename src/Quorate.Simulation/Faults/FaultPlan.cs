@@ -97,9 +97,11 @@ internal abstract class FaultPlan
     /// <summary>The probability that a startup is interrupted at a disk operation of its recovery.</summary>
     public double CrashInRecovery { get; }
 
-    public SimDisk NewDisk(ulong seed) => new(seed) { JournalMicros = SlowDisk ? (500, 8_000) : (50, 400), ReadMicros = SlowDisk ? (500, 8_000) : (20, 1_000) };
+    public SimDisk NewDisk(ulong seed) =>
+        new(seed) { JournalMicros = SlowDisk ? (500, 8_000) : (50, 400), ReadMicros = SlowDisk ? (500, 8_000) : (20, 1_000) };
 
-    private protected long Rate(ref Prng prng, double on) => prng.Chance(on) ? Pace * _rarity * Pick(ref prng, 60_000, 250_000, 1_000_000) : 0;
+    private protected long Rate(ref Prng prng, double on) =>
+        prng.Chance(on) ? Pace * _rarity * Pick(ref prng, 60_000, 250_000, 1_000_000) : 0;
 
     private protected static long Once(ref Prng prng, double on) => prng.Chance(on) ? prng.Between(400_000, 2_500_000) : 0;
 

@@ -17,7 +17,8 @@ internal abstract partial class FaultSchedule<TMachine>
     private bool SplitTwo()
     {
         var (a, b) = (EndpointOf(AnyMachine()), EndpointOf(AnyMachine()));
-        if (a == b || Machines.Count < 3) return false;
+        if (a == b || Machines.Count < 3)
+            return false;
         long until = 20_000 + Random.Below(plan.Pace * 900_000);
         foreach (var (from, to) in ((int, int)[])[(a, b), (b, a)])
         {
@@ -30,15 +31,20 @@ internal abstract partial class FaultSchedule<TMachine>
     // The link stays up or down for about one heartbeat interval or election timeout at a time.
     private bool Flap()
     {
-        int from = AnyEndpoint(), to = AnyEndpoint(), times = 4 + (int)Random.Below(16);
-        if (from == to) return false;
+        int from = AnyEndpoint(),
+            to = AnyEndpoint(),
+            times = 4 + (int)Random.Below(16);
+        if (from == to)
+            return false;
         bool both = Random.Chance(0.5);
         long at = 0;
         for (int i = 0; i < times; i++)
         {
-            long begins = at += 1_000 + Random.Below(plan.Pace * 40_000), ends = at += 1_000 + Random.Below(plan.Pace * 60_000);
+            long begins = at += 1_000 + Random.Below(plan.Pace * 40_000),
+                ends = at += 1_000 + Random.Below(plan.Pace * 60_000);
             BlockBetween(from, to, begins, ends);
-            if (both) BlockBetween(to, from, begins, ends);
+            if (both)
+                BlockBetween(to, from, begins, ends);
         }
         return true;
     }
@@ -47,9 +53,11 @@ internal abstract partial class FaultSchedule<TMachine>
     {
         var links = new List<(int From, int To)>();
         for (int a = FirstEndpoint; a < FirstEndpoint + Endpoints; a++)
-            for (int b = FirstEndpoint; b < FirstEndpoint + Endpoints; b++)
-                if (a != b && Random.Chance(0.5)) links.Add((a, b));
-        if (links.Count == 0) return false;
+        for (int b = FirstEndpoint; b < FirstEndpoint + Endpoints; b++)
+            if (a != b && Random.Chance(0.5))
+                links.Add((a, b));
+        if (links.Count == 0)
+            return false;
         long at = 0;
         Shuffle(links);
         foreach (var (from, to) in links)
@@ -57,7 +65,8 @@ internal abstract partial class FaultSchedule<TMachine>
             at += Random.Below(plan.Pace * 20_000);
             Later(at, () =>
             {
-                if (!Healed) Block(from, to);
+                if (!Healed)
+                    Block(from, to);
             });
         }
         Shuffle(links);
@@ -73,7 +82,8 @@ internal abstract partial class FaultSchedule<TMachine>
     {
         Later(begins, () =>
         {
-            if (Healed) return;
+            if (Healed)
+                return;
             Block(from, to);
             Later(ends - begins, () => Unblock(from, to));
         });

@@ -7,8 +7,12 @@ internal abstract partial class FaultSchedule<TMachine>
 
     private void ArrangeStops()
     {
-        Every(plan.CrashInSnapshot, FaultKind.CrashInSnapshot, () => SetTrap(FaultKind.CrashInSnapshot, SimDiskOp.Write | SimDiskOp.Sync | SimDiskOp.Change, 8, ".snapshot", "/reserve"));
-        Every(plan.CrashInSegmentChange, FaultKind.CrashInSegmentChange, () => SetTrap(FaultKind.CrashInSegmentChange, SimDiskOp.Write | SimDiskOp.Sync | SimDiskOp.Change, 6, ".segment.part"));
+        Every(plan.CrashInSnapshot, FaultKind.CrashInSnapshot, () =>
+            SetTrap(FaultKind.CrashInSnapshot, SimDiskOp.Write | SimDiskOp.Sync | SimDiskOp.Change, 8, ".snapshot", "/reserve")
+        );
+        Every(plan.CrashInSegmentChange, FaultKind.CrashInSegmentChange, () =>
+            SetTrap(FaultKind.CrashInSegmentChange, SimDiskOp.Write | SimDiskOp.Sync | SimDiskOp.Change, 6, ".segment.part")
+        );
         Every(plan.CrashInRename, FaultKind.CrashInRename, () => SetTrap(FaultKind.CrashInRename, SimDiskOp.Change, 3, ""));
         Every(plan.SnapshotWriteLost, FaultKind.WriteDropped, LoseSnapshotWrite, "snapshot write lost");
     }
@@ -25,7 +29,9 @@ internal abstract partial class FaultSchedule<TMachine>
     private void StopInTheMiddle(TMachine machine)
     {
         Count(_traps[machine.Number]);
-        With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Incarnation), () => EndFor(machine, power: Random.Chance(0.6), 1_000 + Random.Below(plan.Pace * 200_000)));
+        With(seed ^ (ulong)(machine.Number * 7_000_003 + machine.Incarnation), () =>
+            EndFor(machine, power: Random.Chance(0.6), 1_000 + Random.Below(plan.Pace * 200_000))
+        );
     }
 
     // Returns false, because the disk counts the fault. It causes no damage, because such a snapshot is never published.

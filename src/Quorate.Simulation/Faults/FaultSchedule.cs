@@ -10,7 +10,8 @@ namespace Quorate.Simulation.Faults;
 /// adds faults in <see cref="ArrangeMore"/>. The schedule and each fault have separate random streams, so other random choices do not
 /// affect them, and removing one fault (Shrink/) leaves the rest of the run nearly unchanged.
 /// </summary>
-internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed) where TMachine : SimMachine
+internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule schedule, Trace trace, List<TMachine> machines, ulong seed)
+    where TMachine : SimMachine
 {
 #pragma warning disable CA1051 // Prng is a struct, so a property would return copies
     protected Prng Random = new(seed);
@@ -36,7 +37,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     /// <summary>Whether fault injection is suspended.</summary>
     public bool Held { get; set; }
 
-    private bool _calm, _attending;
+    private bool _calm,
+        _attending;
     private int _phases;
     private long _phasesSeen = -1;
 
@@ -61,7 +63,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         AtOnce(plan.AllCrash, FaultKind.PowerCutOfAll, () =>
         {
             bool any = false;
-            foreach (var machine in Machines) any |= EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 250_000));
+            foreach (var machine in Machines)
+                any |= EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 250_000));
             return any;
         });
         Every(plan.DiskFull, FaultKind.DiskFull, FillDisk);
@@ -71,9 +74,11 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         ArrangeLinks();
         ArrangeStops();
         ArrangeMore();
-        if (Script is null) return;
+        if (Script is null)
+            return;
         foreach (var fault in Script.Faults)
-            if (!_known.Contains(fault.Name)) throw new Scenarios.ScenarioException($"this simulation has no fault named '{fault.Name}'");
+            if (!_known.Contains(fault.Name))
+                throw new Scenarios.ScenarioException($"this simulation has no fault named '{fault.Name}'");
     }
 
     /// <summary>Starts counting the faults of the machines' disks and clocks.</summary>
@@ -83,9 +88,11 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         {
             machine.Disk.Struck = Count;
             machine.Stopped = () => StopInTheMiddle(machine);
-            if (plan.SlowDisk) Count(FaultKind.DiskSlow);
+            if (plan.SlowDisk)
+                Count(FaultKind.DiskSlow);
             Count(FaultKind.ClockSkew);
-            if (machine.Clock.DriftPerMillion != 0) Count(FaultKind.ClockDrift);
+            if (machine.Clock.DriftPerMillion != 0)
+                Count(FaultKind.ClockDrift);
         }
         _attending = true;
     }
@@ -105,13 +112,15 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         {
             machine.PausedUntil = 0;
             machine.Disk.Repair();
-            if (machine.Alive) machine.WakeAfter(1);
+            if (machine.Alive)
+                machine.WakeAfter(1);
             else if (leaveOne)
             {
                 leaveOne = false;
                 machine.StayDown();
             }
-            else Restart(machine);
+            else
+                Restart(machine);
         }
         // Faults that break no quorum continue, and all outstanding requests must complete despite them.
         WhileLingering(plan.WallJump, FaultKind.ClockJump, JumpWall);
@@ -123,18 +132,23 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     /// <summary>Stops all remaining faults so that the simulation can become quiescent.</summary>
     public void Calm()
     {
-        if (_calm) return;
+        if (_calm)
+            return;
         _calm = true;
         Quiesce();
         foreach (var machine in Machines)
         {
             machine.PausedUntil = 0;
-            if (machine.Alive) machine.WakeAfter(1);
+            if (machine.Alive)
+                machine.WakeAfter(1);
         }
     }
 
     /// <summary>Restarts a member that stopped itself (storage.md §2.5).</summary>
-    public void OnStopped(TMachine machine) => With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () => EndFor(machine, power: false, 50_000 + Random.Below(200_000)));
+    public void OnStopped(TMachine machine) =>
+        With(seed ^ (ulong)(machine.Number * 1_000_003 + machine.Incarnation), () =>
+            EndFor(machine, power: false, 50_000 + Random.Below(200_000))
+        );
 
     protected abstract void ArrangeMore();
 
@@ -182,12 +196,15 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         name ??= FaultTally.NameOf(kind);
         _known.Add(Word(name));
-        if (Script is not null) Follow(Script.Of(Word(name)), 0, kind, name, strike, () => Healed);
+        if (Script is not null)
+            Follow(Script.Of(Word(name)), 0, kind, name, strike, () => Healed);
         else if (mean > 0)
             Schedule.After(mean / 4 + _times.Below(mean * 3 / 2), () =>
             {
-                if (Healed) return;
-                if (!Held) Inject(kind, name, strike);
+                if (Healed)
+                    return;
+                if (!Held)
+                    Inject(kind, name, strike);
                 Every(mean, kind, strike, name);
             });
     }
@@ -197,11 +214,13 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         name ??= FaultTally.NameOf(kind);
         long pause = Math.Max(mean, plan.Pace * 250_000);
-        if (Script is not null) Follow(Script.Of(Word(name), Schedule.NowMicros), 0, kind, name, strike, () => _calm);
+        if (Script is not null)
+            Follow(Script.Of(Word(name), Schedule.NowMicros), 0, kind, name, strike, () => _calm);
         else if (mean > 0)
             Schedule.After(pause / 4 + _times.Below(pause * 3 / 2), () =>
             {
-                if (_calm) return;
+                if (_calm)
+                    return;
                 Inject(kind, name, strike);
                 WhileLingering(mean, kind, strike, name);
             });
@@ -211,11 +230,13 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         string name = FaultTally.NameOf(kind);
         _known.Add(Word(name));
-        if (Script is not null) Follow(Script.Of(Word(name)), 0, kind, name, strike, () => Healed);
+        if (Script is not null)
+            Follow(Script.Of(Word(name)), 0, kind, name, strike, () => Healed);
         else if (at > 0)
             Schedule.After(at, () =>
             {
-                if (!Healed && !Forming) Inject(kind, name, strike);
+                if (!Healed && !Forming)
+                    Inject(kind, name, strike);
             });
     }
 
@@ -230,10 +251,12 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     // order.
     private void Follow(List<ScriptedFault> faults, int at, FaultKind kind, string name, Func<bool> strike, Func<bool> over)
     {
-        if (at == faults.Count) return;
+        if (at == faults.Count)
+            return;
         Schedule.At(faults[at].Micros, () =>
         {
-            if (over()) return;
+            if (over())
+                return;
             Inject(kind, name, strike, faults[at]);
             Follow(faults, at + 1, kind, name, strike, over);
         });
@@ -268,11 +291,14 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     /// <summary>Ends a process and schedules its restart. Returns false if it is not running.</summary>
     protected bool EndFor(TMachine machine, bool power, long micros)
     {
-        if (!machine.Alive) return false;
+        if (!machine.Alive)
+            return false;
         trace.Add(Schedule.NowMicros, 4, machine.Number, power ? 1 : 0);
         machine.Note(1, power ? "loses power" : "is killed");
-        if (power) machine.LosePower();
-        else machine.Kill();
+        if (power)
+            machine.LosePower();
+        else
+            machine.Kill();
         Ended(machine, power);
         RestartAfter(machine, micros);
         return true;
@@ -280,10 +306,17 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
 
     protected bool BlockForAWhile(int from, int to)
     {
-        if (from == to) return false;
+        if (from == to)
+            return false;
         Block(from, to);
         long micros = 20_000 + Random.Below(plan.Pace * 700_000);
-        trace.Timeline?.Lasts("faults", Picture.TimelineSpanKind.Fault, Schedule.NowMicros, Schedule.NowMicros + micros, $"{EndpointName(from)} -> {EndpointName(to)} blocked");
+        trace.Timeline?.Lasts(
+            "faults",
+            Picture.TimelineSpanKind.Fault,
+            Schedule.NowMicros,
+            Schedule.NowMicros + micros,
+            $"{EndpointName(from)} -> {EndpointName(to)} blocked"
+        );
         Later(micros, () => Unblock(from, to));
         return true;
     }
@@ -291,20 +324,23 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected void Log(string what)
     {
         trace.Timeline?.Happens("faults", Picture.TimelineMarkKind.Fault, Schedule.NowMicros, what);
-        if (trace.Verbose) trace.Line(Schedule.NowMicros, "", $"*** {what}");
+        if (trace.Verbose)
+            trace.Line(Schedule.NowMicros, "", $"*** {what}");
     }
 
     private void Inject(FaultKind kind, string name, Func<bool> strike, ScriptedFault? scripted = null)
     {
         ulong own = scripted?.Random ?? _times.Next();
         trace.Add(Schedule.NowMicros, 2, (long)kind, 0);
-        if (trace.Verbose) trace.Line(Schedule.NowMicros, "", $"*** {name}");
+        if (trace.Verbose)
+            trace.Line(Schedule.NowMicros, "", $"*** {name}");
         var target = _target = new FaultTarget(scripted?.On ?? []);
         try
         {
             With(own, () =>
             {
-                if (strike()) Count(kind);
+                if (strike())
+                    Count(kind);
             });
         }
         finally
@@ -321,18 +357,25 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         get
         {
             long now = Schedule.NowMicros / 1_000;
-            if (now == _phasesSeen) return _phases;
+            if (now == _phasesSeen)
+                return _phases;
             _phasesSeen = now;
             int phases = 0;
             foreach (var machine in Machines)
             {
-                if (!machine.Alive) continue;
-                if (machine.SnapshotUnderWay) phases |= 1 << (int)FaultPhase.Snapshot;
-                if (machine.AppliedIndex < machine.RecoversUpTo || machine.Marked > 0) phases |= 1 << (int)FaultPhase.Recovery;
+                if (!machine.Alive)
+                    continue;
+                if (machine.SnapshotUnderWay)
+                    phases |= 1 << (int)FaultPhase.Snapshot;
+                if (machine.AppliedIndex < machine.RecoversUpTo || machine.Marked > 0)
+                    phases |= 1 << (int)FaultPhase.Recovery;
             }
-            if (Forming) phases = 1 << (int)FaultPhase.Forming;
-            else if (ChangesMembership) phases |= 1 << (int)FaultPhase.Membership;
-            if (Healed) phases |= 1 << (int)FaultPhase.Healing;
+            if (Forming)
+                phases = 1 << (int)FaultPhase.Forming;
+            else if (ChangesMembership)
+                phases |= 1 << (int)FaultPhase.Membership;
+            if (Healed)
+                phases |= 1 << (int)FaultPhase.Healing;
             return _phases = phases == 0 ? 1 << (int)FaultPhase.Load : phases;
         }
     }
@@ -344,7 +387,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         int life = machine.Incarnation;
         Later(micros, () =>
         {
-            if (machine.Incarnation == life && !machine.Alive) Restart(machine);
+            if (machine.Incarnation == life && !machine.Alive)
+                Restart(machine);
         });
     }
 
@@ -353,11 +397,15 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         foreach (var machine in Machines)
         {
-            if (!machine.Alive) continue;
-            if (power) machine.LosePower();
-            else machine.Kill();
+            if (!machine.Alive)
+                continue;
+            if (power)
+                machine.LosePower();
+            else
+                machine.Kill();
         }
-        foreach (var machine in Machines) Restart(machine);
+        foreach (var machine in Machines)
+            Restart(machine);
     }
 
     // A crash may interrupt the recovery at any disk operation.
@@ -365,9 +413,11 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         machine.Clock.Restart(Random.Below(1L << 40));
         bool cutShort = !Healed && Random.Chance(plan.CrashInRecovery);
-        if (cutShort) machine.Disk.CrashAfter(Random.Below(150));
+        if (cutShort)
+            machine.Disk.CrashAfter(Random.Below(150));
         bool full = machine.Disk.Capacity != long.MaxValue;
-        foreach (var other in Machines) machine.RecoversUpTo = Math.Max(machine.RecoversUpTo, other.AppliedIndex);
+        foreach (var other in Machines)
+            machine.RecoversUpTo = Math.Max(machine.RecoversUpTo, other.AppliedIndex);
         try
         {
             machine.Start();
@@ -391,7 +441,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
             EndStart(machine, e.Message, power: false);
             return;
         }
-        if (cutShort) machine.Disk.CrashAfter(long.MaxValue);
+        if (cutShort)
+            machine.Disk.CrashAfter(long.MaxValue);
         var store = machine.Store!;
         StartChecker.Started($"n{machine.Number}", machine.DamageLevel, store.Damage, store.Fresh, full);
         Started(machine);
@@ -404,23 +455,26 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     private void EndStart(TMachine machine, string reason, bool power)
     {
         machine.Note(1, reason);
-        if (power) machine.LosePower();
-        else machine.Kill();
+        if (power)
+            machine.LosePower();
+        else
+            machine.Kill();
         RestartAfter(machine, 1_000 + Random.Below(100_000));
     }
 
     private bool Partition()
     {
         ulong sides = Random.Next();
-        if (_target is not null) sides = _target.Sides(sides, FirstEndpoint, Endpoints, EndpointName);
+        if (_target is not null)
+            sides = _target.Sides(sides, FirstEndpoint, Endpoints, EndpointName);
         bool any = false;
         for (int a = FirstEndpoint; a < FirstEndpoint + Endpoints; a++)
-            for (int b = a + 1; b < FirstEndpoint + Endpoints; b++)
-                if (((sides >> (a % 64)) & 1) != ((sides >> (b % 64)) & 1))
-                {
-                    BlockForAWhile(a, b);
-                    any |= BlockForAWhile(b, a);
-                }
+        for (int b = a + 1; b < FirstEndpoint + Endpoints; b++)
+            if (((sides >> (a % 64)) & 1) != ((sides >> (b % 64)) & 1))
+            {
+                BlockForAWhile(a, b);
+                any |= BlockForAWhile(b, a);
+            }
         return any;
     }
 
@@ -433,14 +487,24 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     // The disk counts the fault when it delays some work.
     private bool StallDisk()
     {
-        AnyMachine().Disk.Stall(Random.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background, Schedule.NowMicros + 5_000 + Random.Below(plan.Pace * 400_000));
+        AnyMachine()
+            .Disk.Stall(
+                Random.Chance(0.7) ? DiskQueue.Journal : DiskQueue.Background,
+                Schedule.NowMicros + 5_000 + Random.Below(plan.Pace * 400_000)
+            );
         return false;
     }
 
     // The disk counts the fault when an operation fails.
     private bool FailDisk()
     {
-        AnyMachine().Disk.FailOnce(Random.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync, Random.Below(30), DiskFailure.Broken, Random.Chance(0.7) ? ".segment" : "");
+        AnyMachine()
+            .Disk.FailOnce(
+                Random.Chance(0.5) ? SimDiskOp.Write : SimDiskOp.Sync,
+                Random.Below(30),
+                DiskFailure.Broken,
+                Random.Chance(0.7) ? ".segment" : ""
+            );
         return false;
     }
 
@@ -454,7 +518,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected virtual bool JumpAllWalls()
     {
         long leap = Random.Between(-100_000_000, 100_000_000);
-        foreach (var machine in Machines) machine.Clock.WallOffsetMillis += leap + Random.Between(-1_000, 1_000);
+        foreach (var machine in Machines)
+            machine.Clock.WallOffsetMillis += leap + Random.Between(-1_000, 1_000);
         return true;
     }
 
@@ -464,7 +529,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
         var machine = AnyMachine();
         int others = 0;
         foreach (var other in Machines)
-            if (other != machine && other.Alive && other.DamageLevel == Harm.None && other.PausedUntil <= Schedule.NowMicros) others++;
+            if (other != machine && other.Alive && other.DamageLevel == Harm.None && other.PausedUntil <= Schedule.NowMicros)
+                others++;
         return MajoritiesDecide && others > Machines.Count / 2 && PauseFor(machine, 20_000 + Random.Below(plan.Pace * 200_000));
     }
 
@@ -489,7 +555,8 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     protected void ReplaceDisk(TMachine machine, SimDisk? by = null)
     {
         machine.Disk = by ?? NewDisk();
-        if (_attending) machine.Disk.Struck = Count;
+        if (_attending)
+            machine.Disk.Struck = Count;
         machine.DamageLevel = Harm.Disk;
     }
 
@@ -498,9 +565,11 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         // Cut the power first, so that only durable data is damaged. Damage to cached data would look like damage to the last batch.
         EndFor(machine, power: true, 1_000 + Random.Below(plan.Pace * 300_000));
-        for (int tries = 0; tries < 4 && machine.DamageLevel == Harm.None; tries++) machine.DamageLevel = DiskDamage.Inject(machine.Disk, machine.Directory, ref Random);
+        for (int tries = 0; tries < 4 && machine.DamageLevel == Harm.None; tries++)
+            machine.DamageLevel = DiskDamage.Inject(machine.Disk, machine.Directory, ref Random);
         machine.Note(1, $"has damage: {machine.DamageLevel}");
-        if (machine.DamageLevel != Harm.None) MarkAsDamaged(machine, machine.DamageLevel);
+        if (machine.DamageLevel != Harm.None)
+            MarkAsDamaged(machine, machine.DamageLevel);
     }
 
     /// <summary>Tracks a damaged member until it has been repaired.</summary>
@@ -516,10 +585,12 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     /// </summary>
     protected bool WhenOthersAreHealthy(TMachine machine, Action<TMachine> strike, int tries = 20)
     {
-        if (Healed || tries == 0 || Machines.Count < 3) return false;
+        if (Healed || tries == 0 || Machines.Count < 3)
+            return false;
         if (machine.Alive && Settled && Machines.TrueForAll(m => m.DamageLevel == Harm.None && (m == machine || TakesPart(m))))
             strike(machine);
-        else Later(25_000, () => WhenOthersAreHealthy(machine, strike, tries - 1));
+        else
+            Later(25_000, () => WhenOthersAreHealthy(machine, strike, tries - 1));
         return false;
     }
 
@@ -529,9 +600,15 @@ internal abstract partial class FaultSchedule<TMachine>(FaultPlan plan, Schedule
     {
         Schedule.After(plan.Pace * 450_000, () =>
         {
-            bool whole = machine.Alive && machine.PausedUntil <= Schedule.NowMicros - plan.Pace * 450_000 && machine.IsUnmarked && TakesPart(machine);
-            if (whole && seenIn == machine.Incarnation) machine.DamageLevel = Harm.None;
-            else WatchRepair(machine, whole ? machine.Incarnation : -1);
+            bool whole =
+                machine.Alive
+                && machine.PausedUntil <= Schedule.NowMicros - plan.Pace * 450_000
+                && machine.IsUnmarked
+                && TakesPart(machine);
+            if (whole && seenIn == machine.Incarnation)
+                machine.DamageLevel = Harm.None;
+            else
+                WatchRepair(machine, whole ? machine.Incarnation : -1);
         });
     }
 }

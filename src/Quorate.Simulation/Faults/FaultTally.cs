@@ -18,8 +18,18 @@ internal sealed class FaultTally : IEquatable<FaultTally>
 
     /// <summary>Excludes faults of single messages, which would dominate the total, and permanent traits of a machine or client.</summary>
     public static bool IsInTotal(FaultKind kind) =>
-        kind is not (FaultKind.MessageLost or FaultKind.MessageDelayed or FaultKind.MessageDoubled or FaultKind.MessageReordered or FaultKind.MessageOfEarlierLife
-            or FaultKind.DiskSlow or FaultKind.ClockSkew or FaultKind.ClockDrift or FaultKind.CrowdOfWatches);
+        kind
+            is not (
+                FaultKind.MessageLost
+                or FaultKind.MessageDelayed
+                or FaultKind.MessageDoubled
+                or FaultKind.MessageReordered
+                or FaultKind.MessageOfEarlierLife
+                or FaultKind.DiskSlow
+                or FaultKind.ClockSkew
+                or FaultKind.ClockDrift
+                or FaultKind.CrowdOfWatches
+            );
 
     public long Of(FaultKind kind) => _kinds[(int)kind];
 
@@ -32,7 +42,8 @@ internal sealed class FaultTally : IEquatable<FaultTally>
         var name = new StringBuilder();
         foreach (char c in kind.ToString())
         {
-            if (char.IsAsciiLetterUpper(c) && name.Length > 0) name.Append(' ');
+            if (char.IsAsciiLetterUpper(c) && name.Length > 0)
+                name.Append(' ');
             name.Append(char.ToLowerInvariant(c));
         }
         return name.ToString();
@@ -40,11 +51,14 @@ internal sealed class FaultTally : IEquatable<FaultTally>
 
     public void Add(FaultTally other)
     {
-        for (int i = 0; i < _kinds.Length; i++) _kinds[i] += other._kinds[i];
-        for (int i = 0; i < _phases.Length; i++) _phases[i] += other._phases[i];
+        for (int i = 0; i < _kinds.Length; i++)
+            _kinds[i] += other._kinds[i];
+        for (int i = 0; i < _phases.Length; i++)
+            _phases[i] += other._phases[i];
     }
 
-    public bool Equals(FaultTally? other) => other is not null && _kinds.AsSpan().SequenceEqual(other._kinds) && _phases.AsSpan().SequenceEqual(other._phases);
+    public bool Equals(FaultTally? other) =>
+        other is not null && _kinds.AsSpan().SequenceEqual(other._kinds) && _phases.AsSpan().SequenceEqual(other._phases);
 
     public override bool Equals(object? obj) => Equals(obj as FaultTally);
 
@@ -55,6 +69,7 @@ internal sealed class FaultTally : IEquatable<FaultTally>
     {
         _kinds[(int)kind]++;
         for (int phase = 0; phase < PhaseCount; phase++)
-            if ((phases >> phase & 1) != 0) _phases[(int)kind * PhaseCount + phase]++;
+            if ((phases >> phase & 1) != 0)
+                _phases[(int)kind * PhaseCount + phase]++;
     }
 }

@@ -8,8 +8,10 @@ namespace Quorate.Simulation.Faults;
 /// </summary>
 internal abstract class SimMachine(Schedule schedule, int number, SimClock clock, SimDisk disk) : IEventLog
 {
-    private Alarm? _turn, _disk;
-    private long _freeAt, _ownWake = Instant.Never;
+    private Alarm? _turn,
+        _disk;
+    private long _freeAt,
+        _ownWake = Instant.Never;
 
     /// <summary>The machine's number, starting at 1.</summary>
     public int Number { get; } = number;
@@ -64,7 +66,8 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     /// <summary>Logs an event. Peer disconnects and reconnects are caused by the scenario, whose transcript already shows them.</summary>
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        if (kind is not (LogEvent.MemberGone or LogEvent.MemberLinked)) Note(level, text);
+        if (kind is not (LogEvent.MemberGone or LogEvent.MemberLinked))
+            Note(level, text);
     }
 
     public abstract void Note(int level, string text);
@@ -97,7 +100,8 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
 
     public void WakeAt(long micros)
     {
-        if (Alive) (_turn ??= new Alarm(schedule, Wake)).SetEarlier(micros);
+        if (Alive)
+            (_turn ??= new Alarm(schedule, Wake)).SetEarlier(micros);
     }
 
     public void WakeAfter(long delay) => WakeAt(schedule.NowMicros + delay);
@@ -108,8 +112,10 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     /// <summary>Runs a turn in the event that delivered the input, unless the previous turn is still in progress.</summary>
     protected void Hear()
     {
-        if (schedule.NowMicros >= _freeAt) TakeTurn();
-        else WakeAt(_freeAt);
+        if (schedule.NowMicros >= _freeAt)
+            TakeTurn();
+        else
+            WakeAt(_freeAt);
     }
 
     /// <summary>
@@ -118,7 +124,8 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
     /// </summary>
     protected void WakeAtOwn(long micros, long minPause)
     {
-        if (micros >= _ownWake) return;
+        if (micros >= _ownWake)
+            return;
         _ownWake = micros;
         WakeAt(Math.Max(schedule.NowMicros + minPause, Clock.WorldOf(micros)));
     }
@@ -153,7 +160,8 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
 
     private void RunDisk()
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         try
         {
             Disk.RunDue(schedule.NowMicros);
@@ -164,15 +172,26 @@ internal abstract class SimMachine(Schedule schedule, int number, SimClock clock
             Stopped();
             return;
         }
-        if (Disk.HasCompleted) Hear();
+        if (Disk.HasCompleted)
+            Hear();
     }
 
     protected void BeginIncarnation()
     {
         Incarnation++;
-        if (Timeline is not { } timeline) return;
+        if (Timeline is not { } timeline)
+            return;
         timeline.Ends("n" + Number, Picture.TimelineSpanKind.Down, schedule.NowMicros);
-        Disk.Submitted = (queue, from, due) => timeline.Lasts("n" + Number, Picture.TimelineSpanKind.Disk, from, due, queue == DiskQueue.Journal ? "a batch of the journal" : queue == DiskQueue.Reads ? "a read" : "background (segments, snapshots)");
+        Disk.Submitted = (queue, from, due) =>
+            timeline.Lasts(
+                "n" + Number,
+                Picture.TimelineSpanKind.Disk,
+                from,
+                due,
+                queue == DiskQueue.Journal ? "a batch of the journal"
+                    : queue == DiskQueue.Reads ? "a read"
+                    : "background (segments, snapshots)"
+            );
     }
 
     protected void SeeDirectory() => Directory = Store!.Identity.Directory;

@@ -44,8 +44,11 @@ internal sealed class FenceChecker
 
     private void Count(AnswerCode? code, bool isStale, bool isHeld)
     {
-        if (code == AnswerCode.Done && isHeld) RightfulPassed++;
-        else if (code == AnswerCode.Fenced && isStale) StaleRefused++;
-        else if (code == AnswerCode.Invalid) NeverIssued++;
+        if (code == AnswerCode.Done && isHeld)
+            RightfulPassed++;
+        else if (code == AnswerCode.Fenced && isStale)
+            StaleRefused++;
+        else if (code == AnswerCode.Invalid)
+            NeverIssued++;
     }
 }

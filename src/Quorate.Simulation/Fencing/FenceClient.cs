@@ -25,7 +25,8 @@ internal enum FenceUse : byte
 /// before it uses it and does not check that the grant is held, so the members must enforce every rule themselves.
 /// </summary>
 internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, ulong seed)
-    : ClientTurns(fabric, clock), IEventLog
+    : ClientTurns(fabric, clock),
+        IEventLog
 {
     private const int SessionTimeoutMillis = 4_000;
     private readonly SortedDictionary<int, ClientCore> _cores = [];
@@ -46,12 +47,23 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
     public void Send(int partition, FenceUse use, SimLock fence, long token, Action<AnswerCode?, string> done)
     {
         byte[] name = Encoding.UTF8.GetBytes(fence.Name);
-        if (fence.Group.Length > 0) name = [.. Encoding.UTF8.GetBytes(fence.Group), FenceName.Separator, .. name];
-        byte[] arguments = ArgumentsOf(use, new FenceMark { Kind = fence.Kind, Name = name, Token = token });
+        if (fence.Group.Length > 0)
+            name = [.. Encoding.UTF8.GetBytes(fence.Group), FenceName.Separator, .. name];
+        byte[] arguments = ArgumentsOf(
+            use,
+            new FenceMark
+            {
+                Kind = fence.Kind,
+                Name = name,
+                Token = token,
+            }
+        );
         Post(partition, core =>
         {
-            if (use == FenceUse.Read) core.Queries.Submit(new FencedRead(arguments, done));
-            else core.Commands.Submit(new FencedCommand(use, arguments, done));
+            if (use == FenceUse.Read)
+                core.Queries.Submit(new FencedRead(arguments, done));
+            else
+                core.Commands.Submit(new FencedCommand(use, arguments, done));
         });
     }
 
@@ -61,19 +73,23 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, "client " + Network.Number, text);
+        if (Fabric.Trace.Verbose)
+            Fabric.Trace.Line(Micros, "client " + Network.Number, text);
     }
 
     protected override void Begin(Instant now)
     {
-        foreach (var core in _cores.Values) core.BeginTurn(now);
+        foreach (var core in _cores.Values)
+            core.BeginTurn(now);
     }
 
     protected override long Poll(Instant now)
     {
-        while (_posted.TryDequeue(out var work)) work();
+        while (_posted.TryDequeue(out var work))
+            work();
         long wake = Instant.Never;
-        foreach (var core in _cores.Values) wake = Math.Min(wake, core.Poll(now));
+        foreach (var core in _cores.Values)
+            wake = Math.Min(wake, core.Poll(now));
         return wake;
     }
 
@@ -85,10 +101,15 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
 
     private ClientCore CoreOf(int partition)
     {
-        if (_cores.TryGetValue(partition, out var core)) return core;
+        if (_cores.TryGetValue(partition, out var core))
+            return core;
         var settings = new ClientSettings
         {
-            Servers = servers, Name = "fences", SessionTimeoutMillis = SessionTimeoutMillis, Partition = partition, Seed = _seeds.Next(),
+            Servers = servers,
+            Name = "fences",
+            SessionTimeoutMillis = SessionTimeoutMillis,
+            Partition = partition,
+            Seed = _seeds.Next(),
         };
         _cores.Add(partition, core = new ClientCore(Network, settings, this));
         core.BeginTurn(Now);
@@ -99,7 +120,8 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
     {
         var w = new ByteWriter();
         fence.Write(w);
-        if (use == FenceUse.Read) w.Sized("key"u8);
+        if (use == FenceUse.Read)
+            w.Sized("key"u8);
         else if (use == FenceUse.Enqueue)
         {
             w.Byte((byte)QueuePart.Items);
@@ -109,13 +131,24 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
         else if (use != FenceUse.Mark)
         {
             w.Int32(1);
-            new DataChange { Action = DataAction.Set, Key = "key"u8, Value = "value"u8 }.Write(w);
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Key = "key"u8,
+                Value = "value"u8,
+            }.Write(w);
         }
-        if (use != FenceUse.Transaction) return w.Written.ToArray();
+        if (use != FenceUse.Transaction)
+            return w.Written.ToArray();
         var run = new ByteWriter();
         run.Int32(1);
-        new TransactionPart { Kind = PrimitiveKind.Map, Name = "data"u8, Operation = (byte)DataOperation.Change, Arguments = w.Written }
-            .Write(run);
+        new TransactionPart
+        {
+            Kind = PrimitiveKind.Map,
+            Name = "data"u8,
+            Operation = (byte)DataOperation.Change,
+            Arguments = w.Written,
+        }.Write(run);
         return run.Written.ToArray();
     }
 
@@ -149,21 +182,23 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
         protected internal override void OnUnavailable(string reason) => IsOver = true;
     }
 
-    private sealed class FencedCommand(FenceUse use, byte[] arguments, Action<AnswerCode?, string> done) : Command(
-        use switch
-        {
-            FenceUse.Enqueue => PrimitiveKind.WorkQueue,
-            FenceUse.Transaction => PrimitiveKind.Transaction,
-            _ => PrimitiveKind.Map,
-        },
-        "data"u8.ToArray(),
-        use switch
-        {
-            FenceUse.Mark => (byte)DataOperation.Mark,
-            FenceUse.Enqueue => (byte)QueueOperation.Add,
-            FenceUse.Transaction => (byte)TransactionOperation.Run,
-            _ => (byte)DataOperation.Change,
-        })
+    private sealed class FencedCommand(FenceUse use, byte[] arguments, Action<AnswerCode?, string> done)
+        : Command(
+            use switch
+            {
+                FenceUse.Enqueue => PrimitiveKind.WorkQueue,
+                FenceUse.Transaction => PrimitiveKind.Transaction,
+                _ => PrimitiveKind.Map,
+            },
+            "data"u8.ToArray(),
+            use switch
+            {
+                FenceUse.Mark => (byte)DataOperation.Mark,
+                FenceUse.Enqueue => (byte)QueueOperation.Add,
+                FenceUse.Transaction => (byte)TransactionOperation.Run,
+                _ => (byte)DataOperation.Change,
+            }
+        )
     {
         private bool _isOver;
 
@@ -187,7 +222,8 @@ internal sealed class FenceClient(SimFabric fabric, IReadOnlyList<string> server
 
         private void End(AnswerCode? code, string reason)
         {
-            if (_isOver) return;
+            if (_isOver)
+                return;
             _isOver = true;
             done(code, reason);
         }

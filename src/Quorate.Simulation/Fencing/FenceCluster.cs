@@ -31,7 +31,8 @@ internal sealed class FenceCluster : IMemberWorld
         for (int i = 1; i <= members; i++)
             _members.Add(new SimMember(this, i, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next()) { SpaceLimits = SpaceLimits });
         Keys?.Give(_members);
-        foreach (var member in _members) member.Start();
+        foreach (var member in _members)
+            member.Start();
         RunUntil(() => _members.TrueForAll(static m => m.Member.Serving && m.Member.Rules.Level >= RulesLevel.V1), "all members serve");
     }
 
@@ -71,8 +72,10 @@ internal sealed class FenceCluster : IMemberWorld
         (Group, Partitions) = (null, [0]);
     }
 
-    public int PartitionOf(SimLock wanted) => wanted.Group.Length == 0 ? 0
-        : Group!.Partitions[GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes(wanted.Name)), Group.Partitions.Count)].Number;
+    public int PartitionOf(SimLock wanted) =>
+        wanted.Group.Length == 0
+            ? 0
+            : Group!.Partitions[GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes(wanted.Name)), Group.Partitions.Count)].Number;
 
     public FenceClient NewClient() => new(Fabric, Servers, NewClock(), _seeds.Next());
 
@@ -81,7 +84,8 @@ internal sealed class FenceCluster : IMemberWorld
     public void RunUntil(Func<bool> isReached, string what)
     {
         for (long deadline = Schedule.NowMicros + TimeoutMicros; !isReached(); Run(5_000))
-            if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"timed out waiting until {what}");
+            if (Schedule.NowMicros >= deadline)
+                throw new BreachException("Progress", $"timed out waiting until {what}");
     }
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) =>
@@ -89,13 +93,15 @@ internal sealed class FenceCluster : IMemberWorld
 
     public DigestChecker DigestsOf(int partition)
     {
-        if (!_digests.TryGetValue(partition, out var digests)) _digests.Add(partition, digests = new DigestChecker());
+        if (!_digests.TryGetValue(partition, out var digests))
+            _digests.Add(partition, digests = new DigestChecker());
         return digests;
     }
 
     public void OnLogged(SimMember member, int level, string text)
     {
-        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
+        if (Fabric.Trace.Verbose)
+            Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
     }
 
     public void OnTurn(SimMember member) => _checker.After(member, Schedule.NowMicros);

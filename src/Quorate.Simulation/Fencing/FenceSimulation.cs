@@ -9,8 +9,10 @@ namespace Quorate.Simulation.Fencing;
 /// </summary>
 internal sealed class FenceSimulation
 {
-    private const long StepMicros = 10_000, FaultMicros = 1_500_000;
-    private const int Faults = 5, Users = 3;
+    private const long StepMicros = 10_000,
+        FaultMicros = 1_500_000;
+    private const int Faults = 5,
+        Users = 3;
     private readonly FenceCluster _cluster;
     private readonly List<FenceUser> _users = [];
     private Prng _prng;
@@ -23,11 +25,14 @@ internal sealed class FenceSimulation
         List<SimLock> locks = [new(PrimitiveKind.Lock, "", "night"), new(PrimitiveKind.Election, "", "night")];
         string group = hasGroup ? FenceCluster.GroupName : "";
         locks.AddRange([new(PrimitiveKind.ReaderWriterLock, group, "night"), new(PrimitiveKind.Lock, group, "day")]);
-        if (hasGroup) locks.AddRange([new(PrimitiveKind.Lock, group, "night"), new(PrimitiveKind.Election, group, "billing")]);
+        if (hasGroup)
+            locks.AddRange([new(PrimitiveKind.Lock, group, "night"), new(PrimitiveKind.Election, group, "billing")]);
         _cluster = new FenceCluster(4, (int)_prng.Between(2, hasGroup ? 9 : 4), hasGroup ? "raft" : protocol, seed, line);
-        if (hasGroup) _cluster.CreateGroup(protocol, partitions: 3, replicas: 3);
+        if (hasGroup)
+            _cluster.CreateGroup(protocol, partitions: 3, replicas: 3);
         List<FenceClient.Grant> issued = [];
-        for (int i = 0; i < Users; i++) _users.Add(new FenceUser(_cluster, Checker, locks, issued, _prng.Next()));
+        for (int i = 0; i < Users; i++)
+            _users.Add(new FenceUser(_cluster, Checker, locks, issued, _prng.Next()));
     }
 
     public FenceChecker Checker { get; } = new();
@@ -46,13 +51,17 @@ internal sealed class FenceSimulation
         }
 
         // With so few marks, a steady stream of other tokens can evict a holder's mark each time before its request is sent again.
-        foreach (var user in _users) user.SendsOtherTokens = false;
+        foreach (var user in _users)
+            user.SendsOtherTokens = false;
         var before = _users.ConvertAll(static user => user.Passed);
-        _cluster.RunUntil(() =>
-        {
-            RunFor(StepMicros);
-            return !_users.Where((user, i) => user.Passed < before[i] + 5).Any();
-        }, "every holder's requests pass");
+        _cluster.RunUntil(
+            () =>
+            {
+                RunFor(StepMicros);
+                return !_users.Where((user, i) => user.Passed < before[i] + 5).Any();
+            },
+            "every holder's requests pass"
+        );
     }
 
     /// <returns>The action that ends the fault.</returns>
@@ -70,10 +79,12 @@ internal sealed class FenceSimulation
                 member.PausedUntil = now + FaultMicros;
                 break;
             case 2:
-                foreach (int other in others) fabric.Block(other, member.Network.Number);
+                foreach (int other in others)
+                    fabric.Block(other, member.Network.Number);
                 break;
             case 3:
-                foreach (int other in others) fabric.Slow(other, member.Network.Number, new Delay(30_000, 30_000));
+                foreach (int other in others)
+                    fabric.Slow(other, member.Network.Number, new Delay(30_000, 30_000));
                 break;
             default:
                 _users[(int)_prng.Below(Users)].Client.PausedUntil = now + 4 * FaultMicros; // longer than the session timeout
@@ -86,7 +97,8 @@ internal sealed class FenceSimulation
     {
         for (long passed = 0; passed < micros; passed += StepMicros)
         {
-            foreach (var user in _users) user.Act();
+            foreach (var user in _users)
+                user.Act();
             _cluster.Run(StepMicros);
         }
     }

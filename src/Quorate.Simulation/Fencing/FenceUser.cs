@@ -3,12 +3,18 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Fencing;
 
 /// <summary>Takes random locks and sends requests to random partitions with its own tokens, old ones and made-up ones.</summary>
-internal sealed class FenceUser(FenceCluster cluster, FenceChecker checker, IReadOnlyList<SimLock> locks, List<FenceClient.Grant> issued,
-    ulong seed)
+internal sealed class FenceUser(
+    FenceCluster cluster,
+    FenceChecker checker,
+    IReadOnlyList<SimLock> locks,
+    List<FenceClient.Grant> issued,
+    ulong seed
+)
 {
     private Prng _prng = new(seed);
     private FenceClient.Grant? _grant;
-    private int _requestsLeft, _open;
+    private int _requestsLeft,
+        _open;
 
     public FenceClient Client { get; } = cluster.NewClient();
 
@@ -28,16 +34,19 @@ internal sealed class FenceUser(FenceCluster cluster, FenceChecker checker, IRea
             _requestsLeft = (int)_prng.Between(1, 6);
             return;
         }
-        if (_open >= 2) return;
+        if (_open >= 2)
+            return;
         if (_grant.IsHeld && _requestsLeft > 0 && _prng.Chance(0.7))
         {
-            if (!issued.Contains(_grant)) issued.Add(_grant);
+            if (!issued.Contains(_grant))
+                issued.Add(_grant);
             _requestsLeft--;
             Send(_grant.Lock, _grant.Token, _grant);
         }
         else if (_grant.IsHeld && _requestsLeft == 0)
         {
-            if (_open == 0) _grant.Release();
+            if (_open == 0)
+                _grant.Release();
         }
         else if (SendsOtherTokens && issued.Count > 0 && _prng.Chance(0.3))
             SendOther(issued[^(1 + (int)_prng.Below(Math.Min(issued.Count, 12)))]);
@@ -46,8 +55,10 @@ internal sealed class FenceUser(FenceCluster cluster, FenceChecker checker, IRea
     /// <summary>Uses an earlier grant's token, or a token slightly or far above it.</summary>
     private void SendOther(FenceClient.Grant earlier)
     {
-        if (_prng.Chance(0.7)) Send(earlier.Lock, earlier.Token, earlier);
-        else Send(earlier.Lock, earlier.Token + (_prng.Chance(0.8) ? _prng.Between(1, 20) : 1L << 32), null);
+        if (_prng.Chance(0.7))
+            Send(earlier.Lock, earlier.Token, earlier);
+        else
+            Send(earlier.Lock, earlier.Token + (_prng.Chance(0.8) ? _prng.Between(1, 20) : 1L << 32), null);
     }
 
     private void Send(SimLock fence, long token, FenceClient.Grant? grant)
@@ -65,7 +76,8 @@ internal sealed class FenceUser(FenceCluster cluster, FenceChecker checker, IRea
         {
             _open--;
             check(code, reason);
-            if (isOwn && code == AnswerCode.Done) Passed++;
+            if (isOwn && code == AnswerCode.Done)
+                Passed++;
         });
     }
 

@@ -25,10 +25,18 @@ internal sealed class AsyncUser : SingleCoreClient
     private bool _isGone;
 
     public AsyncUser(ServedWorld world, SimClock clock, int number, int partition, AsyncStats stats)
-        : base(world.Fabric, clock, "async" + number, new ClientSettings
-        {
-            Servers = world.ClientAddresses, Name = "async" + number, SessionTimeoutMillis = 3_000, Partition = partition,
-        })
+        : base(
+            world.Fabric,
+            clock,
+            "async" + number,
+            new ClientSettings
+            {
+                Servers = world.ClientAddresses,
+                Name = "async" + number,
+                SessionTimeoutMillis = 3_000,
+                Partition = partition,
+            }
+        )
     {
         (_world, _stats) = (world, stats);
         Add();
@@ -46,14 +54,16 @@ internal sealed class AsyncUser : SingleCoreClient
 
     private void Add()
     {
-        if (_isGone) return;
+        if (_isGone)
+            return;
         Core.Commands.Submit(new Addition(this) { WaitsIndefinitely = true });
         WakeSoon();
     }
 
     private void Next()
     {
-        if (!IsServed) _world.Schedule.After(PauseMicros, Add);
+        if (!IsServed)
+            _world.Schedule.After(PauseMicros, Add);
     }
 
     /// <summary>A command that increments a counter.</summary>
@@ -70,7 +80,10 @@ internal sealed class AsyncUser : SingleCoreClient
             into.Int32(1);
             new DataChange
             {
-                Action = DataAction.Add, Condition = DataCondition.Always, Key = [], Value = BitConverter.GetBytes(1L),
+                Action = DataAction.Add,
+                Condition = DataCondition.Always,
+                Key = [],
+                Value = BitConverter.GetBytes(1L),
             }.Write(into);
         }
 

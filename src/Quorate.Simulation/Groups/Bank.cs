@@ -35,15 +35,19 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
     public void Heard(string who, TransactionId id, bool happened)
     {
         if (!_outcomes.TryAdd(id, happened) && _outcomes[id] != happened)
-            throw new BreachException("OneOutcome",
-                $"{who} was told that transfer {id} {(happened ? "committed" : "aborted")}, but another client was told the opposite");
+            throw new BreachException(
+                "OneOutcome",
+                $"{who} was told that transfer {id} {(happened ? "committed" : "aborted")}, but another client was told the opposite"
+            );
     }
 
     public void Saw(string who, int account, long count, long known)
     {
         if (count < known)
-            throw new BreachException("NoOldBehindNew",
-                $"{who} read account {account} as of transfer {count}, but transfer {known} had already been seen");
+            throw new BreachException(
+                "NoOldBehindNew",
+                $"{who} read account {account} as of transfer {count}, but transfer {known} had already been seen"
+            );
         Known = Math.Max(Known, count);
         Reads++;
     }
@@ -53,11 +57,14 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
     public void Told((long Value, long Count, long Version)[] seen, bool happened)
     {
         _asked--;
-        if (!happened) return;
+        if (!happened)
+            return;
         Moves++;
         if (seen.Sum(static s => s.Value) != Each * seen.Length || seen.Any(s => s.Count != seen[0].Count))
-            throw new BreachException("Serializable",
-                $"a transfer committed after reading inconsistent accounts: {string.Join(", ", seen)}");
+            throw new BreachException(
+                "Serializable",
+                $"a transfer committed after reading inconsistent accounts: {string.Join(", ", seen)}"
+            );
         Known = Math.Max(Known, seen[0].Count + 1);
     }
 
@@ -68,8 +75,10 @@ internal sealed class Bank(IReadOnlyList<int> partitions, bool isAsked)
         if (rows.Sum(static r => r.Value) != Each * rows.Count || rows.Any(r => r.Count != rows[0].Count))
             throw new BreachException("AllOrNothing", $"the accounts are inconsistent: {all}");
         if (rows[0].Count < Moves || rows[0].Count > Moves + _asked)
-            throw new BreachException("ExactlyOnce",
-                $"{Moves} transfers were acknowledged and {_asked} are unknown, but the accounts are {all}");
+            throw new BreachException(
+                "ExactlyOnce",
+                $"{Moves} transfers were acknowledged and {_asked} are unknown, but the accounts are {all}"
+            );
     }
 }
 
@@ -85,7 +94,8 @@ internal sealed class BankUsers
     public BankUsers(ServedWorld world, Func<SimClock> newClock, IReadOnlyList<int> partitions, ulong seed)
     {
         _bank = new Bank(partitions, isAsked: seed % 4 == 0);
-        for (int i = 1; i <= Users; i++) _users.Add(new BankUser(world, _bank, newClock(), i, partitions, seed + (ulong)i));
+        for (int i = 1; i <= Users; i++)
+            _users.Add(new BankUser(world, _bank, newClock(), i, partitions, seed + (ulong)i));
     }
 
     public long Operations => _bank.Reads + _bank.Moves;
@@ -93,15 +103,18 @@ internal sealed class BankUsers
     /// <summary>Returns whether the users are at rest and no partition has an unfinished transaction (transactions.md §4).</summary>
     public bool IsSettled(IReadOnlyList<SimMember> members)
     {
-        if (!IsAtRest) return false;
+        if (!IsAtRest)
+            return false;
         _prepared.Clear();
         _decided.Clear();
         foreach (int partition in _bank.Partitions)
         {
-            if (Leader(members, partition) is not { } sessions) return false;
+            if (Leader(members, partition) is not { } sessions)
+                return false;
             ((PartitionStateMachine)sessions.Machine).CollectPrepared(long.MaxValue, _prepared);
         }
-        members.First(static m => m is { Alive: true, Member.Sessions: { Leading: true, Serving: true } })
+        members
+            .First(static m => m is { Alive: true, Member.Sessions: { Leading: true, Serving: true } })
             .Member.Groups!.Catalog.CollectDecided(long.MaxValue, _decided);
         return _prepared.Count + _decided.Count == 0;
     }
@@ -111,8 +124,10 @@ internal sealed class BankUsers
     {
         get
         {
-            if (_bank.Moves < Users) return false;
-            foreach (var user in _users) user.IsStopped = true;
+            if (_bank.Moves < Users)
+                return false;
+            foreach (var user in _users)
+                user.IsStopped = true;
             return _users.TrueForAll(static u => u.IsIdle);
         }
     }
@@ -120,18 +135,21 @@ internal sealed class BankUsers
     public void End(IReadOnlyList<SimMember> members)
     {
         _bank.Check([.. _bank.Partitions.Select(p => RowOf((PartitionStateMachine)Leader(members, p)!.Machine))]);
-        foreach (var user in _users) user.Leave();
+        foreach (var user in _users)
+            user.Leave();
     }
 
     private static (long, long) RowOf(PartitionStateMachine machine)
     {
-        if (!machine.Store.TryGetRow(PrimitiveKind.Map, Bank.Name, [], out var row)) return (Bank.Each, 0);
+        if (!machine.Store.TryGetRow(PrimitiveKind.Map, Bank.Name, [], out var row))
+            return (Bank.Each, 0);
         var r = new ByteReader(row.Value);
         return (r.Int64(), r.Int64());
     }
 
-    private static SessionHost? Leader(IReadOnlyList<SimMember> members, int partition) => members
-        .Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(m => partition == 0 ? m.Member.Sessions : m.Member.Groups!.Find(partition)?.Sessions)
-        .FirstOrDefault(static s => s is { Leading: true, Serving: true });
+    private static SessionHost? Leader(IReadOnlyList<SimMember> members, int partition) =>
+        members
+            .Where(static m => m is { Alive: true, Member.Groups: not null })
+            .Select(m => partition == 0 ? m.Member.Sessions : m.Member.Groups!.Find(partition)?.Sessions)
+            .FirstOrDefault(static s => s is { Leading: true, Serving: true });
 }

@@ -12,7 +12,9 @@ namespace Quorate.Simulation.Groups;
 /// </summary>
 internal sealed class BusyUsers
 {
-    private const int Counters = 4, MachinesEach = 2, TimeoutMillis = 3_000;
+    private const int Counters = 4,
+        MachinesEach = 2,
+        TimeoutMillis = 3_000;
 
     private static readonly byte[][] s_names = [.. Enumerable.Range(0, Counters).Select(static i => new[] { (byte)'n', (byte)('0' + i) })];
 
@@ -44,7 +46,8 @@ internal sealed class BusyUsers
 
     public void Leave()
     {
-        foreach (var user in _users) user.Leave();
+        foreach (var user in _users)
+            user.Leave();
     }
 
     /// <summary>Checks that the history of every counter is linearizable.</summary>
@@ -66,19 +69,30 @@ internal sealed class BusyUsers
     private sealed class User : SingleCoreClient
     {
         private readonly BusyUsers _all;
-        private readonly int _partition, _window;
+        private readonly int _partition,
+            _window;
         private readonly Stack<Addition> _additions = [];
         private readonly Stack<CounterRead> _reads = [];
         private Prng _random;
-        private int _open, _seenAtEnd;
-        private bool _hasWorked, _leaves;
+        private int _open,
+            _seenAtEnd;
+        private bool _hasWorked,
+            _leaves;
 
         public User(BusyUsers all, int number, SimClock clock, int partition, int window, ulong seed)
-            : base(all._world.Fabric, clock, "busy" + number, new ClientSettings
-            {
-                Servers = all._world.ClientAddresses, Name = "busy" + number, SessionTimeoutMillis = TimeoutMillis, Partition = partition,
-                Seed = seed,
-            })
+            : base(
+                all._world.Fabric,
+                clock,
+                "busy" + number,
+                new ClientSettings
+                {
+                    Servers = all._world.ClientAddresses,
+                    Name = "busy" + number,
+                    SessionTimeoutMillis = TimeoutMillis,
+                    Partition = partition,
+                    Seed = seed,
+                }
+            )
         {
             (_all, _partition, _window, _random) = (all, partition, window, new Prng(seed));
             WakeSoon();
@@ -98,7 +112,8 @@ internal sealed class BusyUsers
         /// <summary>Fills the window with requests. Each answer triggers another turn.</summary>
         private void Act()
         {
-            if (_leaves) return;
+            if (_leaves)
+                return;
             if (!_all._world.Loaded && !_hasWorked)
             {
                 WakeAt(Micros + 10_000);
@@ -107,22 +122,27 @@ internal sealed class BusyUsers
             _hasWorked = true;
             if (!_all._world.Loaded)
             {
-                if (_open == 0 && !IsDone) Read(_seenAtEnd);
+                if (_open == 0 && !IsDone)
+                    Read(_seenAtEnd);
                 return;
             }
-            if (_open > _window / 2) return; // refill in batches
+            if (_open > _window / 2)
+                return; // refill in batches
             while (_open < _window)
             {
                 int counter = (int)_random.Below(Counters);
-                if (_random.Below(4) == 0) Read(counter);
-                else Add(counter);
+                if (_random.Below(4) == 0)
+                    Read(counter);
+                else
+                    Add(counter);
             }
         }
 
         private void Add(int counter)
         {
             _open++;
-            if (!_additions.TryPop(out var addition)) addition = new Addition(this);
+            if (!_additions.TryPop(out var addition))
+                addition = new Addition(this);
             addition.Begin(counter);
             Core.Commands.Submit(addition);
         }
@@ -130,7 +150,8 @@ internal sealed class BusyUsers
         private void Read(int counter)
         {
             _open++;
-            if (!_reads.TryPop(out var read)) read = new CounterRead(this);
+            if (!_reads.TryPop(out var read))
+                read = new CounterRead(this);
             read.Begin(counter);
             Core.Queries.Submit(read);
         }
@@ -157,7 +178,13 @@ internal sealed class BusyUsers
             {
                 default(FenceMark).Write(into);
                 into.Int32(1);
-                new DataChange { Action = DataAction.Add, Condition = DataCondition.Always, Key = [], Value = s_one }.Write(into);
+                new DataChange
+                {
+                    Action = DataAction.Add,
+                    Condition = DataCondition.Always,
+                    Key = [],
+                    Value = s_one,
+                }.Write(into);
             }
 
             internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
@@ -216,7 +243,8 @@ internal sealed class BusyUsers
                     seen = BitConverter.ToInt64(rest.Sized());
                 }
                 user.Over(_counter, false, _called, true, seen);
-                if (_isLast) user._seenAtEnd++;
+                if (_isLast)
+                    user._seenAtEnd++;
                 user._reads.Push(this);
             }
 

@@ -12,7 +12,8 @@ internal sealed class GroupChurn
     private readonly ServedWorld _world;
     private readonly GroupOperator _operator;
     private Prng _random;
-    private int _created, _deleted;
+    private int _created,
+        _deleted;
 
     public GroupChurn(ServedWorld world, GroupOperator groupOperator, ulong seed)
     {
@@ -31,11 +32,16 @@ internal sealed class GroupChurn
     /// </summary>
     public void ForceStuckDeletions(ICatalog catalog)
     {
-        if (_operator.Open > 0) return;
+        if (_operator.Open > 0)
+            return;
         foreach (var group in catalog.Groups)
         {
-            if (group is { State: GroupState.Leaving, IsForced: false } && group.Partitions.Any(static p => p.Present.Members.Length < 3)
-                && group.Trouble.Contains("lost their data", StringComparison.Ordinal)) _operator.ForceDelete(group.Name);
+            if (
+                group is { State: GroupState.Leaving, IsForced: false }
+                && group.Partitions.Any(static p => p.Present.Members.Length < 3)
+                && group.Trouble.Contains("lost their data", StringComparison.Ordinal)
+            )
+                _operator.ForceDelete(group.Name);
         }
     }
 
@@ -44,9 +50,12 @@ internal sealed class GroupChurn
     /// <summary>Keeps at most two groups. A group may be deleted while it is still forming, and names are not reused.</summary>
     private void Act()
     {
-        if (!_world.Loaded) return;
-        if (_created - _deleted == 2 || (_created > _deleted && _random.Chance(0.4))) _operator.Delete("passing" + ++_deleted);
-        else _operator.Create("passing" + ++_created, s_protocols[_random.Below(4)], 1 + (int)_random.Below(2), (int)_random.Below(4));
+        if (!_world.Loaded)
+            return;
+        if (_created - _deleted == 2 || (_created > _deleted && _random.Chance(0.4)))
+            _operator.Delete("passing" + ++_deleted);
+        else
+            _operator.Create("passing" + ++_created, s_protocols[_random.Below(4)], 1 + (int)_random.Below(2), (int)_random.Below(4));
         Pause();
     }
 }

@@ -10,8 +10,17 @@ namespace Quorate.Simulation.Groups;
 internal sealed class GroupOperator : SingleCoreClient
 {
     public GroupOperator(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock)
-        : base(fabric, clock, "operator", new ClientSettings { Servers = servers, Name = "operator", SessionTimeoutMillis = 5_000 }) =>
-        WakeSoon();
+        : base(
+            fabric,
+            clock,
+            "operator",
+            new ClientSettings
+            {
+                Servers = servers,
+                Name = "operator",
+                SessionTimeoutMillis = 5_000,
+            }
+        ) => WakeSoon();
 
     /// <summary>The number of unanswered commands.</summary>
     public int Open { get; private set; }
@@ -22,9 +31,15 @@ internal sealed class GroupOperator : SingleCoreClient
     /// <summary>The last refusal, or an empty string.</summary>
     public string Refusal { get; private set; } = "";
 
-    public void Create(string group, string protocol, int partitions, int replicas = 0, string storage = GroupRow.Disk,
-        bool isAsynchronous = false, bool isByKey = false) =>
-        Submit(GroupOperation.Create, w =>
+    public void Create(
+        string group,
+        string protocol,
+        int partitions,
+        int replicas = 0,
+        string storage = GroupRow.Disk,
+        bool isAsynchronous = false,
+        bool isByKey = false
+    ) => Submit(GroupOperation.Create, w =>
         {
             w.Text(group);
             w.Text(protocol);
@@ -38,23 +53,23 @@ internal sealed class GroupOperator : SingleCoreClient
     public void Delete(string group) => Submit(GroupOperation.Delete, w => w.Text(group));
 
     public void ForceDelete(string group) => Submit(GroupOperation.Delete, w =>
-    {
-        w.Text(group);
-        w.Bool(true);
-    });
+        {
+            w.Text(group);
+            w.Bool(true);
+        });
 
     public void SetReplicas(string group, int replicas) => Submit(GroupOperation.SetReplicas, w =>
-    {
-        w.Text(group);
-        w.Int32(replicas);
-    });
+        {
+            w.Text(group);
+            w.Int32(replicas);
+        });
 
     public void Promote(string group, int partition, int member) => Submit(GroupOperation.Promote, w =>
-    {
-        w.Text(group);
-        w.Int32(partition);
-        w.Byte((byte)member);
-    });
+        {
+            w.Text(group);
+            w.Int32(partition);
+            w.Byte((byte)member);
+        });
 
     public void Balance() => Submit(GroupOperation.Balance, static w => w.Bool(true));
 
@@ -82,8 +97,10 @@ internal sealed class GroupOperator : SingleCoreClient
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
             owner.Open--;
-            if (code == AnswerCode.Done) owner.Done++;
-            else owner.Refusal = $"{operation}: {code} {rest.Text()}";
+            if (code == AnswerCode.Done)
+                owner.Done++;
+            else
+                owner.Refusal = $"{operation}: {code} {rest.Text()}";
         }
 
         protected internal override void OnOutcomeUnknown(string reason) => owner.Open--;

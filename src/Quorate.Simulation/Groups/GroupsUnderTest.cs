@@ -20,8 +20,11 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     public const string Checked = "checked";
 
     private const long LoadMicros = 8_000_000;
-    private const string Beside = "beside", Volatile = "fleeting";
-    private const long FormMicros = 60_000_000, LeaveMicros = 120_000_000, PauseMicros = 9_000_000;
+    private const string Beside = "beside",
+        Volatile = "fleeting";
+    private const long FormMicros = 60_000_000,
+        LeaveMicros = 120_000_000,
+        PauseMicros = 9_000_000;
     private static readonly string[] s_protocols = ["raft", "primary-backup", "zab", "multi-paxos"];
 
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
@@ -63,10 +66,12 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
 
     public LossyHistory? LossyHistoryOf(int partition)
     {
-        if (!IsAsynchronous) return null;
+        if (!IsAsynchronous)
+            return null;
         if (!_lossy.TryGetValue(partition, out var history))
         {
-            var group = members.Where(static m => m is { Alive: true, Member.Groups: not null })
+            var group = members
+                .Where(static m => m is { Alive: true, Member.Groups: not null })
                 .SelectMany(static m => m.Member.Groups!.Catalog.Groups)
                 .FirstOrDefault(g => g.Partitions.Any(p => p.Number == partition));
             _lossy.Add(partition, history = group?.Name == Beside ? new LossyHistory() : null);
@@ -76,14 +81,16 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
 
     public DigestChecker DigestsOf(int partition)
     {
-        if (!_digests.TryGetValue(partition, out var digests)) _digests.Add(partition, digests = new DigestChecker());
+        if (!_digests.TryGetValue(partition, out var digests))
+            _digests.Add(partition, digests = new DigestChecker());
         return digests;
     }
 
     /// <summary>Returns whether a group exists, and checks that no older release can then open any directory (partitions.md §8).</summary>
     private bool IsKnown()
     {
-        if (!members.Any(static m => m is { Alive: true, Member.Groups.Catalog.Next: > 1 })) return false;
+        if (!members.Any(static m => m is { Alive: true, Member.Groups.Catalog.Next: > 1 }))
+            return false;
         foreach (var m in members)
             if (m is { Alive: true, Store.Identity.KnowsGroups: false, Member.Serving: true })
                 throw new BreachException("EveryDirectoryKnowsOfGroups", $"an older release could still open the directory of n{m.Number}");
@@ -100,7 +107,8 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         _operator.Create(Checked, Protocol, 1);
         _operator.Create(Beside, ProtocolBeside, _isMixed ? 2 : 3, isAsynchronous: IsAsynchronous);
         string[] more = _isMixed ? [.. Others.Skip(1)] : [];
-        foreach (string protocol in more) _operator.Create(protocol, protocol, 2);
+        foreach (string protocol in more)
+            _operator.Create(protocol, protocol, 2);
         Await("GroupsForm", FormMicros, () => IsKnown() && more.Append(Checked).Append(Beside).All(name => Find(name) is not null));
         Partition = Find(Checked)!.Partitions[0].Number;
         if (seed % 3 == 0)
@@ -115,16 +123,23 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
             _bank = new BankUsers(world, newClock, [0, .. Find(Beside)!.Partitions.Take(2).Select(static p => p.Number)], seed);
         for (int i = 1; i <= 2 && IsAsynchronous; i++)
             _users.Add(new AsyncUser(world, new SimClock(i * 7_000_000, 0, world.WallMillis), i, lossy, _stats));
-        if (!_isMixed) return;
+        if (!_isMixed)
+            return;
         var kept = more.Append(Checked).Concat(IsAsynchronous ? [] : [Beside]);
         _busy = new BusyUsers(world, newClock, [.. kept.SelectMany(name => Find(name)!.Partitions).Select(static p => p.Number)], seed);
         _churn = new GroupChurn(world, _operator, seed);
     }
 
     /// <summary>The partition of the volatile group, or 0 while it is restarting.</summary>
-    private int VolatilePartition => members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version)?.Groups.FirstOrDefault(static g => g.Name == Volatile)
-        is { State: GroupState.Listed, Partitions: [{ State: GroupState.Listed } p] } ? p.Number : 0;
+    private int VolatilePartition =>
+        members
+            .Where(static m => m is { Alive: true, Member.Groups: not null })
+            .Select(static m => m.Member.Groups!.Catalog)
+            .MaxBy(static c => c.Version)
+            ?.Groups.FirstOrDefault(static g => g.Name == Volatile)
+            is { State: GroupState.Listed, Partitions: [{ State: GroupState.Listed } p] }
+            ? p.Number
+            : 0;
 
     /// <summary>Whether every running member serves all its partitions and has caught up, and all users have finished.</summary>
     public bool IsCalm
@@ -133,22 +148,33 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         {
             // Without a trailing log, a replica that needs a snapshot may catch up only when the writes pause (raft.md §11.7).
             _healedAt ??= world.Schedule.NowMicros;
-            if (world.TrailingBytes == 0 && world.Schedule.NowMicros - _healedAt > LoadMicros && _bank is { IsAtRest: false }) return false;
+            if (world.TrailingBytes == 0 && world.Schedule.NowMicros - _healedAt > LoadMicros && _bank is { IsAtRest: false })
+                return false;
             var applied = new SortedDictionary<int, long>();
             foreach (var member in members)
             {
-                if (!member.Alive) continue;
+                if (!member.Alive)
+                    continue;
                 foreach (var partition in member.Member.Groups!.All)
                 {
                     ulong store = partition.Sessions.Directory - member.Member.Groups.FindAssignment(partition.Number)!.Incarnation;
-                    if (store != member.Directory) continue; // a lost partition may take long to restart
-                    if (!partition.Sessions.Serving) return false;
-                    if (!applied.TryAdd(partition.Number, partition.Sessions.AppliedIndex)
-                        && applied[partition.Number] != partition.Sessions.AppliedIndex) return false;
+                    if (store != member.Directory)
+                        continue; // a lost partition may take long to restart
+                    if (!partition.Sessions.Serving)
+                        return false;
+                    if (
+                        !applied.TryAdd(partition.Number, partition.Sessions.AppliedIndex)
+                        && applied[partition.Number] != partition.Sessions.AppliedIndex
+                    )
+                        return false;
                 }
             }
-            return applied.ContainsKey(Partition) && _moves.AreOver && _users.TrueForAll(static u => u.IsServed)
-                && _bank is not { IsAtRest: false } && _busy is not { AreDone: false } && _churn is not { AreOver: false };
+            return applied.ContainsKey(Partition)
+                && _moves.AreOver
+                && _users.TrueForAll(static u => u.IsServed)
+                && _bank is not { IsAtRest: false }
+                && _busy is not { AreDone: false }
+                && _churn is not { AreOver: false };
         }
     }
 
@@ -161,7 +187,8 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
             Await("BankSettles", LeaveMicros, () => _bank.IsSettled(members));
             _bank.End(members);
         }
-        foreach (var user in _users) user.Leave();
+        foreach (var user in _users)
+            user.Leave();
         _busy?.Check();
         _busy?.Leave();
         if (_moves.AreMany)
@@ -170,14 +197,17 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
             _moves.Drain(leaving, true);
             Await("MembersAreEmptied", LeaveMicros, () => _moves.IsEmpty(leaving));
         }
-        if (_volatile is not null) EndVolatile(_volatile, restartAll);
+        if (_volatile is not null)
+            EndVolatile(_volatile, restartAll);
         foreach (var group in _moves.Catalog!.Groups)
-            if (group is { Name: not (Checked or Volatile), State: not GroupState.Leaving }) _operator!.Delete(group.Name);
+            if (group is { Name: not (Checked or Volatile), State: not GroupState.Leaving })
+                _operator!.Delete(group.Name);
         Await("GroupsLeave", LeaveMicros, () =>
         {
             _churn?.ForceStuckDeletions(_moves.Catalog!);
-            return members.All(m => !m.Alive
-                || (m.Member.Groups!.All.All(p => p.Number == Partition) && m.Member.Groups.Catalog.Groups.Count == 1));
+            return members.All(m =>
+                !m.Alive || (m.Member.Groups!.All.All(p => p.Number == Partition) && m.Member.Groups.Catalog.Groups.Count == 1)
+            );
         });
         _operator!.Leave();
     }
@@ -188,7 +218,8 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     /// </summary>
     private void EndVolatile(VolatileGroupUsers users, Action<bool> restartAll)
     {
-        if (members.Any(static m => !m.Alive)) restartAll(false); // a member that was left down may still have the group's data
+        if (members.Any(static m => !m.Alive))
+            restartAll(false); // a member that was left down may still have the group's data
         Await("MemoryServes", LeaveMicros, () => users.StopHolder(PauseMicros));
         int before = VolatilePartition;
         if (IsMapped)
@@ -215,9 +246,15 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
     public string Describe() => _busy?.Status + _churn?.Status + Describe(members);
 
     public static string Describe(IReadOnlyList<SimMember> members) =>
-        string.Join("; ", members.Where(static m => m is { Alive: true, Member.Groups: not null }).Select(static m =>
-        $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalog " +
-        string.Join(", ", m.Member.Groups.Catalog.Groups.Select(Describe))));
+        string.Join(
+            "; ",
+            members
+                .Where(static m => m is { Alive: true, Member.Groups: not null })
+                .Select(static m =>
+                    $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalog "
+                    + string.Join(", ", m.Member.Groups.Catalog.Groups.Select(Describe))
+                )
+        );
 
     private static string Describe(GroupRow g) =>
         $"{g.Name} {g.State} {g.Trouble} drains ({string.Join(' ', g.Drained)}) [{string.Join(' ', g.Partitions.Select(Describe))}]";
@@ -229,8 +266,11 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         $"{p.Number} {p.Status.Role} t{p.Status.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}, "
         + $"{p.Sessions.SessionCount} sessions";
 
-    private GroupRow? Find(string name) => members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .SelectMany(static m => m.Member.Groups!.Catalog.Groups).FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed);
+    private GroupRow? Find(string name) =>
+        members
+            .Where(static m => m is { Alive: true, Member.Groups: not null })
+            .SelectMany(static m => m.Member.Groups!.Catalog.Groups)
+            .FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed);
 
     private void Await(string promise, long max, Func<bool> isReached)
     {
@@ -260,13 +300,16 @@ internal sealed class PartitionWitness(SimMember member, IMemberWorld world, Par
         _digests.Applied(entry.Index, _protocol == "multi-paxos" ? 0 : entry.Term, entry.Checksum, member.Number);
         _digests.At(entry.Index, StateSnapshots.DigestOf(partition.Sessions), member.Number);
         world.OnApplied(member, partition.Number, entry.Index);
-        if (world.Partition == partition.Number) world.OnApplied(member, entry.Index);
+        if (world.Partition == partition.Number)
+            world.OnApplied(member, entry.Index);
     }
 
     public void OnInstalled(in SnapshotIdentity snapshot)
     {
         ulong digest = StateSnapshots.DigestOf(partition.Sessions);
-        if (world.LossyHistoryOf(partition.Number) is { } lossy) lossy.At(snapshot.Index, snapshot.Term, digest, member.Number);
-        else _digests.At(snapshot.Index, digest, member.Number);
+        if (world.LossyHistoryOf(partition.Number) is { } lossy)
+            lossy.At(snapshot.Index, snapshot.Term, digest, member.Number);
+        else
+            _digests.At(snapshot.Index, digest, member.Number);
     }
 }

@@ -10,7 +10,8 @@ internal sealed class LossyHistory
 
     public void At(long index, ulong term, ulong digest, int member)
     {
-        if (!_seen.TryGetValue((index, term), out var other)) _seen.Add((index, term), (digest, member));
+        if (!_seen.TryGetValue((index, term), out var other))
+            _seen.Add((index, term), (digest, member));
         else if (other.Digest != digest)
             throw new BreachException("ReplicasEqual", $"n{other.Member} and n{member} differ at index {index} of term {term}");
     }

@@ -22,7 +22,8 @@ internal sealed class VolatileGroupUsers
     public VolatileGroupUsers(ServedWorld world, Func<SimClock> newClock, Func<int> partition, ulong seed)
     {
         _world = world;
-        for (int i = 1; i <= Users; i++) _users.Add(new User(this, i, newClock(), partition, seed ^ (ulong)i));
+        for (int i = 1; i <= Users; i++)
+            _users.Add(new User(this, i, newClock(), partition, seed ^ (ulong)i));
     }
 
     public long Grants => _holders.Grants;
@@ -32,7 +33,8 @@ internal sealed class VolatileGroupUsers
 
     public void Leave()
     {
-        foreach (var user in _users) user.Leave();
+        foreach (var user in _users)
+            user.Leave();
     }
 
     /// <summary>One machine, which creates a new client for each successive partition.</summary>
@@ -50,7 +52,8 @@ internal sealed class VolatileGroupUsers
         private long _actsAt;
         private bool _leaves;
 
-        public User(VolatileGroupUsers all, int number, SimClock clock, Func<int> partition, ulong seed) : base(all._world.Fabric, clock)
+        public User(VolatileGroupUsers all, int number, SimClock clock, Func<int> partition, ulong seed)
+            : base(all._world.Fabric, clock)
         {
             (_all, _number, _partition, _random) = (all, number, partition, new Prng(seed));
             WakeSoon();
@@ -58,7 +61,8 @@ internal sealed class VolatileGroupUsers
 
         public bool StopIfHolder(long micros)
         {
-            if (_attempt is not { IsHeld: true }) return false;
+            if (_attempt is not { IsHeld: true })
+                return false;
             PausedUntil = Micros + micros;
             return true;
         }
@@ -74,33 +78,45 @@ internal sealed class VolatileGroupUsers
 
         private void TraceLine(string text)
         {
-            if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, "m" + _number, text);
+            if (Fabric.Trace.Verbose)
+                Fabric.Trace.Line(Micros, "m" + _number, text);
         }
 
         /// <summary>Acquires the lock and releases it later. It switches to the new partition after the group restarts.</summary>
         private void Act(Instant now)
         {
-            if (_leaves || now.Micros < _actsAt) return;
+            if (_leaves || now.Micros < _actsAt)
+                return;
             _actsAt = now.Micros + _random.Between(50_000, 400_000);
-            if (_core is null or { IsStopped: true } && _partition() is not 0 and var next && next != _at) Connect(next);
-            if (_core is not { IsStopped: false, IsClosed: false } core) return;
+            if (_core is null or { IsStopped: true } && _partition() is not 0 and var next && next != _at)
+                Connect(next);
+            if (_core is not { IsStopped: false, IsClosed: false } core)
+                return;
             if (_attempt is null or { State: WaiterState.Out })
             {
                 _attempt = new LockAttempt(this, core, _at) { WaitDeadline = Instant.Never, WaitsIndefinitely = true };
                 core.Waiters.Enter(_attempt);
             }
-            else if (_attempt.State == WaiterState.Held) _attempt.Release();
+            else if (_attempt.State == WaiterState.Held)
+                _attempt.Release();
         }
 
         private void Connect(int partition)
         {
             _at = partition;
             _attempt = null;
-            _core = new ClientCore(Network, new ClientSettings
-            {
-                Servers = _all._world.ClientAddresses, Name = "m" + _number, SessionTimeoutMillis = TimeoutMillis, Partition = partition,
-                Seed = _random.Next(),
-            }, this);
+            _core = new ClientCore(
+                Network,
+                new ClientSettings
+                {
+                    Servers = _all._world.ClientAddresses,
+                    Name = "m" + _number,
+                    SessionTimeoutMillis = TimeoutMillis,
+                    Partition = partition,
+                    Seed = _random.Next(),
+                },
+                this
+            );
         }
 
         protected override void Begin(Instant now) => _core?.BeginTurn(now);
@@ -149,7 +165,8 @@ internal sealed class VolatileGroupUsers
 
             private void Forget()
             {
-                if (_holding is not null) user._all._holders.Over(0, _holding);
+                if (_holding is not null)
+                    user._all._holders.Over(0, _holding);
                 _holding = null;
             }
         }

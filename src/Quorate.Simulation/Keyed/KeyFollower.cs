@@ -37,23 +37,28 @@ internal sealed class KeyFollower(KeyedGroups groups, KeyRouter router, int clie
         for (long takes = random.Between(5, 200); takes > 0 && !follows.Any(static follow => follow.HasEnded); takes--)
         {
             for (int index = 0; index < follows.Length; index++)
-                if (IsReady(index)) follows[index].MoveTo(merge, index);
+                if (IsReady(index))
+                    follows[index].MoveTo(merge, index);
             Read(merge.Output);
-            if (random.Chance(0.05)) yield return router.Caller.Pause(random.Below(500_000));
+            if (random.Chance(0.05))
+                yield return router.Caller.Pause(random.Below(500_000));
             yield return () => Enumerable.Range(0, follows.Length).Any(index => IsReady(index) || follows[index].HasEnded);
         }
-        foreach (var follow in follows) follow.Stop();
+        foreach (var follow in follows)
+            follow.Stop();
     }
 
     private void Read(ByteWriter events)
     {
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
-            if (one.Kind == RowEventKind.Complete) CheckState();
+            if (one.Kind == RowEventKind.Complete)
+                CheckState();
             else if (one.IsExisting == _isListed)
                 throw new BreachException("WholeVersions", $"client {client} received existing rows and changes in the wrong order");
-            else _values[KeyedRows.RowOf(one.Key)] = KeyedRows.NumberOf(one.Value);
+            else
+                _values[KeyedRows.RowOf(one.Key)] = KeyedRows.NumberOf(one.Value);
         }
         events.Clear();
     }
@@ -64,12 +69,15 @@ internal sealed class KeyFollower(KeyedGroups groups, KeyRouter router, int clie
         groups.Stats.FollowStates++;
         foreach (var rows in KeyedRows.In(_range).GroupBy(_rows.IndexOf))
         {
-            long version = _rows.VersionsFrom(rows.Key, _versions[rows.Key])
+            long version = _rows
+                .VersionsFrom(rows.Key, _versions[rows.Key])
                 .FirstOrDefault(at => rows.All(row => _rows.ValueAt(row, at) == _values[row]), -1);
             if (version < 0)
-                throw new BreachException("WholeVersions",
+                throw new BreachException(
+                    "WholeVersions",
                     $"client {client} sees {string.Join(' ', rows.Select(row => (row, _values[row])))}"
-                    + $", which the partition at index {rows.Key} had at no version from 0x{_versions[rows.Key]:x} on");
+                        + $", which the partition at index {rows.Key} had at no version from 0x{_versions[rows.Key]:x} on"
+                );
             _versions[rows.Key] = version;
         }
     }
@@ -99,20 +107,27 @@ internal sealed class KeyFollower(KeyedGroups groups, KeyRouter router, int clie
         {
             merge.Add(index, _events.Written);
             _events.Clear();
-            if (_isPaused) core.Follows.Resume(this);
+            if (_isPaused)
+                core.Follows.Resume(this);
             _isPaused = false;
         }
 
         protected internal override void OnChange(ReadOnlySpan<byte> key, long version, bool exists, ReadOnlySpan<byte> value) =>
-            Receive(new RowEvent
-            {
-                Kind = exists ? RowEventKind.Present : RowEventKind.Removed, IsExisting = !HasBegun, Version = version, Key = key,
-                Value = value,
-            });
+            Receive(
+                new RowEvent
+                {
+                    Kind = exists ? RowEventKind.Present : RowEventKind.Removed,
+                    IsExisting = !HasBegun,
+                    Version = version,
+                    Key = key,
+                    Value = value,
+                }
+            );
 
         protected internal override void OnConsistent(long version)
         {
-            if (_server.Length > 0 && _server != core.Server) groups.Stats.FollowMoves++;
+            if (_server.Length > 0 && _server != core.Server)
+                groups.Stats.FollowMoves++;
             _server = core.Server;
             Receive(new RowEvent { Kind = RowEventKind.Complete, Version = version });
         }
@@ -125,7 +140,8 @@ internal sealed class KeyFollower(KeyedGroups groups, KeyRouter router, int clie
         private void Receive(in RowEvent received)
         {
             received.Write(_events);
-            if (_isPaused || _events.Length <= credit) return;
+            if (_isPaused || _events.Length <= credit)
+                return;
             _isPaused = true;
             Stop();
         }

@@ -9,7 +9,8 @@ internal sealed class KeyOutages(ServedWorld world, KeyedGroups groups, Scripted
     private const string Single = "single";
 
     /// <summary>The time in which the root loses its leader, and the time in which the remaining partition must then answer.</summary>
-    private const long SettleMicros = 1_500_000, AnswerMicros = 4_000_000;
+    private const long SettleMicros = 1_500_000,
+        AnswerMicros = 4_000_000;
 
     /// <summary>Checks FenceEverywhere in partitions that have restarted without their marks, before any holder marks them again.</summary>
     public void LoseVolatileGroup(Action restartAll)
@@ -57,11 +58,14 @@ internal sealed class KeyOutages(ServedWorld world, KeyedGroups groups, Scripted
     {
         while (true)
         {
-            foreach (var step in user.Release().Concat(router.LookUp()).Concat(user.Acquire())) yield return step;
+            foreach (var step in user.Release().Concat(router.LookUp()).Concat(user.Acquire()))
+                yield return step;
             if (user.MarkedToken != 0)
             {
-                foreach (var step in user.Use(0, user.MarkedToken, writes: true)) yield return step;
-                if (user.LastAnswer == AnswerCode.Done) yield break;
+                foreach (var step in user.Use(0, user.MarkedToken, writes: true))
+                    yield return step;
+                if (user.LastAnswer == AnswerCode.Done)
+                    yield break;
             }
             yield return caller.Pause(KeyRouter.RetryMicros);
         }
@@ -69,10 +73,12 @@ internal sealed class KeyOutages(ServedWorld world, KeyedGroups groups, Scripted
 
     private IEnumerable<Step> UseEverywhere(KeyRouter router, KeyFenceUser user, long staleToken)
     {
-        foreach (var step in router.LookUp()) yield return step;
+        foreach (var step in router.LookUp())
+            yield return step;
         foreach (int row in Enumerable.Range(0, KeyedRows.Keys.Length).DistinctBy(router.PartitionOf))
         {
-            foreach (var step in UseUntil(AnswerCode.Fenced, router, user, row, staleToken, writes: row == 0)) yield return step;
+            foreach (var step in UseUntil(AnswerCode.Fenced, router, user, row, staleToken, writes: row == 0))
+                yield return step;
             groups.Stats.RefusedAfterLoss++;
         }
     }
@@ -81,8 +87,10 @@ internal sealed class KeyOutages(ServedWorld world, KeyedGroups groups, Scripted
     {
         while (true)
         {
-            foreach (var step in router.LookUp().Concat(user.Use(row, token, writes))) yield return step;
-            if (user.LastAnswer == answer) yield break;
+            foreach (var step in router.LookUp().Concat(user.Use(row, token, writes)))
+                yield return step;
+            if (user.LastAnswer == answer)
+                yield break;
             yield return caller.Pause(KeyRouter.RetryMicros);
         }
     }

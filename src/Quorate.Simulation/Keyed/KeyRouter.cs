@@ -21,7 +21,8 @@ internal sealed class KeyRouter(ScriptedCaller caller, string group)
     /// <summary>Waits until the partitions are known. The resolver asks the root only at first, and after a partition has ended.</summary>
     public IEnumerable<Step> LookUp()
     {
-        if (Partitions.Any(partition => caller.CoreOf(partition).IsStopped)) _route.Group = null;
+        if (Partitions.Any(partition => caller.CoreOf(partition).IsStopped))
+            _route.Group = null;
         var lookup = new Lookup(group);
         caller.CoreOf(0).Routes.Find(_route, lookup);
         yield return () => lookup.Found is not null;
@@ -45,7 +46,8 @@ internal sealed class KeyRouter(ScriptedCaller caller, string group)
     {
         protected internal override void OnUnavailable(string reason)
         {
-            if (reason.Length > 0) throw new BreachException("AnswersFit", $"a group cannot be looked up: {reason}");
+            if (reason.Length > 0)
+                throw new BreachException("AnswersFit", $"a group cannot be looked up: {reason}");
         }
     }
 }

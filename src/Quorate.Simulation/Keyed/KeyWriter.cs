@@ -32,7 +32,8 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
     private static int[] AnyRows(ref Prng random)
     {
         int[] rows = new int[10];
-        foreach (ref int row in rows.AsSpan()) row = (int)random.Below(KeyedRows.Keys.Length);
+        foreach (ref int row in rows.AsSpan())
+            row = (int)random.Below(KeyedRows.Keys.Length);
         return rows;
     }
 
@@ -40,10 +41,12 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
     private static MapChange ChangeOf(Operation write)
     {
         byte[] key = KeyedRows.Keys[write.Key];
-        if (write.Input == 0) return new MapChange(DataAction.Remove, key, []);
+        if (write.Input == 0)
+            return new MapChange(DataAction.Remove, key, []);
         var value = new ByteWriter();
         value.Int64(write.Input);
-        if (write.Input % 5 == 0) value.Bytes(new byte[KeyedRows.MaxValueBytes - sizeof(long)]);
+        if (write.Input % 5 == 0)
+            value.Bytes(new byte[KeyedRows.MaxValueBytes - sizeof(long)]);
         return new MapChange(DataAction.Set, key, value.Written.ToArray());
     }
 
@@ -66,11 +69,13 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
         var read = _caller.Read(router.PartitionOf(row), KeyedRows.Name, DataOperation.Get, w => w.Sized(KeyedRows.Keys[row]));
         yield return read.IsOver;
         ThrowIfUnexpected(read);
-        if (read.Code is not (AnswerCode.Done or AnswerCode.No)) yield break;
+        if (read.Code is not (AnswerCode.Done or AnswerCode.No))
+            yield break;
         var (version, value) = read.IsDone ? EntryOf(read.Rest) : default;
         _history.Read(client, row, called, value);
         var condition = read.IsDone ? DataCondition.HasVersion : DataCondition.IsAbsent;
-        foreach (var step in Change(_history.BeginWrites(client, [row], expected: value), condition, version)) yield return step;
+        foreach (var step in Change(_history.BeginWrites(client, [row], expected: value), condition, version))
+            yield return step;
     }
 
     private IEnumerable<Step> Change(Operation[] write, DataCondition condition, long version = 0)
@@ -78,8 +83,10 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
         var change = ChangeOf(write[0]) with { Condition = condition, Version = version };
         var result = _caller.Change(router.PartitionOf((int)write[0].Key), KeyedRows.Name, change);
         yield return result.IsOver;
-        if (result.Code == AnswerCode.No) _history.ConditionFailed(write[0], EntryOf(result.Rest.AsSpan(sizeof(int) + 1)).Value);
-        else Record(write, result);
+        if (result.Code == AnswerCode.No)
+            _history.ConditionFailed(write[0], EntryOf(result.Rest.AsSpan(sizeof(int) + 1)).Value);
+        else
+            Record(write, result);
     }
 
     private IEnumerable<Step> Transact(IEnumerable<int> rows)
@@ -88,7 +95,8 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
         var parts = writes.GroupBy(write => router.PartitionOf((int)write.Key), ChangeOf).ToList();
         if (parts.Count > 1)
         {
-            foreach (var step in CommitInTwoPhases(writes, parts)) yield return step;
+            foreach (var step in CommitInTwoPhases(writes, parts))
+                yield return step;
             yield break;
         }
         var result = _caller.Do(parts[0].Key, TransactionOperation.Run, w => MapChange.WriteParts(w, KeyedRows.Name, [.. parts[0]]));
@@ -100,14 +108,15 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
     {
         var begun = _caller.Do(0, TransactionOperation.Begin, static _ => { });
         yield return begun.IsOver;
-        if (!begun.IsDone) yield break;
+        if (!begun.IsDone)
+            yield break;
         var id = new TransactionId(new ByteReader(begun.Rest).Int64(), world.NextValue());
         var prepared = parts.ConvertAll(part => _caller.Do(part.Key, TransactionOperation.Prepare, w =>
-        {
-            id.Write(w);
-            w.Bool(false); // waits for locked rows
-            MapChange.WriteParts(w, KeyedRows.Name, [.. part]);
-        }));
+            {
+                id.Write(w);
+                w.Bool(false); // waits for locked rows
+                MapChange.WriteParts(w, KeyedRows.Name, [.. part]);
+            }));
         yield return ScriptedCaller.All(prepared);
         prepared.ForEach(ThrowIfUnexpected);
         bool commits = prepared.TrueForAll(static result => result.IsDone);
@@ -116,38 +125,45 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
             var decision = Decide(id, parts.ConvertAll(static part => part.Key));
             yield return decision.IsOver;
             Record(writes, decision);
-            if (decision.Code is null) yield break; // the members finish it
+            if (decision.Code is null)
+                yield break; // the members finish it
             commits = decision.IsDone;
         }
-        if (commits) groups.Stats.Transactions++;
-        else _history.Refused(writes);
-        foreach (var step in Finish(id, parts.ConvertAll(static part => part.Key), commits)) yield return step;
+        if (commits)
+            groups.Stats.Transactions++;
+        else
+            _history.Refused(writes);
+        foreach (var step in Finish(id, parts.ConvertAll(static part => part.Key), commits))
+            yield return step;
     }
 
     private IEnumerable<Step> Finish(TransactionId id, List<int> partitions, bool commits)
     {
         var finished = partitions.ConvertAll(partition => _caller.Do(partition, TransactionOperation.Finish, w =>
-        {
-            id.Write(w);
-            w.Bool(commits);
-        }));
+            {
+                id.Write(w);
+                w.Bool(commits);
+            }));
         yield return ScriptedCaller.All(finished);
-        if (!commits || !finished.TrueForAll(static result => result.IsDone)) yield break;
-        yield return _caller.Do(0, TransactionOperation.Settle, w =>
-        {
-            w.Int32(1);
-            id.Write(w);
-        }).IsOver;
+        if (!commits || !finished.TrueForAll(static result => result.IsDone))
+            yield break;
+        yield return _caller
+            .Do(0, TransactionOperation.Settle, w =>
+            {
+                w.Int32(1);
+                id.Write(w);
+            })
+            .IsOver;
     }
 
     private CallResult Decide(TransactionId id, List<int> partitions) => _caller.Do(0, TransactionOperation.Decide, w =>
-    {
-        id.Write(w);
-        w.Bool(false); // keeps the outcome
-        w.Int32(partitions.Count);
-        partitions.ForEach(w.Int32);
-        MapChange.WriteParts(w, KeyedRows.Name, []);
-    });
+        {
+            id.Write(w);
+            w.Bool(false); // keeps the outcome
+            w.Int32(partitions.Count);
+            partitions.ForEach(w.Int32);
+            MapChange.WriteParts(w, KeyedRows.Name, []);
+        });
 
     private void Record(Operation[] writes, CallResult result)
     {
@@ -157,6 +173,7 @@ internal sealed class KeyWriter(ServedWorld world, KeyedGroups groups, KeyRouter
             _history.Done(writes);
             Acknowledged++;
         }
-        else if (result.Code is not null) _history.Refused(writes);
+        else if (result.Code is not null)
+            _history.Refused(writes);
     }
 }

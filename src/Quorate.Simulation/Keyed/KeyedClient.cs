@@ -19,7 +19,9 @@ internal sealed class KeyedClient : IServedClient
     private readonly KeyFollower _follower;
     private Prng _draws;
     private int _turn;
-    private bool _isFinishing, _hasFinished, _isGone;
+    private bool _isFinishing,
+        _hasFinished,
+        _isGone;
 
     public KeyedClient(ServedWorld world, KeyedGroups groups, int number, SimClock clock, ulong seed)
     {
@@ -33,14 +35,18 @@ internal sealed class KeyedClient : IServedClient
         _follower = new KeyFollower(groups, router, number);
         long think = 10_000 + (world.Plan.ThinkMicros / 2);
         var load = ScriptedCaller.Together(
-            Repeat(router, think, writer.Act), Repeat(router, think, writer.Act), Repeat(router, 4 * think, lister.Act),
+            Repeat(router, think, writer.Act),
+            Repeat(router, think, writer.Act),
+            Repeat(router, 4 * think, lister.Act),
             Repeat(router, 4 * think, new StrayUser(groups, router, lister).Act),
-            Repeat(router, 4 * think, new KeyFenceUser(router, groups.DurableTokens, groups.Stats).Act));
+            Repeat(router, 4 * think, new KeyFenceUser(router, groups.DurableTokens, groups.Stats).Act)
+        );
 
         // The volatile group may be restarting for a long time, so the client does not wait for its user.
         var cache = new KeyRouter(_caller, KeyedGroups.Volatile);
         var cacheUser = groups.HasVolatile
-            ? Repeat(cache, 4 * think, new KeyFenceUser(cache, groups.VolatileTokens, groups.Stats).Act) : [];
+            ? Repeat(cache, 4 * think, new KeyFenceUser(cache, groups.VolatileTokens, groups.Stats).Act)
+            : [];
         _caller.Run(ScriptedCaller.Together(load.Concat(FinalRequests(router, writer, lister)), Follow(router), cacheUser));
     }
 
@@ -49,20 +55,27 @@ internal sealed class KeyedClient : IServedClient
     public SimClock Clock => _caller.Clock;
     public string Server => _caller.CoreOf(0).Server;
     public bool Done => _isGone || (_hasFinished && _follower.IsCurrent);
-    public string Status => _isGone ? "gone" : !_hasFinished ? "has requests left" : Done ? "done" : "follows an outdated state";
+    public string Status =>
+        _isGone ? "gone"
+        : !_hasFinished ? "has requests left"
+        : Done ? "done"
+        : "follows an outdated state";
 
     public void Finish() => _isFinishing = true;
 
     public void Vanish()
     {
         (_isGone, _caller.PausedUntil) = (true, Instant.Never);
-        if (_draws.Chance(0.5)) Network.Kill();
-        else Network.PowerCut();
+        if (_draws.Chance(0.5))
+            Network.Kill();
+        else
+            Network.PowerCut();
     }
 
     public bool Sleep(long micros)
     {
-        if (Done) return false;
+        if (Done)
+            return false;
         _caller.PausedUntil = _world.Schedule.NowMicros + micros;
         return true;
     }
@@ -72,19 +85,23 @@ internal sealed class KeyedClient : IServedClient
 
     public void CloseSession()
     {
-        if (!_isGone) _caller.Close();
+        if (!_isGone)
+            _caller.Close();
     }
 
     private IEnumerable<Step> Repeat(KeyRouter router, long thinkMicros, Func<Prng, IEnumerable<Step>> act)
     {
         var own = new Prng(_draws.Next());
-        for (int left = TurnsAfterHealing; !_isFinishing || left-- > 0;)
+        for (int left = TurnsAfterHealing; !_isFinishing || left-- > 0; )
         {
             yield return _caller.Pause(1 + own.Below(2 * thinkMicros));
             var random = new Prng(own.Next());
-            if (!_world.Asks(Number, ++_turn)) continue;
-            foreach (var step in router.LookUp()) yield return step;
-            foreach (var step in act(random)) yield return step;
+            if (!_world.Asks(Number, ++_turn))
+                continue;
+            foreach (var step in router.LookUp())
+                yield return step;
+            foreach (var step in act(random))
+                yield return step;
         }
     }
 
@@ -93,19 +110,22 @@ internal sealed class KeyedClient : IServedClient
         var own = new Prng(_draws.Next());
         while (true)
         {
-            foreach (var step in router.LookUp()) yield return step;
-            foreach (var step in _follower.Act(new Prng(own.Next()))) yield return step;
+            foreach (var step in router.LookUp())
+                yield return step;
+            foreach (var step in _follower.Act(new Prng(own.Next())))
+                yield return step;
             yield return _caller.Pause(KeyRouter.RetryMicros);
         }
     }
 
     private IEnumerable<Step> FinalRequests(KeyRouter router, KeyWriter writer, KeyLister lister)
     {
-        foreach (var step in router.LookUp()) yield return step;
-        for (int before = writer.Acknowledged; writer.Acknowledged == before;)
+        foreach (var step in router.LookUp())
+            yield return step;
+        for (int before = writer.Acknowledged; writer.Acknowledged == before; )
             foreach (var step in writer.Set(Number % KeyedRows.Keys.Length).Append(_caller.Pause(KeyRouter.RetryMicros)))
                 yield return step;
-        for (int before = lister.Completed; lister.Completed == before;)
+        for (int before = lister.Completed; lister.Completed == before; )
             foreach (var step in lister.List(router.Partitions, KeyRange.All).Append(_caller.Pause(KeyRouter.RetryMicros)))
                 yield return step;
         _hasFinished = true;

@@ -12,7 +12,8 @@ namespace Quorate.Simulation.Keyed;
 /// </summary>
 internal sealed class KeyedGroups(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed) : IGroupSetup
 {
-    public const string Durable = "orders", Volatile = "cache";
+    public const string Durable = "orders",
+        Volatile = "cache";
 
     private const long TimeoutMicros = 120_000_000;
     private static readonly string[] s_protocols = ["raft", "zab", "multi-paxos", GroupRow.PrimaryBackup];
@@ -46,7 +47,8 @@ internal sealed class KeyedGroups(ServedWorld world, IReadOnlyList<SimMember> me
 
     public DigestChecker DigestsOf(int partition)
     {
-        if (!_digests.TryGetValue(partition, out var digests)) _digests.Add(partition, digests = new DigestChecker());
+        if (!_digests.TryGetValue(partition, out var digests))
+            _digests.Add(partition, digests = new DigestChecker());
         return digests;
     }
 
@@ -57,18 +59,22 @@ internal sealed class KeyedGroups(ServedWorld world, IReadOnlyList<SimMember> me
         var durable = Create(Durable, _protocol, (int)new Prng(seed ^ 0x4E75).Between(2, 5));
         Rows = new KeyedRows([.. durable.Partitions.Select(static partition => partition.Number)]);
         History = new KeyHistory(world, Rows, Stats);
-        if (HasVolatile) Create(Volatile, _protocol, 2, storage: GroupRow.Memory);
+        if (HasVolatile)
+            Create(Volatile, _protocol, 2, storage: GroupRow.Memory);
         _moves.Begin();
     }
 
     public void Leave(Action<bool> restartAll)
     {
         _moves.End();
-        if (members.Any(static m => !m.Alive)) restartAll(false); // both outages begin with all members running
+        if (members.Any(static m => !m.Alive))
+            restartAll(false); // both outages begin with all members running
         var caller = new ScriptedCaller(world.Fabric, world.ClientAddresses, _outageClock!, "outages", seed);
         var outages = new KeyOutages(world, this, caller);
-        if (HasVolatile) outages.LoseVolatileGroup(() => restartAll(false));
-        else if (seed % 3 == 1) outages.LeaveOnePartition(members);
+        if (HasVolatile)
+            outages.LoseVolatileGroup(() => restartAll(false));
+        else if (seed % 3 == 1)
+            outages.LeaveOnePartition(members);
         caller.Close();
         _operator!.Leave();
         History!.Check();
@@ -87,9 +93,13 @@ internal sealed class KeyedGroups(ServedWorld world, IReadOnlyList<SimMember> me
     }
 
     /// <summary>Gets a group from the newest catalog, or <see langword="null"/> unless all of its partitions exist.</summary>
-    public GroupRow? Find(string name) => Running.Select(static m => m.Member.Groups!.Catalog).MaxBy(static catalog => catalog.Version)
-        ?.Groups.FirstOrDefault(g => g.Name == name && g.State == GroupState.Listed
-            && g.Partitions.All(static partition => partition.State == GroupState.Listed));
+    public GroupRow? Find(string name) =>
+        Running
+            .Select(static m => m.Member.Groups!.Catalog)
+            .MaxBy(static catalog => catalog.Version)
+            ?.Groups.FirstOrDefault(g =>
+                g.Name == name && g.State == GroupState.Listed && g.Partitions.All(static partition => partition.State == GroupState.Listed)
+            );
 
     public void Await(string promise, Func<bool> isReached, long micros = TimeoutMicros)
     {

@@ -19,8 +19,20 @@ internal sealed class KeyedRows(List<int> partitions)
     public static readonly byte[] Name = "stock"u8.ToArray();
 
     /// <summary>The keys in ascending order. Two in five have a tag.</summary>
-    public static readonly byte[][] Keys = [.. Enumerable.Range(0, 20)
-        .Select(static i => Encoding.UTF8.GetBytes((i < 12 ? "key-" : i < 16 ? "{alice}" : "{bob}") + (char)('a' + i)))];
+    public static readonly byte[][] Keys =
+    [
+        .. Enumerable
+            .Range(0, 20)
+            .Select(static i =>
+                Encoding.UTF8.GetBytes(
+                    (
+                        i < 12 ? "key-"
+                        : i < 16 ? "{alice}"
+                        : "{bob}"
+                    ) + (char)('a' + i)
+                )
+            ),
+    ];
 
     private readonly List<RowState>[] _states = [.. Keys.Select(static _ => new List<RowState> { default })];
     private readonly SortedSet<long>[] _versions = [.. partitions.Select(static _ => new SortedSet<long>())];
@@ -36,8 +48,10 @@ internal sealed class KeyedRows(List<int> partitions)
     public static IEnumerable<int> In(KeyRange range) => Enumerable.Range(0, Keys.Length).Where(row => range.Contains(Keys[row]));
 
     /// <summary>Chooses the whole map or a part of it, which may be empty.</summary>
-    public static KeyRange AnyRange(ref Prng random) => random.Chance(0.6) ? KeyRange.All
-        : KeyRange.All.From(Keys[random.Below(Keys.Length / 2)]).Until(Keys[Keys.Length - 1 - random.Below(Keys.Length * 2 / 3)]);
+    public static KeyRange AnyRange(ref Prng random) =>
+        random.Chance(0.6)
+            ? KeyRange.All
+            : KeyRange.All.From(Keys[random.Below(Keys.Length / 2)]).Until(Keys[Keys.Length - 1 - random.Below(Keys.Length * 2 / 3)]);
 
     /// <summary>Gets the index of a row's partition.</summary>
     public int IndexOf(int row) => IndexOf(Keys[row], Partitions);
@@ -54,13 +68,16 @@ internal sealed class KeyedRows(List<int> partitions)
     public void Applied(int partition, in RowChange change)
     {
         int index = partitions.IndexOf(partition);
-        if (index < 0 || !KeySlots.IsKeyed(change.Kind)) return;
+        if (index < 0 || !KeySlots.IsKeyed(change.Kind))
+            return;
         var key = change.Kind == PrimitiveKind.Multimap ? change.Key[..^1] : change.Key; // the values of the multimap have one byte
         if (IndexOf(key, Partitions) != index)
             throw new BreachException("OnePlace", $"the {change.Kind} key {Encoding.UTF8.GetString(key)} was written at index {index}");
-        if (change.Kind != PrimitiveKind.Map || !change.Name.SequenceEqual(Name)) return;
+        if (change.Kind != PrimitiveKind.Map || !change.Name.SequenceEqual(Name))
+            return;
         var states = _states[RowOf(key)];
-        if (change.Version > states[^1].Version) states.Add(new RowState(change.Version, change.Exists ? NumberOf(change.Value) : 0));
+        if (change.Version > states[^1].Version)
+            states.Add(new RowState(change.Version, change.Exists ? NumberOf(change.Value) : 0));
         _versions[index].Add(change.Version);
     }
 }

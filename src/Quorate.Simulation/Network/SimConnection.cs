@@ -19,7 +19,12 @@ internal sealed class SimConnection(SimNetwork home) : Connection
     internal bool Stands { get; set; }
 
     // Pending notifications and actions for the owner's next turn.
-    internal bool Marked, Connected, NewBytes, Asked, Flushed, Closing;
+    internal bool Marked,
+        Connected,
+        NewBytes,
+        Asked,
+        Flushed,
+        Closing;
     internal string? Ended;
 
     public override bool Reading
@@ -38,7 +43,8 @@ internal sealed class SimConnection(SimNetwork home) : Connection
 
     public override void Flush()
     {
-        if (Over || Flushed) return;
+        if (Over || Flushed)
+            return;
         Flushed = true;
         Home.MarkFlush(this);
     }
@@ -51,14 +57,16 @@ internal sealed class SimConnection(SimNetwork home) : Connection
 
     public override void Close()
     {
-        if (Over || Closing) return;
+        if (Over || Closing)
+            return;
         Closing = true;
         Flush();
     }
 
     public override void Abort()
     {
-        if (Over) return;
+        if (Over)
+            return;
         Over = true;
         Output.Release();
         Out?.Finish("connection reset by peer");

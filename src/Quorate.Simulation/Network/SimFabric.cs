@@ -90,7 +90,8 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     {
         var d = Usual;
         foreach (var s in _slow)
-            if (s.From == from && s.To == to) d = s.Delay;
+            if (s.From == from && s.To == to)
+                d = s.Delay;
         return d.MinMicros + _prng.Below(d.SpreadMicros);
     }
 
@@ -114,12 +115,15 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
         int from = dialer.Home.Number;
         Schedule.After(DelayOf(from, to), () =>
         {
-            if (dialer.Over) return;
+            if (dialer.Over)
+                return;
             var target = _machines[to];
             if (IsBlocked(from, to) || IsBlocked(to, from) || !target.Powered)
             {
-                if (Schedule.NowMicros - began >= ConnectTimeoutMicros) dialer.Home.ClosedLater(dialer, "timed out", 0);
-                else Schedule.After(200_000, () => SendSyn(dialer, to, address, began));
+                if (Schedule.NowMicros - began >= ConnectTimeoutMicros)
+                    dialer.Home.ClosedLater(dialer, "timed out", 0);
+                else
+                    Schedule.After(200_000, () => SendSyn(dialer, to, address, began));
                 return;
             }
             if (!target.Accepts(address))
@@ -141,7 +145,8 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
     internal void ProcessEnds(SimNetwork machine, bool silent)
     {
         foreach (var wire in _wires.ToArray())
-            if (wire.Touches(machine)) wire.EndDies(machine, silent);
+            if (wire.Touches(machine))
+                wire.EndDies(machine, silent);
         Sweep();
     }
 
@@ -149,20 +154,24 @@ internal sealed class SimFabric(Schedule schedule, ulong seed, Trace trace)
 
     private void Resume()
     {
-        foreach (var wire in _wires.ToArray()) wire.Resume();
+        foreach (var wire in _wires.ToArray())
+            wire.Resume();
         Sweep();
     }
 
     /// <summary>Returns the address of a machine as HOST:PORT.</summary>
-    public static string AddressOf(int machine, int port) => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"10.0.0.{machine + 1}:{port}");
+    public static string AddressOf(int machine, int port) =>
+        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"10.0.0.{machine + 1}:{port}");
 
     private static bool TryParse(string address, out int machine)
     {
         machine = -1;
         int colon = address.IndexOf(':', StringComparison.Ordinal);
         const string net = "10.0.0.";
-        if (colon < 0 || !address.StartsWith(net, StringComparison.Ordinal)) return false;
-        if (!int.TryParse(address.AsSpan(net.Length, colon - net.Length), System.Globalization.CultureInfo.InvariantCulture, out int last)) return false;
+        if (colon < 0 || !address.StartsWith(net, StringComparison.Ordinal))
+            return false;
+        if (!int.TryParse(address.AsSpan(net.Length, colon - net.Length), System.Globalization.CultureInfo.InvariantCulture, out int last))
+            return false;
         machine = last - 1;
         return machine >= 0;
     }

@@ -9,8 +9,10 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     private readonly List<(string Address, Func<Connection, IConnectionOwner?> Accept)> _listeners = [];
     private readonly List<Wire> _arrived = [];
     private readonly List<SimConnection> _dialing = [];
-    private List<SimConnection> _marked = [], _spare = [];
-    private List<SimConnection> _flushed = [], _spareFlushed = [];
+    private List<SimConnection> _marked = [],
+        _spare = [];
+    private List<SimConnection> _flushed = [],
+        _spareFlushed = [];
     private long _numbers;
     private int _ephemeral = 40_000;
 
@@ -21,7 +23,12 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        var end = new SimConnection(this) { Number = ++_numbers, RemoteAddress = address, Owner = owner };
+        var end = new SimConnection(this)
+        {
+            Number = ++_numbers,
+            RemoteAddress = address,
+            Owner = owner,
+        };
         _dialing.RemoveAll(d => d.Over || d.Out is not null);
         _dialing.Add(end);
         fabric.Connect(end, address);
@@ -30,7 +37,8 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
-        if (Accepts(address)) throw new NetworkException($"{address} is in use");
+        if (Accepts(address))
+            throw new NetworkException($"{address} is in use");
         _listeners.Add((address, accept));
         return address;
     }
@@ -55,7 +63,8 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     public void Dispatch()
     {
         foreach (var wire in _arrived.ToArray())
-            if (!wire.Acceptor.Over) Accept(wire);
+            if (!wire.Acceptor.Over)
+                Accept(wire);
         _arrived.Clear();
         (_marked, _spare) = (_spare, _marked);
         foreach (var end in _spare)
@@ -82,16 +91,24 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     public void FlushPeers()
     {
         foreach (var end in _flushed)
-            if (end.Urgent) Send(end);
+            if (end.Urgent)
+                Send(end);
     }
 
     internal bool Accepts(string address) => _listeners.Exists(l => l.Address == address);
 
-    internal SimConnection NewEnd(SimNetwork dialler) => new(this) { Number = ++_numbers, RemoteAddress = SimFabric.AddressOf(dialler.Number, dialler._ephemeral++), Stands = true };
+    internal SimConnection NewEnd(SimNetwork dialler) =>
+        new(this)
+        {
+            Number = ++_numbers,
+            RemoteAddress = SimFabric.AddressOf(dialler.Number, dialler._ephemeral++),
+            Stands = true,
+        };
 
     internal void Mark(SimConnection end)
     {
-        if (end.Marked || end.Over) return;
+        if (end.Marked || end.Over)
+            return;
         end.Marked = true;
         _marked.Add(end);
         wake();
@@ -111,7 +128,8 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     internal void Connected(SimConnection end)
     {
-        if (end.Over) return;
+        if (end.Over)
+            return;
         end.Stands = end.Connected = true;
         Mark(end);
     }
@@ -126,7 +144,8 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     internal void Closed(SimConnection end, string reason)
     {
-        if (end.Over) return;
+        if (end.Over)
+            return;
         end.Ended ??= reason;
         Mark(end);
     }
@@ -135,27 +154,33 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     internal void OnCapacityAvailable(SimConnection end)
     {
-        if (!end.Over) end.Flush();
+        if (!end.Over)
+            end.Flush();
     }
 
     private void Accept(Wire wire)
     {
         IConnectionOwner? owner = null;
         foreach (var l in _listeners)
-            if (l.Address == wire.Address) owner = l.Accept(wire.Acceptor);
-        if (owner is null) wire.Acceptor.Abort();
-        else wire.Acceptor.Owner ??= owner;
+            if (l.Address == wire.Address)
+                owner = l.Accept(wire.Acceptor);
+        if (owner is null)
+            wire.Acceptor.Abort();
+        else
+            wire.Acceptor.Owner ??= owner;
     }
 
     private void Notify(SimConnection end)
     {
-        if (end.Over || end.Owner is null || (!end.Stands && end.Ended is null)) return;
+        if (end.Over || end.Owner is null || (!end.Stands && end.Ended is null))
+            return;
         if (end.Connected)
         {
             end.Connected = false;
             end.Owner.OnConnected(end);
         }
-        if (end.Over) return;
+        if (end.Over)
+            return;
         // An owner that requested another turn gets it even while reading is suspended.
         if (end.Asked || (end.Reading && end.NewBytes))
         {
@@ -168,11 +193,13 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
                 // window.
                 int read = end.InKernel;
                 end.InKernel = 0;
-                if (read > 0) end.In?.Consumed(read);
+                if (read > 0)
+                    end.In?.Consumed(read);
             }
             int held = end.Unread.Length - end.InKernel;
             int consumed = held == 0 && !asked ? 0 : end.Owner.OnBytes(end, end.Unread.Written[..held]);
-            if (end.Over) return;
+            if (end.Over)
+                return;
             end.Unread.Consume(consumed);
         }
         if (end.Ended is { } reason && end.Reading && !end.Asked)
@@ -184,14 +211,16 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
 
     private void Send(SimConnection end)
     {
-        if (end.Over || end.Out is null) return;
+        if (end.Over || end.Out is null)
+            return;
         int n = Math.Min(end.Output.Length, end.Out.Capacity);
         if (n > 0)
         {
             end.Out.Send(end.Output.Written[..n]);
             end.Output.Consume(n);
         }
-        if (!end.Closing || end.Output.Length > 0) return;
+        if (!end.Closing || end.Output.Length > 0)
+            return;
         end.Over = true;
         end.Out.Finish("closed by peer");
     }
@@ -199,10 +228,12 @@ internal sealed class SimNetwork(SimFabric fabric, int number, Action wake) : IN
     private void Ends(bool silent)
     {
         fabric.ProcessEnds(this, silent);
-        foreach (var end in _dialing) end.Over = true;
+        foreach (var end in _dialing)
+            end.Over = true;
         _dialing.Clear();
         _listeners.Clear();
-        foreach (var wire in _arrived) wire.Acceptor.Over = true;
+        foreach (var wire in _arrived)
+            wire.Acceptor.Over = true;
         _arrived.Clear();
         _marked.Clear();
         _flushed.Clear();

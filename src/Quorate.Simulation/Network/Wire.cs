@@ -4,7 +4,8 @@ namespace Quorate.Simulation.Network;
 internal sealed class Wire
 {
     private readonly SimFabric _fabric;
-    private readonly Pipe _there, _back;
+    private readonly Pipe _there,
+        _back;
 
     public Wire(SimFabric fabric, SimConnection dialer, SimNetwork target, string address)
     {
@@ -53,15 +54,19 @@ internal sealed class Wire
     /// </summary>
     public void EndDies(SimNetwork machine, bool silent)
     {
-        if (Dialer.Home == machine) Dies(Dialer, _there, silent);
-        if (Acceptor.Home == machine) Dies(Acceptor, _back, silent);
+        if (Dialer.Home == machine)
+            Dies(Dialer, _there, silent);
+        if (Acceptor.Home == machine)
+            Dies(Acceptor, _back, silent);
     }
 
     private static void Dies(SimConnection end, Pipe outward, bool silent)
     {
-        if (end.Over) return;
+        if (end.Over)
+            return;
         end.Over = true;
-        if (!silent) outward.Finish("connection reset by peer");
+        if (!silent)
+            outward.Finish("connection reset by peer");
     }
 }
 
@@ -70,7 +75,8 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
 {
     private readonly Queue<Piece> _stalled = new();
     private long _lastArrival;
-    private bool _lost, _finished;
+    private bool _lost,
+        _finished;
 
     /// <summary>The bytes in flight or not yet read by the receiver.</summary>
     public int Outstanding { get; private set; }
@@ -91,7 +97,8 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     /// <summary>Ends the stream after all data sent so far.</summary>
     public void Finish(string reason)
     {
-        if (_finished) return;
+        if (_finished)
+            return;
         _finished = true;
         Launch(new Piece([], reason));
     }
@@ -107,17 +114,20 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
     {
         bool full = Capacity <= 0;
         Outstanding -= bytes;
-        if (full && !from.Over && from.Output.Length > 0) fabric.Schedule.After(fabric.DelayOf(to.Home.Number, from.Home.Number), () => from.Home.OnCapacityAvailable(from));
+        if (full && !from.Over && from.Output.Length > 0)
+            fabric.Schedule.After(fabric.DelayOf(to.Home.Number, from.Home.Number), () => from.Home.OnCapacityAvailable(from));
     }
 
     public void Resume()
     {
-        if (_stalled.Count == 0 || Held) return;
+        if (_stalled.Count == 0 || Held)
+            return;
         long at = fabric.Schedule.NowMicros + fabric.DelayOf(from.Home.Number, to.Home.Number);
         _lastArrival = Math.Max(_lastArrival, at);
         fabric.Schedule.At(at, () =>
         {
-            while (_stalled.Count > 0 && !Held) Arrive(_stalled.Dequeue());
+            while (_stalled.Count > 0 && !Held)
+                Arrive(_stalled.Dequeue());
         });
     }
 
@@ -131,32 +141,49 @@ internal sealed class Pipe(SimFabric fabric, SimConnection from, SimConnection t
         _lastArrival = at;
         fabric.Schedule.At(at, () =>
         {
-            if (_lost) return;
-            if (_stalled.Count > 0 || Held) _stalled.Enqueue(piece with { Drawn = drawn });
-            else Arrive(piece with { Drawn = drawn });
+            if (_lost)
+                return;
+            if (_stalled.Count > 0 || Held)
+                _stalled.Enqueue(piece with { Drawn = drawn });
+            else
+                Arrive(piece with { Drawn = drawn });
         });
     }
 
     // Adds a piece to the timeline and returns its number there, or -1 if it is not recorded.
     private long Draw(in Piece piece)
     {
-        if (fabric.Trace.Timeline is not { } timeline || fabric.NameOf?.Invoke(from.Home.Number) is not { } sender || fabric.NameOf(to.Home.Number) is not { } receiver) return -1;
-        return timeline.Sent(sender, receiver, fabric.Schedule.NowMicros,
-            piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol));
+        if (
+            fabric.Trace.Timeline is not { } timeline
+            || fabric.NameOf?.Invoke(from.Home.Number) is not { } sender
+            || fabric.NameOf(to.Home.Number) is not { } receiver
+        )
+            return -1;
+        return timeline.Sent(
+            sender,
+            receiver,
+            fabric.Schedule.NowMicros,
+            piece.Reason ?? Picture.FrameNames.Of(piece.Bytes, fabric.Protocol)
+        );
     }
 
     private void Arrive(Piece piece)
     {
-        if (_lost) return;
-        if (piece.Drawn >= 0) fabric.Trace.Timeline?.Arrived(piece.Drawn, fabric.Schedule.NowMicros);
+        if (_lost)
+            return;
+        if (piece.Drawn >= 0)
+            fabric.Trace.Timeline?.Arrived(piece.Drawn, fabric.Schedule.NowMicros);
         if (to.Over)
         {
             // The receiver has closed, so the sender gets a reset.
-            if (!from.Over && piece.Reason is null) from.Home.ClosedLater(from, "connection reset by peer", fabric.DelayOf(to.Home.Number, from.Home.Number));
+            if (!from.Over && piece.Reason is null)
+                from.Home.ClosedLater(from, "connection reset by peer", fabric.DelayOf(to.Home.Number, from.Home.Number));
             return;
         }
-        if (piece.Reason is { } reason) to.Home.Closed(to, reason);
-        else to.Home.Came(to, piece.Bytes);
+        if (piece.Reason is { } reason)
+            to.Home.Closed(to, reason);
+        else
+            to.Home.Came(to, piece.Bytes);
     }
 
     /// <summary>A piece of data in flight.</summary>

@@ -19,8 +19,11 @@ internal sealed class PbftDurableState(Action<PreparedCertificate> prepared)
 
     public void Persists(in OutboxAction action, ReadOnlySpan<Entry> entries)
     {
-        var record = action.Persist != PersistKind.Record ? null
-            : PbftRecord.Read(entries[0].Payload) ?? throw new BreachException("RecordsCanBeRead", $"cannot decode record {action.First}");
+        var record =
+            action.Persist != PersistKind.Record
+                ? null
+                : PbftRecord.Read(entries[0].Payload)
+                    ?? throw new BreachException("RecordsCanBeRead", $"cannot decode record {action.First}");
         _pending.Enqueue((action, record));
     }
 
@@ -38,24 +41,32 @@ internal sealed class PbftDurableState(Action<PreparedCertificate> prepared)
     {
         _pending.Clear();
         if (recovered.Promise.Term < Promise.Term)
-            throw new BreachException("DurableForEver",
-                $"{who} was in view {View.Unpack(Promise.Term)}, but recovered view {View.Unpack(recovered.Promise.Term)}");
+            throw new BreachException(
+                "DurableForEver",
+                $"{who} was in view {View.Unpack(Promise.Term)}, but recovered view {View.Unpack(recovered.Promise.Term)}"
+            );
         if (recovered.Log.Last < Last)
             throw new BreachException("DurableForEver", $"{who} had {Last} decisions, but recovered only {recovered.Log.Last}");
         long records = recovered.FirstRecord + recovered.Records.Count - 1;
         if (records < _records && !recovered.RecordsLost)
             throw new BreachException("DurableForEver", $"{who} had {_records} records, but recovered only {records}");
         (Promise, Last, _records) = (recovered.Promise, recovered.Log.Last, Math.Max(records, _records));
-        foreach (var record in recovered.Records) AddStatement(PbftRecord.Read(record)!);
+        foreach (var record in recovered.Records)
+            AddStatement(PbftRecord.Read(record)!);
     }
 
     private void Take(in OutboxAction action, PbftRecord? record)
     {
-        if (action.Persist == PersistKind.Promise || action is { Persist: PersistKind.Switch } && action.Promise != default) Promise = action.Promise;
+        if (action.Persist == PersistKind.Promise || action is { Persist: PersistKind.Switch } && action.Promise != default)
+            Promise = action.Promise;
         switch (action.Persist)
         {
-            case PersistKind.Append or PersistKind.Put: Last = Math.Max(Last, action.First + action.EntryCount - 1); break;
-            case PersistKind.Switch: Last = Math.Max(Last, action.Snapshot.Index); break;
+            case PersistKind.Append or PersistKind.Put:
+                Last = Math.Max(Last, action.First + action.EntryCount - 1);
+                break;
+            case PersistKind.Switch:
+                Last = Math.Max(Last, action.Snapshot.Index);
+                break;
             case PersistKind.Record:
                 _records = action.First;
                 AddStatement(record!);
@@ -65,7 +76,9 @@ internal sealed class PbftDurableState(Action<PreparedCertificate> prepared)
 
     private void AddStatement(PbftRecord record)
     {
-        foreach (var fact in PbftFact.Of(record)) _facts.Add(fact);
-        if (record is PreparedRecord p) prepared(p.Certificate);
+        foreach (var fact in PbftFact.Of(record))
+            _facts.Add(fact);
+        if (record is PreparedRecord p)
+            prepared(p.Certificate);
     }
 }

@@ -11,7 +11,9 @@ internal sealed class PbftMachine(Membership formed, PbftOptions options, long s
     private const int Buckets = 4;
     private readonly SortedDictionary<ulong, (long Sequence, long Result)> _origins = [];
     private MembershipTable _table = new(formed, options.CheckpointEvery, options.Window);
-    private long _count, _bytes, _snapshotSlot;
+    private long _count,
+        _bytes,
+        _snapshotSlot;
     private ulong _term;
     private Digest _snapshotRoot;
 
@@ -35,11 +37,14 @@ internal sealed class PbftMachine(Membership formed, PbftOptions options, long s
         TimeMillis = Math.Max(TimeMillis, decision.Batch.StampMillis);
         foreach (var e in decision.Batch.Envelopes)
         {
-            if (e.Kind == EnvelopeKind.Approval && Approval.Read(e.Body.Span) is { } approval) _table.Apply(Slot, e.Origin, approval);
-            if (e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct) || ClientOperation.Read(e.Body) is not { } operation) continue;
+            if (e.Kind == EnvelopeKind.Approval && Approval.Read(e.Body.Span) is { } approval)
+                _table.Apply(Slot, e.Origin, approval);
+            if (e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct) || ClientOperation.Read(e.Body) is not { } operation)
+                continue;
             long last = LastOf(e.Origin).Sequence;
             // A member's sequence numbers have no gaps (sessions.md §8). A client's only need to increase.
-            if (IsMember(e.Origin) ? operation.Sequence != last + 1 : operation.Sequence <= last) continue;
+            if (IsMember(e.Origin) ? operation.Sequence != last + 1 : operation.Sequence <= last)
+                continue;
             _origins[e.Origin] = (operation.Sequence, ++_count);
             executed(e.Origin, operation.Sequence, _count);
         }
@@ -54,7 +59,8 @@ internal sealed class PbftMachine(Membership formed, PbftOptions options, long s
         byte[][] parts = Parts();
         var root = RootOf(parts);
         bool begins = _bytes >= snapshotBytes;
-        if (begins) Begin(Slot, root);
+        if (begins)
+            Begin(Slot, root);
         return (new StateAt(Slot, root, _snapshotSlot, _snapshotRoot, Membership.Digest), begins ? parts : null);
     }
 
@@ -70,7 +76,8 @@ internal sealed class PbftMachine(Membership formed, PbftOptions options, long s
             var w = new ByteWriter();
             foreach (var (origin, row) in _origins)
             {
-                if (origin % Buckets != (ulong)b) continue;
+                if (origin % Buckets != (ulong)b)
+                    continue;
                 w.UInt64(origin);
                 w.Int64(row.Sequence);
                 w.Int64(row.Result);
@@ -92,11 +99,21 @@ internal sealed class PbftMachine(Membership formed, PbftOptions options, long s
         var r = new ByteReader(parts[Buckets]);
         long slot = r.Int64();
         ulong term = r.UInt64();
-        long count = r.Int64(), time = r.Int64();
-        var machine = new PbftMachine(Membership.Initial(ClusterConfiguration.None), options, snapshotBytes) { Slot = slot, TimeMillis = time };
-        (machine._term, machine._count, machine._table) = (term, count, MembershipTable.Read(ref r, options.CheckpointEvery, options.Window)!);
+        long count = r.Int64(),
+            time = r.Int64();
+        var machine = new PbftMachine(Membership.Initial(ClusterConfiguration.None), options, snapshotBytes)
+        {
+            Slot = slot,
+            TimeMillis = time,
+        };
+        (machine._term, machine._count, machine._table) = (
+            term,
+            count,
+            MembershipTable.Read(ref r, options.CheckpointEvery, options.Window)!
+        );
         for (int b = 0; b < Buckets; b++)
-            for (var row = new ByteReader(parts[b]); !row.AtEnd;) machine._origins.Add(row.UInt64(), (row.Int64(), row.Int64()));
+        for (var row = new ByteReader(parts[b]); !row.AtEnd; )
+            machine._origins.Add(row.UInt64(), (row.Int64(), row.Int64()));
         machine.Begin(slot, RootOf(parts));
         return machine;
     }

@@ -11,17 +11,32 @@ internal sealed partial class PbftNode
         {
             switch (action.Kind)
             {
-                case OutboxActionKind.Persist: Persist(action); break;
-                case OutboxActionKind.Send when action.Ticket > _reported: _held.Add((action.To, action.Message!, action.Ticket)); break;
-                case OutboxActionKind.Send: _world.Leave(this, action.To, action.Message!); break;
+                case OutboxActionKind.Persist:
+                    Persist(action);
+                    break;
+                case OutboxActionKind.Send when action.Ticket > _reported:
+                    _held.Add((action.To, action.Message!, action.Ticket));
+                    break;
+                case OutboxActionKind.Send:
+                    _world.Leave(this, action.To, action.Message!);
+                    break;
                 case OutboxActionKind.Deliver:
-                    if (action.First != _deliverTo + 1) throw new BreachException("DeliverInOrder", $"n{Number} delivers {action.First} to {action.Last} after {_deliverTo}");
+                    if (action.First != _deliverTo + 1)
+                        throw new BreachException(
+                            "DeliverInOrder",
+                            $"n{Number} delivers {action.First} to {action.Last} after {_deliverTo}"
+                        );
                     _deliverTo = action.Last;
                     break;
-                case OutboxActionKind.Install: Install(action.Body); break;
-                case OutboxActionKind.Answer: _world.Answered(this, action); break;
+                case OutboxActionKind.Install:
+                    Install(action.Body);
+                    break;
+                case OutboxActionKind.Answer:
+                    _world.Answered(this, action);
+                    break;
                 default:
-                    if (_world.Trace.Verbose || Timeline is not null) Note(action.Level, $"{action.Text} {action.A} {action.B} {action.C}");
+                    if (_world.Trace.Verbose || Timeline is not null)
+                        Note(action.Level, $"{action.Text} {action.A} {action.B} {action.C}");
                     break;
             }
         }
@@ -33,13 +48,16 @@ internal sealed partial class PbftNode
         var entries = _outbox.EntriesOf(action);
         _log!.Gather(action, entries);
         _durable.Persists(action, entries);
-        if (action.Persist is not (PersistKind.Append or PersistKind.Put)) return;
-        foreach (ref readonly var e in entries) _world.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);
+        if (action.Persist is not (PersistKind.Append or PersistKind.Put))
+            return;
+        foreach (ref readonly var e in entries)
+            _world.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);
     }
 
     private void ApplyDelivered()
     {
-        while (TryReadDelivered(out var entry)) Apply(entry);
+        while (TryReadDelivered(out var entry))
+            Apply(entry);
     }
 
     private void Apply(in EntryView entry)
@@ -48,11 +66,15 @@ internal sealed partial class PbftNode
         var before = Machine.Membership;
         Machine.Apply(entry, (origin, sequence, result) => _world.Executed(this, origin, sequence, result));
         _world.Trace.Add(_world.Schedule.NowMicros, 3, Number, Applied);
-        if (Machine.Membership != before) Notify(new MembershipChanged(Machine.Membership));
-        if (Applied % _world.Options.CheckpointEvery != 0) return;
+        if (Machine.Membership != before)
+            Notify(new MembershipChanged(Machine.Membership));
+        if (Applied % _world.Options.CheckpointEvery != 0)
+            return;
         var (state, snapshot) = Machine.Checkpoint();
-        if (!Damaged) _world.GhostOf(this)?.Reached(Self, state);
-        if (snapshot is not null) _captured[Applied] = snapshot;
+        if (!Damaged)
+            _world.GhostOf(this)?.Reached(Self, state);
+        if (snapshot is not null)
+            _captured[Applied] = snapshot;
         Notify(new CheckpointReached(state, Machine.Membership));
     }
 
@@ -61,18 +83,22 @@ internal sealed partial class PbftNode
     {
         switch (_world.Codec.Encode(message, entries ?? _log!, into))
         {
-            case EntryRead.Here: return true;
+            case EntryRead.Here:
+                return true;
             case EntryRead.Later:
                 _delayed!.Add(to, message);
                 WakeAfter(1);
                 return false;
-            default: return false; // the requester will retry
+            default:
+                return false; // the requester will retry
         }
     }
 
     private void SendDelayed()
     {
-        while (_delayed!.TryTake(out var to, out var message, out var entries)) _world.Post(this, to, message, 0, entries);
-        while (_delayed.NextNotification() is { } news) Notify(news);
+        while (_delayed!.TryTake(out var to, out var message, out var entries))
+            _world.Post(this, to, message, 0, entries);
+        while (_delayed.NextNotification() is { } news)
+            Notify(news);
     }
 }

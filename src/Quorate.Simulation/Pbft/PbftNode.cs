@@ -22,7 +22,9 @@ internal sealed partial class PbftNode : Core.StoredNode
     private PbftMachine? _machine;
     private PbftDurableState _durable = null!; // the model of the current directory
     private ulong _durableOf;
-    private long _appliedReported, _lastTurn, _gapEnd;
+    private long _appliedReported,
+        _lastTurn,
+        _gapEnd;
 
     /// <summary>
     /// Creates a node. Twins have different numbers but share the id and the seed, and thus the directory id and the key.
@@ -62,16 +64,21 @@ internal sealed partial class PbftNode : Core.StoredNode
     public override void Open()
     {
         BeginIncarnation();
-        _store = MemberStore.Open(Disk, new StorageOptions
-        {
-            DataDirectory = "/data",
-            Level = StorageLevel.Disk,
-            SegmentBytes = _world.Plan.Busy ? 8 * 1024 * 1024 : 512 * 1024,
-            MaxEntryBytes = MaxEntryBytes,
-            RecentBytes = _world.Plan.RecentBytes,
-            Self = Id,
-            MayResetDirectory = static _ => true, // the new directory is in no configuration, so it cannot vote (pbft.md §17 H6)
-        }, _seed, this);
+        _store = MemberStore.Open(
+            Disk,
+            new StorageOptions
+            {
+                DataDirectory = "/data",
+                Level = StorageLevel.Disk,
+                SegmentBytes = _world.Plan.Busy ? 8 * 1024 * 1024 : 512 * 1024,
+                MaxEntryBytes = MaxEntryBytes,
+                RecentBytes = _world.Plan.RecentBytes,
+                Self = Id,
+                MayResetDirectory = static _ => true, // the new directory is in no configuration, so it cannot vote (pbft.md §17 H6)
+            },
+            _seed,
+            this
+        );
         SeeDirectory();
     }
 
@@ -83,12 +90,15 @@ internal sealed partial class PbftNode : Core.StoredNode
         _applying = new EntryFetch(_log);
         (_outbox, Chunks, _reported, _lastTurn, _gapEnd) = (new Outbox(), new PayloadChunks(), default, Now.Micros, 0);
         var recovered = _log.Recover(Id, _world.NextSeed());
-        if (Invitation is { } electorates && recovered is { Records.Count: 0, RecordsLost: false }) recovered = Invite(electorates, recovered);
-        if (_durableOf != Directory) (_durable, _durableOf) = (new PbftDurableState(HoldsPrepared), Directory);
+        if (Invitation is { } electorates && recovered is { Records.Count: 0, RecordsLost: false })
+            recovered = Invite(electorates, recovered);
+        if (_durableOf != Directory)
+            (_durable, _durableOf) = (new PbftDurableState(HoldsPrepared), Directory);
         _core = new PbftCore(_world.Options);
         _machine = new PbftMachine(_world.Founders, _world.Options, _world.Plan.SnapshotBytes);
         Applied = _deliverTo = _appliedReported = 0;
-        if (!recovered.Snapshot.IsNone) Restore(_store.Snapshots.Newest(0));
+        if (!recovered.Snapshot.IsNone)
+            Restore(_store.Snapshots.Newest(0));
         _alive = true;
         _core.Start(Now, recovered with { Configurations = [new ConfigurationAt(0, _world.Founders.Latest.Configuration)] }, _outbox);
         _durable.Recovered($"n{Number}", recovered); // needs the core's electorates
@@ -100,14 +110,16 @@ internal sealed partial class PbftNode : Core.StoredNode
     private Recovered Invite(Electorate[] electorates, Recovered recovered)
     {
         _outbox.PersistRecord(1, new StableRecord(electorates, null, null, []).ToPayload());
-        foreach (ref readonly var action in _outbox.Actions) _log!.Gather(action, _outbox.EntriesOf(action));
+        foreach (ref readonly var action in _outbox.Actions)
+            _log!.Gather(action, _outbox.EntriesOf(action));
         _outbox.Clear();
         return _log!.Recover(Id, recovered.Seed);
     }
 
     private void HoldsPrepared(PreparedCertificate certificate)
     {
-        if (Core.State.Electorates.Find(e => e.Number == certificate.View.Configuration) is { } electorate) _world.GhostOf(this)?.HoldsPrepared(Self, certificate, electorate);
+        if (Core.State.Electorates.Find(e => e.Number == certificate.View.Configuration) is { } electorate)
+            _world.GhostOf(this)?.HoldsPrepared(Self, certificate, electorate);
     }
 
     protected override void Forget(bool silent)
@@ -128,7 +140,8 @@ internal sealed partial class PbftNode : Core.StoredNode
     /// <summary>Queues an input for the core.</summary>
     public void Take(Action input)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _inputs.Enqueue(input);
         Hear();
     }
@@ -172,9 +185,11 @@ internal sealed partial class PbftNode : Core.StoredNode
 
     private void Work()
     {
-        if (Now.Micros - _lastTurn > Limits.MaxCountedGapMicros) _gapEnd = _world.Schedule.NowMicros;
+        if (Now.Micros - _lastTurn > Limits.MaxCountedGapMicros)
+            _gapEnd = _world.Schedule.NowMicros;
         _lastTurn = Now.Micros;
-        while (_inputs.TryDequeue(out var input)) input();
+        while (_inputs.TryDequeue(out var input))
+            input();
         if (_core!.NextWake <= Now.Micros)
         {
             _core.Wake(Now, _outbox);
@@ -184,14 +199,15 @@ internal sealed partial class PbftNode : Core.StoredNode
         {
             _store!.Poll(Now);
             // disks never fail here
-            if (_store.Failed is { } failed) throw new BreachException("NoDiskFails", $"n{Number}: {failed.Message}");
+            if (_store.Failed is { } failed)
+                throw new BreachException("NoDiskFails", $"n{Number}: {failed.Message}");
             ApplyDelivered();
             SendDelayed();
             ProcessSnapshots();
-        }
-        while (ProcessDurable());
+        } while (ProcessDurable());
         StoreSnapshot();
-        if (Applied != _appliedReported) Notify(new Applied(_appliedReported = Applied));
+        if (Applied != _appliedReported)
+            Notify(new Applied(_appliedReported = Applied));
         WakeAtOwn(Math.Min(_core.NextWake, _store.NextWake), minPause: 5);
         WatchDisk();
     }

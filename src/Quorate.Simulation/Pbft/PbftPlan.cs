@@ -99,27 +99,37 @@ internal sealed record PbftPlan
     /// <summary>Whether the run has hundreds of clients with short think times, batched requests and few faults.</summary>
     public bool Busy { get; init; }
 
-    public static PbftPlan Of(ulong seed, SimOptions options) => options.World == WorldKind.Busy ? BusyOf(seed, options.FaultMicros) : Of(seed, options.FaultMicros);
+    public static PbftPlan Of(ulong seed, SimOptions options) =>
+        options.World == WorldKind.Busy ? BusyOf(seed, options.FaultMicros) : Of(seed, options.FaultMicros);
 
     /// <summary>Returns whether the seed enables uncommon group options. Ten of every forty seeds do, across all group sizes.</summary>
     private static bool HasOptions(ulong seed) => seed / 10 % 4 == 3;
 
-    private static PbftPlan BusyOf(ulong seed, long faultMicros) => new()
-    {
-        Busy = true,
-        ByzantineMembers = (int)(seed % 2),
-        Clients = 512,
-        DiskMicros = 400,
-        FaultMicros = 2_000_000,
-        SnapshotBytes = 4 * 1024 * 1024,
-        RecentBytes = 4 * 1024 * 1024,
-        ChaosMicros = faultMicros,
-    };
+    private static PbftPlan BusyOf(ulong seed, long faultMicros) =>
+        new()
+        {
+            Busy = true,
+            ByzantineMembers = (int)(seed % 2),
+            Clients = 512,
+            DiskMicros = 400,
+            FaultMicros = 2_000_000,
+            SnapshotBytes = 4 * 1024 * 1024,
+            RecentBytes = 4 * 1024 * 1024,
+            ChaosMicros = faultMicros,
+        };
 
     private static PbftPlan Of(ulong seed, long faultMicros)
     {
         var chance = new Prng(seed * 7919 + 23);
-        int members = (int)(seed % 10) switch { 0 => 7, 1 => 5, 2 => 6, 3 => 1, 4 => 3, _ => 4 };
+        int members = (int)(seed % 10) switch
+        {
+            0 => 7,
+            1 => 5,
+            2 => 6,
+            3 => 1,
+            4 => 3,
+            _ => 4,
+        };
         int faults = (members - 1) / 3;
         bool membership = members > 3 && chance.Chance(0.25);
         bool replaced = membership && chance.Chance(0.5);
@@ -159,11 +169,39 @@ internal sealed record PbftPlan
             plan = plan with { RotateEvery = options.Chance(0.6) ? (int)options.Between(1, 40) : 0, FastReads = options.Chance(0.7) };
             // Stale reads appear if one member is kept in the dark, another is slow, and the Byzantine one agrees with them (pbft.md §7.5).
             if (plan.FastReads && options.Chance(0.6))
-                return plan with { Members = 4, ByzantineMembers = 1, Twins = false, Behaviors = ByzantineBehavior.KeepsInTheDark | ByzantineBehavior.LiesToClients, Clients = 6, Straggle = 0.1, Damage = false, Membership = false, Replaced = false, Cuts = false, FaultMicros = 60_000 };
+                return plan with
+                {
+                    Members = 4,
+                    ByzantineMembers = 1,
+                    Twins = false,
+                    Behaviors = ByzantineBehavior.KeepsInTheDark | ByzantineBehavior.LiesToClients,
+                    Clients = 6,
+                    Straggle = 0.1,
+                    Damage = false,
+                    Membership = false,
+                    Replaced = false,
+                    Cuts = false,
+                    FaultMicros = 60_000,
+                };
         }
         // An equivocating primary and frequent crashes expose votes lost in a restart (docs/decisions/0052) or in a view change.
         return special.Chance(0.08)
-            ? plan with { Members = 4, ByzantineMembers = 1, Twins = false, Behaviors = special.Chance(0.4) ? ByzantineBehavior.Equivocates | ByzantineBehavior.ForgesNewViews : ByzantineBehavior.Equivocates, Abstaining = true, Crashes = true, Cuts = false, Damage = false, Membership = false, Replaced = false, FaultMicros = 30_000 }
+            ? plan with
+            {
+                Members = 4,
+                ByzantineMembers = 1,
+                Twins = false,
+                Behaviors = special.Chance(0.4)
+                    ? ByzantineBehavior.Equivocates | ByzantineBehavior.ForgesNewViews
+                    : ByzantineBehavior.Equivocates,
+                Abstaining = true,
+                Crashes = true,
+                Cuts = false,
+                Damage = false,
+                Membership = false,
+                Replaced = false,
+                FaultMicros = 30_000,
+            }
             : plan;
     }
 }

@@ -8,12 +8,14 @@ internal sealed partial class PbftWorld
     private readonly List<WorldClient> _clients = [];
     private readonly Dictionary<ulong, WorldClient> _byOrigin = [];
     private readonly Dictionary<(ulong Origin, long Sequence), long> _executed = [];
-    private readonly Dictionary<long, long> _slots = [];         // the slot of each global position
+    private readonly Dictionary<long, long> _slots = []; // the slot of each global position
     private readonly SortedDictionary<(ReplicaId, long), long> _reads = []; // the highest answered slot when each read began
     private readonly SortedDictionary<ulong, (long Next, long Done, long Since)> _streams = [];
     private readonly Dictionary<PbftNode, List<Envelope>> _gathered = [];
     private const long GatherMicros = 300;
-    private long _answeredPlace, _answeredSlot, _nextId;
+    private long _answeredPlace,
+        _answeredSlot,
+        _nextId;
 
     /// <summary>A direct client.</summary>
     private sealed class WorldClient(PublicKey key, bool lies, PbftClient core)
@@ -29,7 +31,8 @@ internal sealed partial class PbftWorld
 
         /// <summary>The origin whose last position the client reads.</summary>
         public ulong Reads;
-        public long AskedAt, WakeAt;
+        public long AskedAt,
+            WakeAt;
         public readonly SortedDictionary<ReplicaId, bool> InFull = [];
     }
 
@@ -39,7 +42,21 @@ internal sealed partial class PbftWorld
         BitConverter.TryWriteBytes(point, 1 + number);
         var key = PublicKey.Of(point);
         Oracle.Register(key.Number);
-        var client = new WorldClient(key, lies, new PbftClient(key, Founders.Latest, 1, new PbftClientOptions { TimeoutMicros = 80_000, MaxTimeoutMicros = 640_000, FastReads = Plan.FastReads }));
+        var client = new WorldClient(
+            key,
+            lies,
+            new PbftClient(
+                key,
+                Founders.Latest,
+                1,
+                new PbftClientOptions
+                {
+                    TimeoutMicros = 80_000,
+                    MaxTimeoutMicros = 640_000,
+                    FastReads = Plan.FastReads,
+                }
+            )
+        );
         _clients.Add(client);
         _byOrigin.Add(client.Origin, client);
         At(_random.Below(100_000), () => Ask(client));
@@ -48,7 +65,8 @@ internal sealed partial class PbftWorld
     private void Ask(WorldClient client)
     {
         After(Plan.Busy && !_healed ? _random.Between(500, 1_500) : _random.Between(1_000, _healed ? 200_000 : 60_000), () => Ask(client));
-        if (_quiet || !client.Core.IsIdle) return;
+        if (_quiet || !client.Core.IsIdle)
+            return;
         if (client.IsByzantine)
         {
             SendConflictingRequests(client);
@@ -56,8 +74,10 @@ internal sealed partial class PbftWorld
         }
         client.PlaceBefore = _answeredPlace;
         client.AskedAt = Schedule.NowMicros;
-        if (Plan.FastReads && _random.Chance(0.6)) SendUnorderedRead(client);
-        else client.Core.Submit(new Instant(Schedule.NowMicros, 0), ++_nextId, new byte[_random.Below(60)], client.Outbox);
+        if (Plan.FastReads && _random.Chance(0.6))
+            SendUnorderedRead(client);
+        else
+            client.Core.Submit(new Instant(Schedule.NowMicros, 0), ++_nextId, new byte[_random.Below(60)], client.Outbox);
         Process(client);
     }
 
@@ -65,9 +85,12 @@ internal sealed partial class PbftWorld
     {
         foreach (ref readonly var v in client.Outbox.Actions)
         {
-            if (v.Kind == OutboxActionKind.Answer && client.Core.WasFastRead) OnRead(client, BitConverter.ToInt64(v.Result.Span));
-            else if (v.Kind == OutboxActionKind.Answer) OnAccepted(client, BitConverter.ToInt64(v.Result.Span));
-            if (v.Kind != OutboxActionKind.Send) continue;
+            if (v.Kind == OutboxActionKind.Answer && client.Core.WasFastRead)
+                OnRead(client, BitConverter.ToInt64(v.Result.Span));
+            else if (v.Kind == OutboxActionKind.Answer)
+                OnAccepted(client, BitConverter.ToInt64(v.Result.Span));
+            if (v.Kind != OutboxActionKind.Send)
+                continue;
             var to = v.To;
             if (v.Message is ClientRead read)
             {
@@ -79,9 +102,11 @@ internal sealed partial class PbftWorld
             ToMember(client, to, request.Envelope);
         }
         client.Outbox.Clear();
-        if (client.Core.IsBehind) Follow(client);
+        if (client.Core.IsBehind)
+            Follow(client);
         long wake = client.Core.NextWake;
-        if (wake == Instant.Never || wake == client.WakeAt) return;
+        if (wake == Instant.Never || wake == client.WakeAt)
+            return;
         client.WakeAt = wake;
         At(wake, () =>
         {
@@ -92,16 +117,21 @@ internal sealed partial class PbftWorld
 
     private void ToMember(WorldClient client, ReplicaId to, Envelope envelope)
     {
-        if (!_healed && _random.Chance(Plan.Loss)) return;
+        if (!_healed && _random.Chance(Plan.Loss))
+            return;
         foreach (var node in _nodes)
         {
-            if (node.Id != to) continue;
+            if (node.Id != to)
+                continue;
             After(50 + _random.Below(800), () =>
             {
-                if (!node.Alive || ClientOperation.Read(envelope.Body) is not { } operation) return;
+                if (!node.Alive || ClientOperation.Read(envelope.Body) is not { } operation)
+                    return;
                 var (last, result) = node.Machine.LastOf(client.Origin);
-                if (operation.Sequence == last) Answer(node, client, last, result); // a retry is answered without ordering (C99 §4.1)
-                else if (operation.Sequence > last) Hand(node, envelope);
+                if (operation.Sequence == last)
+                    Answer(node, client, last, result); // a retry is answered without ordering (C99 §4.1)
+                else if (operation.Sequence > last)
+                    Hand(node, envelope);
             });
         }
     }
@@ -114,9 +144,11 @@ internal sealed partial class PbftWorld
             node.Take(() => node.Receive(Sender.Host, new Request([envelope])));
             return;
         }
-        if (!_gathered.TryGetValue(node, out var gathered)) _gathered.Add(node, gathered = []);
+        if (!_gathered.TryGetValue(node, out var gathered))
+            _gathered.Add(node, gathered = []);
         gathered.Add(envelope);
-        if (gathered.Count > 1) return;
+        if (gathered.Count > 1)
+            return;
         After(GatherMicros, () =>
         {
             Envelope[] all = [.. gathered];
@@ -127,28 +159,39 @@ internal sealed partial class PbftWorld
 
     public void Executed(PbftNode node, ulong origin, long sequence, long result)
     {
-        if (_byOrigin.TryGetValue(origin, out var client)) Answer(node, client, sequence, result);
-        else if (origin == node.Directory && _streams.TryGetValue(origin, out var stream)) _streams[origin] = (Math.Max(stream.Next, sequence + 1), sequence, Schedule.NowMicros);
-        if (IsByzantine(node) || node.Damaged) return;
-        if (Plan.FastReads) PlacesOf(origin).Add(result);
+        if (_byOrigin.TryGetValue(origin, out var client))
+            Answer(node, client, sequence, result);
+        else if (origin == node.Directory && _streams.TryGetValue(origin, out var stream))
+            _streams[origin] = (Math.Max(stream.Next, sequence + 1), sequence, Schedule.NowMicros);
+        if (IsByzantine(node) || node.Damaged)
+            return;
+        if (Plan.FastReads)
+            PlacesOf(origin).Add(result);
         _slots.TryAdd(result, node.Machine.Slot);
-        if (_executed.TryAdd((origin, sequence), result)) return;
-        Invariant.That(_executed[(origin, sequence)] == result, "RepliesAgree", // pbft.md §13
-            $"{node.Id} computed {result} for {origin}/{sequence}, but another member computed {_executed[(origin, sequence)]}");
+        if (_executed.TryAdd((origin, sequence), result))
+            return;
+        Invariant.That(
+            _executed[(origin, sequence)] == result,
+            "RepliesAgree", // pbft.md §13
+            $"{node.Id} computed {result} for {origin}/{sequence}, but another member computed {_executed[(origin, sequence)]}"
+        );
     }
 
     private void Answer(PbftNode node, WorldClient client, long sequence, long result)
     {
-        if (_filters.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients)) result += _random.Below(3) - 1;
+        if (_filters.TryGetValue(node.Id, out var filter) && filter.Does(ByzantineBehavior.LiesToClients))
+            result += _random.Below(3) - 1;
         byte[] bytes = BitConverter.GetBytes(result);
         int place = node.Core.State.Electorate.IndexOf(node.Self);
         bool inFull = client.InFull.GetValueOrDefault(node.Id) || place < 0 || sequence % node.Core.State.Electorate.Voters.Length == place;
-        if (node.Core.AnswersIn(node.Machine.Membership, node.Machine.Slot) is { } configuration) Send(node, client, new Reply(sequence, Digest.Of(bytes), inFull ? bytes : null, configuration: configuration));
+        if (node.Core.AnswersIn(node.Machine.Membership, node.Machine.Slot) is { } configuration)
+            Send(node, client, new Reply(sequence, Digest.Of(bytes), inFull ? bytes : null, configuration: configuration));
     }
 
     private void Send(PbftNode node, WorldClient client, Reply reply)
     {
-        if (!_healed && _random.Chance(Plan.Loss)) return;
+        if (!_healed && _random.Chance(Plan.Loss))
+            return;
         After(50 + _random.Below(800), () =>
         {
             client.Core.Receive(new Instant(Schedule.NowMicros, 0), node.Self, reply, client.Outbox);
@@ -159,11 +202,16 @@ internal sealed partial class PbftWorld
     private void OnAccepted(WorldClient client, long result)
     {
         Answers++;
-        Invariant.That(_executed.TryGetValue((client.Origin, client.Core.Sequence), out long was) && was == result,
+        Invariant.That(
+            _executed.TryGetValue((client.Origin, client.Core.Sequence), out long was) && was == result,
             "ClientsAreToldTheTruth",
-            $"client {client.Origin} accepted result {result} for request {client.Core.Sequence}, but the true result is {was}");
-        Invariant.That(result > client.PlaceBefore, "Linearizable",
-            $"client {client.Origin} got position {result}, but {client.PlaceBefore} was answered before its request");
+            $"client {client.Origin} accepted result {result} for request {client.Core.Sequence}, but the true result is {was}"
+        );
+        Invariant.That(
+            result > client.PlaceBefore,
+            "Linearizable",
+            $"client {client.Origin} got position {result}, but {client.PlaceBefore} was answered before its request"
+        );
         _answeredPlace = Math.Max(_answeredPlace, result);
         _answeredSlot = Math.Max(_answeredSlot, _slots[result]);
     }
@@ -172,10 +220,13 @@ internal sealed partial class PbftWorld
     private void CheckAnswersStand()
     {
         foreach (var node in Voters)
-            foreach (var c in _clients)
-                if (!c.IsByzantine)
-                    Invariant.That(node.Machine.LastOf(c.Origin).Sequence >= c.Core.Sequence, "DurableAnswer",
-                        $"{node.Id} lacks the answered request {c.Core.Sequence} of client {c.Origin}");
+        foreach (var c in _clients)
+            if (!c.IsByzantine)
+                Invariant.That(
+                    node.Machine.LastOf(c.Origin).Sequence >= c.Core.Sequence,
+                    "DurableAnswer",
+                    $"{node.Id} lacks the answered request {c.Core.Sequence} of client {c.Origin}"
+                );
     }
 
     /// <summary>
@@ -187,8 +238,13 @@ internal sealed partial class PbftWorld
         foreach (var m in Founders.Latest.Voters)
         {
             byte[] body = new ClientOperation(sequence, new byte[] { (byte)_random.Below(3) }, client.Key).Encode();
-            var envelope = SignatureClaims.Sign(new Envelope(EnvelopeKind.Direct, client.Origin, Digest.Of(body), body), SignatureOracle.Domain, Oracle.SignerOf(client.Origin));
-            if (_random.Chance(0.8)) ToMember(client, m.Id, envelope);
+            var envelope = SignatureClaims.Sign(
+                new Envelope(EnvelopeKind.Direct, client.Origin, Digest.Of(body), body),
+                SignatureOracle.Domain,
+                Oracle.SignerOf(client.Origin)
+            );
+            if (_random.Chance(0.8))
+                ToMember(client, m.Id, envelope);
         }
     }
 
@@ -196,10 +252,12 @@ internal sealed partial class PbftWorld
 
     private void ProposeSomething()
     {
-        if (_quiet) return;
+        if (_quiet)
+            return;
         After(_random.Between(500, _healed ? 150_000 : 30_000), ProposeSomething);
         var node = _nodes[(int)_random.Below(_nodes.Count)];
-        if (!node.Alive) return;
+        if (!node.Alive)
+            return;
         if (_random.Chance(0.2))
         {
             long id = ++_nextId;
@@ -207,21 +265,32 @@ internal sealed partial class PbftWorld
             node.Take(() => node.Propose(new Proposal(id, ProposalKind.Read)));
             return;
         }
-        if (node.Core.StatusAt(node.Now).MayPropose < Options.MaxEnvelopeBytes) return;
+        if (node.Core.StatusAt(node.Now).MayPropose < Options.MaxEnvelopeBytes)
+            return;
         // Each member has one stream without gaps. A stalled stream is resent in new envelopes from its last completed request.
         var (next, done, since) = _streams.GetValueOrDefault(node.Directory, (1, 0, Schedule.NowMicros));
-        if (next > done + 1 && Schedule.NowMicros - since > 500_000) (next, since) = (done + 1, Schedule.NowMicros);
-        if (next == done + 1) since = Schedule.NowMicros;
+        if (next > done + 1 && Schedule.NowMicros - since > 500_000)
+            (next, since) = (done + 1, Schedule.NowMicros);
+        if (next == done + 1)
+            since = Schedule.NowMicros;
         _streams[node.Directory] = (next + 1, done, since);
         byte[] body = new ClientOperation(next, BitConverter.GetBytes(_random.Next())).Encode();
-        var envelope = SignatureClaims.Sign(new Envelope(EnvelopeKind.Request, node.Directory, Digest.Of(body), body), SignatureOracle.Domain, Oracle.SignerOf(node.Directory));
+        var envelope = SignatureClaims.Sign(
+            new Envelope(EnvelopeKind.Request, node.Directory, Digest.Of(body), body),
+            SignatureOracle.Domain,
+            Oracle.SignerOf(node.Directory)
+        );
         node.Take(() => node.Propose(new Proposal(0, ProposalKind.Command, envelope.ToPayload())));
     }
 
     public void Answered(PbftNode node, in OutboxAction answer)
     {
-        if (answer.Answer != AnswerKind.ReadAt || IsByzantine(node) || !_reads.Remove((node.Id, answer.Proposal), out long before)) return;
-        Invariant.That(answer.A >= before, "ReadFresh",
-            $"{node.Id} read at slot {answer.A}, but slot {before} was answered before the read began");
+        if (answer.Answer != AnswerKind.ReadAt || IsByzantine(node) || !_reads.Remove((node.Id, answer.Proposal), out long before))
+            return;
+        Invariant.That(
+            answer.A >= before,
+            "ReadFresh",
+            $"{node.Id} read at slot {answer.A}, but slot {before} was answered before the read began"
+        );
     }
 }

@@ -11,9 +11,11 @@ internal sealed partial class PbftWorld
     private void ChangeMembership()
     {
         var informed = Honest.Where(n => n.Alive).MaxBy(n => n.Machine.Membership.Latest.Number);
-        if (informed is null) return;
+        if (informed is null)
+            return;
         var latest = informed.Machine.Membership.Latest;
-        if (informed.Applied <= latest.Above || Wanted(latest.Configuration) is not { } wanted) return;
+        if (informed.Applied <= latest.Above || Wanted(latest.Configuration) is not { } wanted)
+            return;
         Faults.Struck(FaultKind.MembershipChange, 0);
         foreach (var node in _nodes.ToArray())
         {
@@ -25,18 +27,22 @@ internal sealed partial class PbftWorld
     private ClusterConfiguration? Wanted(ClusterConfiguration c)
     {
         // A pending replacement comes first, because the lost member counts toward f until then.
-        if (_joiner is { } joiner && !c.IsVoter(joiner.Id, joiner.Directory)) return c.With(Configured(joiner));
+        if (_joiner is { } joiner && !c.IsVoter(joiner.Id, joiner.Directory))
+            return c.With(Configured(joiner));
         var member = c.Members[(int)_random.Below(c.Members.Length)];
-        if (_byzantine.Contains(member.Id)) return null;
+        if (_byzantine.Contains(member.Id))
+            return null;
         if (Plan.Replaced && _spares == 0 && _random.Chance(0.5))
         {
             var lost = _nodes.First(n => n.Id == member.Id && n.Directory == member.Directory);
-            if (lost.Alive) lost.LosePower();
+            if (lost.Alive)
+                lost.LosePower();
             lost.StayDown();
             Lose(lost);
             return c.With(Join(member.Id));
         }
-        if (c.VoterCount <= Plan.Members && _spares < 3 && _random.Chance(0.5)) return c.With(Join(new ReplicaId((byte)(Plan.Members + 1 + _spares))));
+        if (c.VoterCount <= Plan.Members && _spares < 3 && _random.Chance(0.5))
+            return c.With(Join(new ReplicaId((byte)(Plan.Members + 1 + _spares))));
         return c.VoterCount > Plan.Members ? c.Without(c.Members.Last(m => !_byzantine.Contains(m.Id)).Id) : null;
     }
 
@@ -53,7 +59,9 @@ internal sealed partial class PbftWorld
     /// <summary>Starts a joining member with the electorates of a member that has executed the change (README.md).</summary>
     private void Invite(PbftNode joiner)
     {
-        var informed = Honest.FirstOrDefault(n => n.Alive && n.Machine.Membership.Latest.Configuration.IsVoter(joiner.Id, joiner.Directory));
+        var informed = Honest.FirstOrDefault(n =>
+            n.Alive && n.Machine.Membership.Latest.Configuration.IsVoter(joiner.Id, joiner.Directory)
+        );
         if (informed is null)
         {
             After(50_000, () => Invite(joiner));

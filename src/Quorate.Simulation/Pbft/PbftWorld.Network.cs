@@ -23,7 +23,8 @@ internal sealed partial class PbftWorld
             Post(node, to, signed, 0);
             return;
         }
-        foreach (var (bent, delay) in filter.Tamper(node, to, signed)) Post(node, to, bent, delay);
+        foreach (var (bent, delay) in filter.Tamper(node, to, signed))
+            Post(node, to, bent, delay);
     }
 
     /// <summary>Returns a core's own message to it, signed. A list of snapshot parts goes to the host instead.</summary>
@@ -32,9 +33,12 @@ internal sealed partial class PbftWorld
         int life = node.Incarnation;
         After(_random.Below(200), () =>
         {
-            if (node.Incarnation != life) return;
-            if (message is StateList list) node.Take(() => node.LookUp(list));
-            else node.Take(() => node.Receive(new Sender(node.Id, node.Directory), message));
+            if (node.Incarnation != life)
+                return;
+            if (message is StateList list)
+                node.Take(() => node.LookUp(list));
+            else
+                node.Take(() => node.Receive(new Sender(node.Id, node.Directory), message));
         });
     }
 
@@ -43,22 +47,29 @@ internal sealed partial class PbftWorld
     /// </summary>
     public void Post(PbftNode from, ReplicaId to, ProtocolMessage message, long delay, IEntrySource? entries = null)
     {
-        if (_cuts.Contains((from.Id, to))) return;
+        if (_cuts.Contains((from.Id, to)))
+            return;
         byte[]? part = null;
-        if (message is StatePart asked && (part = from.PartOf(asked)) is null) return;
+        if (message is StatePart asked && (part = from.PartOf(asked)) is null)
+            return;
         _bytes.Clear();
-        if (!from.TryEncode(to, message, entries, _bytes)) return;
+        if (!from.TryEncode(to, message, entries, _bytes))
+            return;
         byte[] bytes = _bytes.Written.ToArray();
         Trace.Add(Schedule.NowMicros, 1, from.Number * 16 + to.Value, Crc32C.Of(bytes));
         bool rubbish = _filters.TryGetValue(from.Id, out var filter) && filter.Does(ByzantineBehavior.GivesRubbish) && _random.Chance(0.6);
-        if (rubbish && part is { Length: > 0 }) part = [.. part.Skip(1), 7];
-        if (rubbish && message is Decisions) bytes[(int)_random.Below(bytes.Length)] ^= 1;
+        if (rubbish && part is { Length: > 0 })
+            part = [.. part.Skip(1), 7];
+        if (rubbish && message is Decisions)
+            bytes[(int)_random.Below(bytes.Length)] ^= 1;
         foreach (var body in _nodes)
         {
-            if (body.Id != to || !Reaches(from, body)) continue;
+            if (body.Id != to || !Reaches(from, body))
+                continue;
             for (int copies = !_healed && _random.Chance(Plan.Duplicate) ? 2 : 1; copies > 0; copies--)
             {
-                if (!_healed && _random.Chance(Plan.Loss)) continue;
+                if (!_healed && _random.Chance(Plan.Loss))
+                    continue;
                 long takes = 50 + _random.Below(800) + (!_healed && _random.Chance(Plan.Straggle) ? _random.Below(150_000) : 0);
                 Send(from, body, bytes, part, delay + takes, message);
             }
@@ -76,7 +87,8 @@ internal sealed partial class PbftWorld
         long drawn = Trace.Timeline?.Sent("n" + from.Number, "n" + to.Number, sent, PbftMessageFormatter.Of(message)) ?? 0;
         After(takes, () =>
         {
-            if (!to.Alive || to.Incarnation != life || _cuts.Contains((from.Id, to.Id))) return;
+            if (!to.Alive || to.Incarnation != life || _cuts.Contains((from.Id, to.Id)))
+                return;
             Trace.Timeline?.Arrived(drawn, Schedule.NowMicros);
             to.Take(() => Arrive(from, to, sender with { Old = to.IsOld(sent) }, sent, bytes, part));
         });
@@ -84,20 +96,34 @@ internal sealed partial class PbftWorld
 
     private void Arrive(PbftNode from, PbftNode to, Sender sender, long sent, byte[] bytes, byte[]? part)
     {
-        if (Codec.Decode(bytes, to.Chunks, default) is not { } message) return;
-        if (Trace.Verbose) Log(to, $"<- n{from.Number} {PbftMessageFormatter.Of(message)}");
-        if (_filters.TryGetValue(to.Id, out var filter)) filter.Receive(message);
+        if (Codec.Decode(bytes, to.Chunks, default) is not { } message)
+            return;
+        if (Trace.Verbose)
+            Log(to, $"<- n{from.Number} {PbftMessageFormatter.Of(message)}");
+        if (_filters.TryGetValue(to.Id, out var filter))
+            filter.Receive(message);
         // Real hosts verify every message, but those of correct members always pass.
-        if (IsByzantine(from) && !Oracle.Verifies(message)) return;
-        if (message is Status) to.Heard[from.Id] = Math.Max(to.Heard.GetValueOrDefault(from.Id, long.MinValue), sent);
-        if (message is Request request) message = Unexecuted(to, request);
-        if (message is StatePart m) to.TakePart(sender, m, part!);
-        else to.Receive(sender, message);
+        if (IsByzantine(from) && !Oracle.Verifies(message))
+            return;
+        if (message is Status)
+            to.Heard[from.Id] = Math.Max(to.Heard.GetValueOrDefault(from.Id, long.MinValue), sent);
+        if (message is Request request)
+            message = Unexecuted(to, request);
+        if (message is StatePart m)
+            to.TakePart(sender, m, part!);
+        else
+            to.Receive(sender, message);
     }
 
     /// <summary>Removes the envelopes that were already executed (README.md, What the host must do).</summary>
     private static Request Unexecuted(PbftNode node, Request m) =>
-        new([.. m.Envelopes.Where(e => e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct) || ClientOperation.Read(e.Body) is not { } o || o.Sequence > node.Machine.LastOf(e.Origin).Sequence)]);
+        new([
+            .. m.Envelopes.Where(e =>
+                e.Kind is not (EnvelopeKind.Request or EnvelopeKind.Direct)
+                || ClientOperation.Read(e.Body) is not { } o
+                || o.Sequence > node.Machine.LastOf(e.Origin).Sequence
+            ),
+        ]);
 
     private void RunByzantineFilters()
     {
@@ -106,7 +132,8 @@ internal sealed partial class PbftWorld
         {
             var node = _nodes.First(n => n.Id == id);
             for (int i = 0; i < 4 && node.Alive; i++)
-                if (filter.Act(node) is { } message && message is not (Decisions or StatePart)) Post(node, new ReplicaId((byte)_random.Between(1, Plan.Members + 1)), message, 0);
+                if (filter.Act(node) is { } message && message is not (Decisions or StatePart))
+                    Post(node, new ReplicaId((byte)_random.Between(1, Plan.Members + 1)), message, 0);
         }
     }
 }

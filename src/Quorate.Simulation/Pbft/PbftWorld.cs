@@ -17,8 +17,10 @@ internal sealed partial class PbftWorld : IPbftWitness
     private readonly List<PbftNode> _nodes = []; // includes both twins
     private readonly SortedDictionary<ReplicaId, ByzantineFilter> _filters = [];
     private readonly SortedSet<ReplicaId> _byzantine = [];
-    private Prng _random, _seeds;
-    private bool _healed, _quiet;
+    private Prng _random,
+        _seeds;
+    private bool _healed,
+        _quiet;
 
     public PbftWorld(ulong seed, SimOptions options, PbftPlan? plan = null)
     {
@@ -30,7 +32,8 @@ internal sealed partial class PbftWorld : IPbftWitness
         DigestOracle = new PbftGlobalInvariants(this, !Plan.Abstaining);
         Options = PbftLimits.For(Plan, ref _random);
         Found();
-        for (int i = 0; i < Plan.Clients; i++) AddClient(i, lies: Plan.ByzantineClient && i == 0);
+        for (int i = 0; i < Plan.Clients; i++)
+            AddClient(i, lies: Plan.ByzantineClient && i == 0);
     }
 
     public PbftPlan Plan { get; }
@@ -54,7 +57,8 @@ internal sealed partial class PbftWorld : IPbftWitness
     {
         At(Plan.FaultMicros, Fault);
         At(1_000, ProposeSomething);
-        if (_filters.Count > 0) At(5_000, RunByzantineFilters);
+        if (_filters.Count > 0)
+            At(5_000, RunByzantineFilters);
         RunUntil(Plan.ChaosMicros);
         Heal();
         RunHealed();
@@ -76,19 +80,28 @@ internal sealed partial class PbftWorld : IPbftWitness
         for (int n = 0; n < Plan.ByzantineMembers; n++)
         {
             var id = new ReplicaId((byte)(1 + (n == 0 ? 0 : _random.Below(Plan.Members)))); // usually the first primary
-            if (n == 0 && _random.Chance(0.3)) id = new ReplicaId((byte)_random.Between(1, Plan.Members + 1));
-            if (!_byzantine.Add(id)) continue;
-            if (Plan.Twins) Add(id, _nodes[id.Value - 1].Drawn).Side = 1;
-            else _filters.Add(id, new ByzantineFilter(Plan.Behaviors, _random.Next(), Options, Oracle));
+            if (n == 0 && _random.Chance(0.3))
+                id = new ReplicaId((byte)_random.Between(1, Plan.Members + 1));
+            if (!_byzantine.Add(id))
+                continue;
+            if (Plan.Twins)
+                Add(id, _nodes[id.Value - 1].Drawn).Side = 1;
+            else
+                _filters.Add(id, new ByzantineFilter(Plan.Behaviors, _random.Next(), Options, Oracle));
         }
-        foreach (var node in _nodes) At(_random.Below(20_000), () => Begin(node));
+        foreach (var node in _nodes)
+            At(_random.Below(20_000), () => Begin(node));
     }
 
     /// <summary>Adds a machine with an empty disk. Its storage generates the directory id and the key.</summary>
     private PbftNode Add(ReplicaId id, ulong seed)
     {
         var clock = new SimClock(_random.Below(1_000_000_000), (int)_random.Between(-300, 300), 1_000_000 + _random.Between(-100, 100));
-        var disk = new SimDisk(NextSeed()) { JournalMicros = (Plan.DiskMicros / 2, Plan.DiskMicros * 3 / 2), Struck = kind => Faults.Struck(kind, 0) };
+        var disk = new SimDisk(NextSeed())
+        {
+            JournalMicros = (Plan.DiskMicros / 2, Plan.DiskMicros * 3 / 2),
+            Struck = kind => Faults.Struck(kind, 0),
+        };
         var node = new PbftNode(this, _nodes.Count + 1, id, clock, disk, seed);
         _nodes.Add(node);
         node.Open();
@@ -146,8 +159,10 @@ internal sealed partial class PbftWorld : IPbftWitness
         RunUntil(Schedule.NowMicros + 1_500_000);
         foreach (var c in _clients)
             if (!c.IsByzantine && !c.Core.IsIdle)
-                throw new BreachException("EventuallyAnswered",
-                    $"client {c.Origin} got no answer to request {c.Core.Sequence}, sent at {c.AskedAt} us\n{Describe()}");
+                throw new BreachException(
+                    "EventuallyAnswered",
+                    $"client {c.Origin} got no answer to request {c.Core.Sequence}, sent at {c.AskedAt} us\n{Describe()}"
+                );
         if (Answers + FastReads == answered && _clients.Exists(c => !c.IsByzantine))
             throw new BreachException("EventuallyAnswered", $"no request was answered after the faults ended\n{Describe()}");
         long max = Voters.Max(n => n.Applied);
@@ -155,25 +170,35 @@ internal sealed partial class PbftWorld : IPbftWitness
         foreach (var node in Voters)
         {
             if (node.Applied < max || node.Core.State.StateLost)
-                throw new BreachException("EveryCorrectReplicaCatchesUp",
-                    $"n{node.Number} applied {node.Applied} of {max} slots\n{Describe()}");
+                throw new BreachException(
+                    "EveryCorrectReplicaCatchesUp",
+                    $"n{node.Number} applied {node.Applied} of {max} slots\n{Describe()}"
+                );
             if (node.Core.State.MayServeUntil <= node.Now.Micros && Plan.Members > 1)
                 throw new BreachException("EveryCorrectReplicaServes", $"n{node.Number} is not serving\n{Describe()}");
         }
         CheckAnswersStand();
     }
 
-    private string Describe() => string.Join("\n", _nodes.Where(n => n.Alive).Select(n =>
-    {
-        var s = n.Core.State;
-        return $"  n{n.Number} {n.Self}{(IsByzantine(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.VoterIndex} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
-    }));
+    private string Describe() =>
+        string.Join(
+            "\n",
+            _nodes
+                .Where(n => n.Alive)
+                .Select(n =>
+                {
+                    var s = n.Core.State;
+                    return $"  n{n.Number} {n.Self}{(IsByzantine(n) ? " liar" : "")}{(n.Gone ? " gone" : "")} view {s.View}{(s.Active ? "" : " pending")}{(s.Complains ? " complains" : "")} stable {s.Low} decided {s.Log.Last} executed {s.Executed} applied {n.Applied} next {s.Next} waits {s.Queues.Count}/{s.Queues.Unassigned} timeout {s.Timeout} place {s.VoterIndex} {(s.StateLost ? "state lost " : "")}{(s.Transfer is null ? "" : $"transfer {s.Transfer.Slot} ")}log from {s.Log.First} snapshot {s.Snapshot.Index} offered {s.Offered?.State.SnapshotSlot} mark {s.Mark.Count} {s.InactiveReason}";
+                })
+        );
 
     public void Stepped(PbftNode node)
     {
-        if (IsByzantine(node)) return;
+        if (IsByzantine(node))
+            return;
         var s = node.Core.State;
-        if (s.MayServeUntil > node.Permission) CheckPermission(node, node.Ruler ?? s.Electorate);
+        if (s.MayServeUntil > node.Permission)
+            CheckPermission(node, node.Ruler ?? s.Electorate);
         node.Ruler = s.Electorate; // one step may extend the permission and then switch electorates
     }
 
@@ -184,18 +209,27 @@ internal sealed partial class PbftWorld : IPbftWitness
     private void CheckPermission(PbftNode node, Electorate ruler)
     {
         node.Permission = node.Core.State.MayServeUntil;
-        if (node.Permission == Instant.Never) return;
+        if (node.Permission == Instant.Never)
+            return;
         long sentAt = node.Clock.WorldOf(node.Permission - Options.ServeWithoutLeaderMicros) - 5;
-        int heard = 0, liars = 0;
+        int heard = 0,
+            liars = 0;
         foreach (var voter in ruler.Voters)
         {
-            if (_byzantine.Contains(voter.Id)) liars++;
+            if (_byzantine.Contains(voter.Id))
+                liars++;
             // A member that lost its disk can no longer report others as silent (seed 320795).
-            else if (voter == node.Self || _nodes.Find(n => n.Self == voter) is not { } other
-                || other.Heard.GetValueOrDefault(node.Id, long.MinValue) >= sentAt) heard++;
+            else if (
+                voter == node.Self
+                || _nodes.Find(n => n.Self == voter) is not { } other
+                || other.Heard.GetValueOrDefault(node.Id, long.MinValue) >= sentAt
+            )
+                heard++;
         }
         if (heard + liars < Byzantine.Quorum(ruler.Voters.Length))
-            throw new BreachException("ServeProven",
-                $"n{node.Number} is serving, but only {heard} correct members received its status of {sentAt} us\n{Describe()}");
+            throw new BreachException(
+                "ServeProven",
+                $"n{node.Number} is serving, but only {heard} correct members received its status of {sentAt} us\n{Describe()}"
+            );
     }
 }

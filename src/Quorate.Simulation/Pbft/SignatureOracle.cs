@@ -19,8 +19,10 @@ internal sealed class SignatureOracle(ulong secret)
     public Func<Digest, ReadOnlyMemory<byte>> SignerOf(ulong key) => digest => BitConverter.GetBytes(Make(key, digest));
 
     public bool Holds(in SignatureClaim claim) =>
-        _owners.TryGetValue(claim.By.Directory, out var owner) && (claim.By.Id.IsNone || claim.By.Id == owner)
-        && claim.Signature.Length == 8 && BitConverter.ToUInt64(claim.Signature.Span) == Make(claim.By.Directory, claim.Signed);
+        _owners.TryGetValue(claim.By.Directory, out var owner)
+        && (claim.By.Id.IsNone || claim.By.Id == owner)
+        && claim.Signature.Length == 8
+        && BitConverter.ToUInt64(claim.Signature.Span) == Make(claim.By.Directory, claim.Signed);
 
     /// <summary>Verifies all signatures in a message, as a host does before its core sees it.</summary>
     public bool Verifies(ProtocolMessage message)

@@ -13,31 +13,41 @@ namespace Quorate.Simulation.Picture;
 /// </summary>
 internal static class FrameNames
 {
-    private const int HeaderBytes = 8, MaxNamed = 3;
+    private const int HeaderBytes = 8,
+        MaxNamed = 3;
 
     public static string Of(ReadOnlySpan<byte> bytes, string protocol)
     {
         var names = new List<string>();
         var rest = bytes;
-        while (rest.Length > HeaderBytes && BinaryPrimitives.ReadUInt32LittleEndian(rest) is var length && length > 0 && length <= rest.Length - HeaderBytes)
+        while (
+            rest.Length > HeaderBytes
+            && BinaryPrimitives.ReadUInt32LittleEndian(rest) is var length
+            && length > 0
+            && length <= rest.Length - HeaderBytes
+        )
         {
             var content = rest.Slice(HeaderBytes, (int)length);
-            if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(rest[4..])) break;
+            if (Crc32C.Of(content) != BinaryPrimitives.ReadUInt32LittleEndian(rest[4..]))
+                break;
             names.Add(NameOf((FrameKind)content[0], content[1..], protocol));
             rest = rest[(HeaderBytes + (int)length)..];
         }
         string size = string.Create(CultureInfo.InvariantCulture, $"{bytes.Length} bytes");
-        if (names.Count == 0) return size;
+        if (names.Count == 0)
+            return size;
         string more = names.Count > MaxNamed ? string.Create(CultureInfo.InvariantCulture, $" and {names.Count - MaxNamed} more") : "";
         return $"{string.Join("; ", names.Take(MaxNamed))}{more} ({size})";
     }
 
     private static string NameOf(FrameKind kind, ReadOnlySpan<byte> body, string protocol)
     {
-        if (kind != FrameKind.Protocol || protocol is not ("raft" or "multi-paxos")) return kind.ToString();
+        if (kind != FrameKind.Protocol || protocol is not ("raft" or "multi-paxos"))
+            return kind.ToString();
         bool isPaxos = protocol == "multi-paxos";
         IProtocolCodec codec = isPaxos ? new MultiPaxosCodec() : new RaftCodec();
-        if (codec.Decode(body, new PayloadChunks(), default) is not { } message) return kind.ToString();
+        if (codec.Decode(body, new PayloadChunks(), default) is not { } message)
+            return kind.ToString();
         return isPaxos ? MultiPaxosMessageClassifier.Format(message) : RaftUnderTest.Format(message);
     }
 }

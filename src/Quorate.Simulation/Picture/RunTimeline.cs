@@ -36,7 +36,9 @@ internal enum TimelineMarkKind
 internal sealed class RunTimeline
 {
     /// <summary>The limits beyond which a picture becomes unreadable.</summary>
-    public const int MaxMessages = 20_000, MaxStretches = 20_000, MaxMoments = 4_000;
+    public const int MaxMessages = 20_000,
+        MaxStretches = 20_000,
+        MaxMoments = 4_000;
 
     private const long Open = -1;
     private readonly List<string> _lanes = [];
@@ -54,7 +56,8 @@ internal sealed class RunTimeline
     /// <summary>The number of old messages and intervals that were dropped.</summary>
     public long LeftOut { get; private set; }
 
-    private long _dropped, _droppedSpans;
+    private long _dropped,
+        _droppedSpans;
 
     /// <summary>Records a sent message and returns its number for <see cref="Arrived"/>.</summary>
     public long Sent(string from, string to, long micros, string text)
@@ -72,7 +75,8 @@ internal sealed class RunTimeline
     public void Arrived(long number, long micros)
     {
         int at = (int)(number - _dropped);
-        if (at >= 0 && _messages[at].Arrived == Open) CollectionsMarshal.AsSpan(_messages)[at].Arrived = micros;
+        if (at >= 0 && _messages[at].Arrived == Open)
+            CollectionsMarshal.AsSpan(_messages)[at].Arrived = micros;
     }
 
     /// <summary>Records an interval whose end is already known.</summary>
@@ -89,24 +93,29 @@ internal sealed class RunTimeline
 
     public void Ends(string lane, TimelineSpanKind kind, long micros, string result = "")
     {
-        if (!_open.Remove((LaneOf(lane), kind), out int number)) return;
+        if (!_open.Remove((LaneOf(lane), kind), out int number))
+            return;
         int at = (int)(number - _droppedSpans);
-        if (at < 0) return;
+        if (at < 0)
+            return;
         ref var span = ref CollectionsMarshal.AsSpan(_spans)[at];
         span.To = micros;
-        if (result.Length > 0) span.Text += " " + result;
+        if (result.Length > 0)
+            span.Text += " " + result;
     }
 
     public void Happens(string lane, TimelineMarkKind kind, long micros, string text)
     {
-        if (_marks.Count > MaxMoments * 2) _marks.RemoveRange(0, MaxMoments);
+        if (_marks.Count > MaxMoments * 2)
+            _marks.RemoveRange(0, MaxMoments);
         _marks.Add(new Mark(LaneOf(lane), kind, micros, text));
     }
 
     private void Add(Span span)
     {
         _spans.Add(span);
-        if (_spans.Count <= MaxStretches * 2) return;
+        if (_spans.Count <= MaxStretches * 2)
+            return;
         _spans.RemoveRange(0, MaxStretches);
         _droppedSpans += MaxStretches;
         LeftOut += MaxStretches;
@@ -114,7 +123,8 @@ internal sealed class RunTimeline
 
     private int LaneOf(string name)
     {
-        if (_numbers.TryGetValue(name, out int number)) return number;
+        if (_numbers.TryGetValue(name, out int number))
+            return number;
         _numbers.Add(name, _lanes.Count);
         _lanes.Add(name);
         return _lanes.Count - 1;

@@ -12,8 +12,10 @@ internal static class TimelinePage
     /// <summary>Returns the page. <paramref name="command"/> is the command line that reproduces the run.</summary>
     public static string Of(RunTimeline timeline, SimOutcome outcome, string title, string command)
     {
-        using var frame = new StreamReader(typeof(TimelinePage).Assembly.GetManifestResourceStream("picture.html")
-            ?? throw new InvalidOperationException("the embedded resource picture.html is missing"));
+        using var frame = new StreamReader(
+            typeof(TimelinePage).Assembly.GetManifestResourceStream("picture.html")
+                ?? throw new InvalidOperationException("the embedded resource picture.html is missing")
+        );
         return frame.ReadToEnd().Replace("/*DATA*/", DataOf(timeline, outcome, title, command), StringComparison.Ordinal);
     }
 
@@ -31,16 +33,20 @@ internal static class TimelinePage
             json.WriteNumber("end", outcome.SimulatedMicros);
             json.WriteNumber("leftOut", timeline.LeftOut);
             json.WriteStartArray("lanes");
-            foreach (string lane in timeline.Lanes) json.WriteStringValue(lane);
+            foreach (string lane in timeline.Lanes)
+                json.WriteStringValue(lane);
             json.WriteEndArray();
             json.WriteStartArray("messages");
-            foreach (var m in timeline.Messages) Row(json, [m.From, m.To, m.Sent, m.Arrived], m.Text);
+            foreach (var m in timeline.Messages)
+                Row(json, [m.From, m.To, m.Sent, m.Arrived], m.Text);
             json.WriteEndArray();
             json.WriteStartArray("spans");
-            foreach (var s in timeline.Spans) Row(json, [s.Lane, (long)s.Kind, s.From, s.To], s.Text);
+            foreach (var s in timeline.Spans)
+                Row(json, [s.Lane, (long)s.Kind, s.From, s.To], s.Text);
             json.WriteEndArray();
             json.WriteStartArray("marks");
-            foreach (var m in timeline.Marks) Row(json, [m.Lane, (long)m.Kind, m.Micros], m.Text);
+            foreach (var m in timeline.Marks)
+                Row(json, [m.Lane, (long)m.Kind, m.Micros], m.Text);
             json.WriteEndArray();
             json.WriteEndObject();
         }
@@ -50,7 +56,8 @@ internal static class TimelinePage
     private static void Row(Utf8JsonWriter json, ReadOnlySpan<long> numbers, string text)
     {
         json.WriteStartArray();
-        foreach (long number in numbers) json.WriteNumberValue(number);
+        foreach (long number in numbers)
+            json.WriteNumberValue(number);
         json.WriteStringValue(text);
         json.WriteEndArray();
     }

@@ -32,13 +32,54 @@ internal static class MutantDetector
                 DetectionTool.Core => Seeds(bug, method, mutant, Options with { World = WorldKind.Core }, seenFirst, stopped),
                 DetectionTool.Served => Seeds(bug, method, mutant, Options with { World = WorldKind.Served }, seenFirst, stopped),
                 DetectionTool.Typed => Seeds(bug, method, mutant, Typed(method.Name), seenFirst, stopped),
-                DetectionTool.Queues =>
-                    Seeds(bug, method, mutant, Options with { World = WorldKind.Queues, FaultMicros = 6_000_000 }, seenFirst, stopped),
-                DetectionTool.Groups =>
-                    Seeds(bug, method, mutant, Options with { World = WorldKind.Groups, FaultMicros = 6_000_000 }, seenFirst, stopped),
-                DetectionTool.Keys =>
-                    Seeds(bug, method, mutant, Options with { World = WorldKind.Keys, FaultMicros = 6_000_000 }, seenFirst, stopped),
-                DetectionTool.Cas => Seeds(bug, method, mutant, Options with { World = WorldKind.Cas, FaultMicros = 2_000_000 }, seenFirst, stopped),
+                DetectionTool.Queues => Seeds(
+                    bug,
+                    method,
+                    mutant,
+                    Options with
+                    {
+                        World = WorldKind.Queues,
+                        FaultMicros = 6_000_000,
+                    },
+                    seenFirst,
+                    stopped
+                ),
+                DetectionTool.Groups => Seeds(
+                    bug,
+                    method,
+                    mutant,
+                    Options with
+                    {
+                        World = WorldKind.Groups,
+                        FaultMicros = 6_000_000,
+                    },
+                    seenFirst,
+                    stopped
+                ),
+                DetectionTool.Keys => Seeds(
+                    bug,
+                    method,
+                    mutant,
+                    Options with
+                    {
+                        World = WorldKind.Keys,
+                        FaultMicros = 6_000_000,
+                    },
+                    seenFirst,
+                    stopped
+                ),
+                DetectionTool.Cas => Seeds(
+                    bug,
+                    method,
+                    mutant,
+                    Options with
+                    {
+                        World = WorldKind.Cas,
+                        FaultMicros = 2_000_000,
+                    },
+                    seenFirst,
+                    stopped
+                ),
                 DetectionTool.Pbft => Seeds(bug, method, mutant, Options with { World = WorldKind.Pbft }, seenFirst, stopped),
                 DetectionTool.Backup => Seeds(bug, method, mutant, Options with { Protocol = "primary-backup" }, seenFirst, stopped),
                 DetectionTool.Swim => Seeds(bug, method, mutant, Options with { World = WorldKind.Swim }, seenFirst, stopped),
@@ -49,27 +90,39 @@ internal static class MutantDetector
                 DetectionTool.Explorer => Explore(bug, method, mutant),
                 _ => null,
             };
-            if (caught is not null) return caught;
-            if (stopped()) break;
+            if (caught is not null)
+                return caught;
+            if (stopped())
+                break;
         }
         return new DetectionResult(bug, null, null, 0, 0, null);
     }
 
     private static SimOptions Commit(string protocol) => Options with { World = WorldKind.Commit, Protocol = protocol };
 
-    private static SimOptions Typed(string protocol) => Options with
-    {
-        World = WorldKind.Typed, FaultMicros = 8_000_000, Protocol = protocol.Length > 0 ? protocol : Options.Protocol,
-    };
+    private static SimOptions Typed(string protocol) =>
+        Options with
+        {
+            World = WorldKind.Typed,
+            FaultMicros = 8_000_000,
+            Protocol = protocol.Length > 0 ? protocol : Options.Protocol,
+        };
 
-    private static DetectionResult? Seeds(PlantedBug bug, DetectionMethod method, Mutant mutant, SimOptions options, bool seenFirst,
-        Func<bool> stopped)
+    private static DetectionResult? Seeds(
+        PlantedBug bug,
+        DetectionMethod method,
+        Mutant mutant,
+        SimOptions options,
+        bool seenFirst,
+        Func<bool> stopped
+    )
     {
         bool seen = seenFirst && method.Seen > 0;
         for (int i = seen ? 0 : 1; i <= method.Bound && !stopped(); i++)
         {
             ulong seed = (ulong)(i == 0 ? method.Seen : i);
-            if (SimRun.Run(seed, options with { Mutant = mutant }).Broken is not { } broken) continue;
+            if (SimRun.Run(seed, options with { Mutant = mutant }).Broken is not { } broken)
+                continue;
             return new DetectionResult(bug, method, broken, seed, Math.Max(i, 1), i == 0 ? null : Honest(seed, options));
         }
         return null;
@@ -88,18 +141,32 @@ internal static class MutantDetector
         Mutants.Planted = mutant;
         var (_, broken) = Scenario.Run(script);
         Mutants.Planted = Mutant.None;
-        if (broken is null) return null;
+        if (broken is null)
+            return null;
         var (_, honest) = Scenario.Run(script);
         return new DetectionResult(bug, method, broken.Split('\n')[0], 0, 1, honest);
     }
 
     private static DetectionResult? Explore(PlantedBug bug, DetectionMethod method, Mutant mutant)
     {
-        var bounds = new ExploreBounds { Proposals = method.Bound, Timeouts = method.Seen, States = 400_000 };
+        var bounds = new ExploreBounds
+        {
+            Proposals = method.Bound,
+            Timeouts = method.Seen,
+            States = 400_000,
+        };
         var found = new Explorer(bounds) { Mutant = mutant }.Run();
-        if (found.Broken is null) return null;
+        if (found.Broken is null)
+            return null;
         var honest = new Explorer(bounds with { Depth = found.Reached.Depth }).Run();
-        return new DetectionResult(bug, method, string.Create(CultureInfo.InvariantCulture, $"{found.Broken} at depth {found.Trace.Count}"), 0, 1, honest.Detail);
+        return new DetectionResult(
+            bug,
+            method,
+            string.Create(CultureInfo.InvariantCulture, $"{found.Broken} at depth {found.Trace.Count}"),
+            0,
+            1,
+            honest.Detail
+        );
     }
 }
 #endif

@@ -40,25 +40,26 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
     /// <summary>Whether the method uses seeds, a scenario or the explorer, rather than a separate test.</summary>
     public bool Simulated => Tool != DetectionTool.Story;
 
-    public override string ToString() => Tool switch
-    {
-        DetectionTool.Play => "play " + Name,
-        DetectionTool.Story => Name,
-        DetectionTool.Explorer => "explorer",
-        DetectionTool.Core => $"core, {Bound} seeds",
-        DetectionTool.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
-        DetectionTool.Queues => $"queues, {Bound} seeds",
-        DetectionTool.Groups => $"groups, {Bound} seeds",
-        DetectionTool.Keys => $"keys, {Bound} seeds",
-        DetectionTool.Cas => $"registers, {Bound} seeds",
-        DetectionTool.Pbft => $"liars, {Bound} seeds",
-        DetectionTool.Swim => $"swim, {Bound} seeds",
-        DetectionTool.Commit => $"{Name}, {Bound} seeds",
-        DetectionTool.Convergent => $"gossip, {Bound} seeds",
-        DetectionTool.Tree => $"trees, {Bound} seeds",
-        DetectionTool.Backup => $"backups, {Bound} seeds",
-        _ => $"served, {Bound} seeds",
-    };
+    public override string ToString() =>
+        Tool switch
+        {
+            DetectionTool.Play => "play " + Name,
+            DetectionTool.Story => Name,
+            DetectionTool.Explorer => "explorer",
+            DetectionTool.Core => $"core, {Bound} seeds",
+            DetectionTool.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
+            DetectionTool.Queues => $"queues, {Bound} seeds",
+            DetectionTool.Groups => $"groups, {Bound} seeds",
+            DetectionTool.Keys => $"keys, {Bound} seeds",
+            DetectionTool.Cas => $"registers, {Bound} seeds",
+            DetectionTool.Pbft => $"liars, {Bound} seeds",
+            DetectionTool.Swim => $"swim, {Bound} seeds",
+            DetectionTool.Commit => $"{Name}, {Bound} seeds",
+            DetectionTool.Convergent => $"gossip, {Bound} seeds",
+            DetectionTool.Tree => $"trees, {Bound} seeds",
+            DetectionTool.Backup => $"backups, {Bound} seeds",
+            _ => $"served, {Bound} seeds",
+        };
 }
 
 /// <summary>A known bug that is injected deliberately for mutation testing (src/Quorate.Kernel/Mutants.cs).</summary>
@@ -66,8 +67,14 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
 /// <param name="Origin">Where the bug has occurred, or "no report is known" if it comes from a review of the design.</param>
 /// <param name="Promise">The invariant that is expected to fail first.</param>
 /// <param name="Methods">The ways to detect the bug, starting with those that the simulator runs.</param>
-internal sealed record PlantedBug(string Name, string Section, string Rule, string Origin, string Promise,
-    IReadOnlyList<DetectionMethod> Methods)
+internal sealed record PlantedBug(
+    string Name,
+    string Section,
+    string Rule,
+    string Origin,
+    string Promise,
+    IReadOnlyList<DetectionMethod> Methods
+)
 {
     public bool Simulated => Methods.Count > 0 && Methods[0].Simulated;
 }

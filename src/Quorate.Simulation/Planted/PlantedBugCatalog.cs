@@ -19,14 +19,16 @@ internal static class PlantedBugCatalog
         string section = "";
         foreach (string line in text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
-            if (line.StartsWith("//", StringComparison.Ordinal)) continue;
+            if (line.StartsWith("//", StringComparison.Ordinal))
+                continue;
             if (line[0] == '#')
             {
                 section = line[1..].Trim();
                 continue;
             }
             string[] cells = line.Split(" | ", StringSplitOptions.TrimEntries);
-            if (cells.Length != 5) throw new FormatException($"a row of catalogue.txt must have five cells: {line}");
+            if (cells.Length != 5)
+                throw new FormatException($"a row of catalogue.txt must have five cells: {line}");
             var methods = Array.ConvertAll(cells[4].Split(';', StringSplitOptions.TrimEntries), ParseMethod);
             bugs.Add(new PlantedBug(cells[0], section, cells[1], cells[2], cells[3], methods));
         }
@@ -72,14 +74,18 @@ internal static class PlantedBugCatalog
                     .Append("| planted bug | the rule that it leaves out | whose bug it was | what breaks | caught by |\n")
                     .Append("|---|---|---|---|---|\n");
             }
-            page.Append(CultureInfo.InvariantCulture, $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods)} |\n");
+            page.Append(
+                CultureInfo.InvariantCulture,
+                $"| {bug.Name} | {bug.Rule} | {bug.Origin} | {bug.Promise} | {string.Join("; ", bug.Methods)} |\n"
+            );
         }
         return page.ToString();
     }
 
     internal static string Text(string name)
     {
-        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("planted/" + name) ?? throw new FileNotFoundException(name);
+        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("planted/" + name)
+            ?? throw new FileNotFoundException(name);
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();
     }

@@ -12,11 +12,14 @@ namespace Quorate.Simulation.Scale;
 internal sealed class ScaleCluster : IMemberWorld
 {
     public const int Founders = 3;
-    private const long TimeoutMicros = 120_000_000, StepMicros = 20_000;
+    private const long TimeoutMicros = 120_000_000,
+        StepMicros = 20_000;
     private readonly List<SimMember> _members = [];
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
     private readonly MemberChecker _checker;
-    private readonly int _entryBytes, _segmentBytes, _inputDelayMicros;
+    private readonly int _entryBytes,
+        _segmentBytes,
+        _inputDelayMicros;
     private Prng _seeds;
     private int _lastNumber;
 
@@ -47,15 +50,25 @@ internal sealed class ScaleCluster : IMemberWorld
     public SimMember? Leader => _members.Find(static m => m is { Alive: true, Member.Sessions: { Leading: true, Serving: true } });
 
     /// <summary>Gets the groups in the newest catalog of any running member.</summary>
-    public IReadOnlyList<GroupRow> Groups => _members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version)?.Groups ?? [];
+    public IReadOnlyList<GroupRow> Groups =>
+        _members
+            .Where(static m => m is { Alive: true, Member.Groups: not null })
+            .Select(static m => m.Member.Groups!.Catalog)
+            .MaxBy(static c => c.Version)
+            ?.Groups
+        ?? [];
 
     public IEnumerable<GroupPartition> Partitions => Groups.SelectMany(static g => g.Partitions);
 
     /// <summary>Gets whether no replica is moving, and every member serves exactly the replicas that the catalog gives it.</summary>
-    public bool IsSettled => _members.TrueForAll(static m => m.Alive && m.Member.Serving) && !Partitions.Any(static p => p.IsMoving)
-        && _members.TrueForAll(m => m.Member.Groups!.All.All(static p => p.Sessions.Serving) && m.Member.Groups.All
-            .Select(static p => p.Number).SequenceEqual(Partitions.Where(p => p.Names(IdOf(m))).Select(static p => p.Number).Order()));
+    public bool IsSettled =>
+        _members.TrueForAll(static m => m.Alive && m.Member.Serving)
+        && !Partitions.Any(static p => p.IsMoving)
+        && _members.TrueForAll(m =>
+            m.Member.Groups!.All.All(static p => p.Sessions.Serving)
+            && m.Member.Groups.All.Select(static p => p.Number)
+                .SequenceEqual(Partitions.Where(p => p.Names(IdOf(m))).Select(static p => p.Number).Order())
+        );
 
     public static ReplicaId IdOf(SimMember member) => new((byte)member.Number);
 
@@ -63,8 +76,10 @@ internal sealed class ScaleCluster : IMemberWorld
 
     public void Start()
     {
-        while (_members.Count < Founders) _members.Add(NewMember());
-        foreach (var member in _members) member.Start();
+        while (_members.Count < Founders)
+            _members.Add(NewMember());
+        foreach (var member in _members)
+            member.Start();
         RunUntil(() => _members.TrueForAll(static m => m.Member.Serving && m.Member.Rules.Level == RulesLevel.Latest), "all members serve");
     }
 
@@ -76,7 +91,8 @@ internal sealed class ScaleCluster : IMemberWorld
         _members.Add(added);
         added.Start();
         RunUntil(() => added.Alive && added.Member.Serving, $"n{added.Number} serves");
-        if (_members.Count <= Limits.MaxVoters) Change(MembershipChange.Promote, added, static known => known is { Voter: true });
+        if (_members.Count <= Limits.MaxVoters)
+            Change(MembershipChange.Promote, added, static known => known is { Voter: true });
     }
 
     /// <summary>Drains and removes a member, and then stops it.</summary>
@@ -84,7 +100,8 @@ internal sealed class ScaleCluster : IMemberWorld
     {
         Change(MembershipChange.Remove, member, static known => known is null);
         _members.Remove(member);
-        if (member.Alive) member.Kill();
+        if (member.Alive)
+            member.Kill();
     }
 
     /// <summary>Runs until a condition holds. Each move of a replica restarts the timeout.</summary>
@@ -94,9 +111,12 @@ internal sealed class ScaleCluster : IMemberWorld
         for (int moves = Partitions.Sum(static p => p.Moves); !isReached(); Schedule.RunFor(stepMicros))
         {
             int now = Partitions.Sum(static p => p.Moves);
-            if (now > 100 * Partitions.Count()) throw new BreachException("Progress", $"replicas keep moving before {what}");
-            if (now > moves) (moves, deadline) = (now, Schedule.NowMicros + TimeoutMicros);
-            if (Schedule.NowMicros < deadline) continue;
+            if (now > 100 * Partitions.Count())
+                throw new BreachException("Progress", $"replicas keep moving before {what}");
+            if (now > moves)
+                (moves, deadline) = (now, Schedule.NowMicros + TimeoutMicros);
+            if (Schedule.NowMicros < deadline)
+                continue;
             throw new BreachException("Progress", $"timed out waiting until {what}" + string.Concat(Groups.Select(Describe)));
         }
         Fabric.Trace.Line(Schedule.NowMicros, "operator", what);
@@ -107,42 +127,59 @@ internal sealed class ScaleCluster : IMemberWorld
 
     public DigestChecker DigestsOf(int partition)
     {
-        if (!_digests.TryGetValue(partition, out var digests)) _digests.Add(partition, digests = new DigestChecker());
+        if (!_digests.TryGetValue(partition, out var digests))
+            _digests.Add(partition, digests = new DigestChecker());
         return digests;
     }
 
     public void OnLogged(SimMember member, int level, string text)
     {
-        if (level > 0 && Fabric.Trace.Verbose) Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
+        if (level > 0 && Fabric.Trace.Verbose)
+            Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
     }
 
     public void OnTurn(SimMember member)
     {
         _checker.After(member, Schedule.NowMicros);
-        if (member.Member.Groups is not { } host) return;
+        if (member.Member.Groups is not { } host)
+            return;
         if (host.All.Count > Placement.MaxReplicas)
             throw new BreachException("ReplicaLimit", $"n{member.Number} holds {host.All.Count} replicas");
-        if (host.Closed.Count > 0) throw new BreachException("ReplicasStayOpen", $"n{member.Number}: {host.Closed.First()}");
+        if (host.Closed.Count > 0)
+            throw new BreachException("ReplicasStayOpen", $"n{member.Number}: {host.Closed.First()}");
     }
 
     public void OnStopped(SimMember member) => throw new BreachException("MembersKeepRunning", $"n{member.Number} has stopped");
 
-    private static string Describe(GroupRow group) => $"; {group.Name} is {group.State} ({group.Trouble}), moving: "
+    private static string Describe(GroupRow group) =>
+        $"; {group.Name} is {group.State} ({group.Trouble}), moving: "
         + string.Join(' ', group.Partitions.Where(static p => p.IsMoving).Select(static p => p.Number));
 
-    private SimMember NewMember() => new(this, ++_lastNumber, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next())
-    {
-        EntryBytes = _entryBytes, SegmentBytes = _segmentBytes, EndSlice = new Runtime.Sessions.SessionOptions().EndSlice,
-        InputDelayMicros = _inputDelayMicros,
-    };
+    private SimMember NewMember() =>
+        new(this, ++_lastNumber, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next())
+        {
+            EntryBytes = _entryBytes,
+            SegmentBytes = _segmentBytes,
+            EndSlice = new Runtime.Sessions.SessionOptions().EndSlice,
+            InputDelayMicros = _inputDelayMicros,
+        };
 
     /// <summary>Repeats a request until a leader has committed its effect, because faults lose requests and answers.</summary>
-    private void Change(MembershipChange change, SimMember of, Func<ConfiguredMember?, bool> isDone) => RunUntil(() =>
-    {
-        if (Leader is not { } leader) return false;
-        if (isDone(leader.Member.Sessions.Configuration.Find(IdOf(of)))) return true;
-        leader.Member.Change(change, IdOf(of), of.PeerAddress, answer => OnLogged(leader, 1, $"{change} n{of.Number}: {answer ?? "done"}"));
-        leader.WakeAfter(1);
-        return false;
-    }, $"{change} n{of.Number} is committed", 10 * StepMicros);
+    private void Change(MembershipChange change, SimMember of, Func<ConfiguredMember?, bool> isDone) =>
+        RunUntil(
+            () =>
+            {
+                if (Leader is not { } leader)
+                    return false;
+                if (isDone(leader.Member.Sessions.Configuration.Find(IdOf(of))))
+                    return true;
+                leader.Member.Change(change, IdOf(of), of.PeerAddress, answer =>
+                    OnLogged(leader, 1, $"{change} n{of.Number}: {answer ?? "done"}")
+                );
+                leader.WakeAfter(1);
+                return false;
+            },
+            $"{change} n{of.Number} is committed",
+            10 * StepMicros
+        );
 }

@@ -7,7 +7,14 @@ namespace Quorate.Simulation.Scale;
 internal sealed class ScaleFaults(ScaleCluster cluster, ulong seed)
 {
     private static readonly FaultKind[] s_kinds =
-        [FaultKind.Kill, FaultKind.PowerCut, FaultKind.Isolation, FaultKind.OneWay, FaultKind.Partition, FaultKind.ConnectionCut];
+    [
+        FaultKind.Kill,
+        FaultKind.PowerCut,
+        FaultKind.Isolation,
+        FaultKind.OneWay,
+        FaultKind.Partition,
+        FaultKind.ConnectionCut,
+    ];
 
     private Prng _random = new(seed);
     private int _active;
@@ -19,11 +26,12 @@ internal sealed class ScaleFaults(ScaleCluster cluster, ulong seed)
     public bool IsHealed => _active == 0;
 
     public void Start() => cluster.Schedule.After(_random.Between(500_000, 6_000_000), () =>
-    {
-        var victim = _random.Chance(0.2) ? cluster.Leader : cluster.Members[(int)_random.Below(cluster.Members.Count)];
-        if (!IsPaused && victim is { Alive: true }) Inject(s_kinds[_random.Below(s_kinds.Length)], victim);
-        Start();
-    });
+        {
+            var victim = _random.Chance(0.2) ? cluster.Leader : cluster.Members[(int)_random.Below(cluster.Members.Count)];
+            if (!IsPaused && victim is { Alive: true })
+                Inject(s_kinds[_random.Below(s_kinds.Length)], victim);
+            Start();
+        });
 
     private void Inject(FaultKind kind, SimMember victim)
     {
@@ -41,11 +49,14 @@ internal sealed class ScaleFaults(ScaleCluster cluster, ulong seed)
 
     private Action Crash(FaultKind kind, SimMember victim)
     {
-        if (kind == FaultKind.Kill) victim.Kill();
-        else victim.LosePower();
+        if (kind == FaultKind.Kill)
+            victim.Kill();
+        else
+            victim.LosePower();
         return () =>
         {
-            if (cluster.Members.Contains(victim)) victim.Start();
+            if (cluster.Members.Contains(victim))
+                victim.Start();
         };
     }
 
@@ -56,11 +67,14 @@ internal sealed class ScaleFaults(ScaleCluster cluster, ulong seed)
             .ToList();
         if (kind == FaultKind.ConnectionCut)
         {
-            foreach (var (from, to) in links) cluster.Fabric.Cut(from, to);
+            foreach (var (from, to) in links)
+                cluster.Fabric.Cut(from, to);
             links.Clear();
         }
-        if (kind != FaultKind.OneWay) links.AddRange(links.ConvertAll(static link => (link.To, link.From)));
-        foreach (var (from, to) in links) cluster.Fabric.Block(from, to);
+        if (kind != FaultKind.OneWay)
+            links.AddRange(links.ConvertAll(static link => (link.To, link.From)));
+        foreach (var (from, to) in links)
+            cluster.Fabric.Block(from, to);
         return () => links.ForEach(link => cluster.Fabric.Unblock(link.From, link.To));
     }
 }

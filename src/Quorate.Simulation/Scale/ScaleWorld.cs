@@ -10,11 +10,17 @@ namespace Quorate.Simulation.Scale;
 /// </summary>
 internal sealed class ScaleWorld
 {
-    public const int MinMembers = 5, MaxMembers = 64, DefaultMembers = 12, DefaultPartitions = 24;
-    private const int Replicas = 3, Writers = 8, Removals = 2;
+    public const int MinMembers = 5,
+        MaxMembers = 64,
+        DefaultMembers = 12,
+        DefaultPartitions = 24;
+    private const int Replicas = 3,
+        Writers = 8,
+        Removals = 2;
     private static readonly string[] s_protocols = ["raft", "multi-paxos", "zab", GroupRow.PrimaryBackup];
     private readonly List<ScaleWriter> _writers = [];
-    private readonly int _members, _partitions;
+    private readonly int _members,
+        _partitions;
     private readonly long _faultMicros;
     private Prng _random;
     private int _protocol;
@@ -41,7 +47,8 @@ internal sealed class ScaleWorld
     public void Run()
     {
         Cluster.Start();
-        for (int i = 0; i < Writers; i++) _writers.Add(new ScaleWriter(Cluster, i, _random.Next()));
+        for (int i = 0; i < Writers; i++)
+            _writers.Add(new ScaleWriter(Cluster, i, _random.Next()));
         _writers[0].Add(0);
         Faults.Start();
         Grow();
@@ -56,7 +63,8 @@ internal sealed class ScaleWorld
         Heal();
         Balance(); // the first one skipped the members that were unreachable when it ended
         Heal();
-        foreach (var writer in _writers) writer.Audit();
+        foreach (var writer in _writers)
+            writer.Audit();
         Cluster.RunUntil(() => _writers.TrueForAll(static w => w.IsCurrent), "all acknowledged writes were read");
         CheckPlacement();
     }
@@ -70,36 +78,48 @@ internal sealed class ScaleWorld
         {
             int size = Math.Min(Math.Clamp(_partitions / 3, 1, GroupRow.MaxPartitions), _partitions - created);
             created += size;
-            while (Cluster.Members.Count * _partitions < (_members - Removals) * created) Cluster.Add();
+            while (Cluster.Members.Count * _partitions < (_members - Removals) * created)
+                Cluster.Add();
             CreateGroup(size);
         }
-        while (Cluster.Members.Count < _members) Cluster.Add();
+        while (Cluster.Members.Count < _members)
+            Cluster.Add();
     }
 
     private void CreateGroup(int partitions)
     {
-        string protocol = s_protocols[_protocol++ % s_protocols.Length], name = $"{protocol}-{_protocol}";
+        string protocol = s_protocols[_protocol++ % s_protocols.Length],
+            name = $"{protocol}-{_protocol}";
         var client = new GroupOperator(Cluster.Fabric, Cluster.Servers, Cluster.NewClock());
         GroupRow? group = null;
-        Cluster.RunUntil(() =>
-        {
-            group = Cluster.Groups.FirstOrDefault(g => g.Name == name);
-            if (group is null && client.Open == 0) client.Create(name, protocol, partitions, Replicas);
-            return group is { State: GroupState.Listed };
-        }, $"group {name} has {partitions} partitions");
+        Cluster.RunUntil(
+            () =>
+            {
+                group = Cluster.Groups.FirstOrDefault(g => g.Name == name);
+                if (group is null && client.Open == 0)
+                    client.Create(name, protocol, partitions, Replicas);
+                return group is { State: GroupState.Listed };
+            },
+            $"group {name} has {partitions} partitions"
+        );
         client.Leave();
-        foreach (var p in group!.Partitions) _writers[p.Number % Writers].Add(p.Number);
+        foreach (var p in group!.Partitions)
+            _writers[p.Number % Writers].Add(p.Number);
         Cluster.RunUntil(() => _writers.TrueForAll(static w => w.IsCurrent), "every partition has data");
     }
 
     private void Balance()
     {
         var client = new GroupOperator(Cluster.Fabric, Cluster.Servers, Cluster.NewClock());
-        Cluster.RunUntil(() =>
-        {
-            if (client is { Open: 0, Done: 0 }) client.Balance();
-            return client.Done > 0 && Cluster.Leader is not null && !Cluster.Groups.Any(static g => g.Balances);
-        }, "rebalancing has ended");
+        Cluster.RunUntil(
+            () =>
+            {
+                if (client is { Open: 0, Done: 0 })
+                    client.Balance();
+                return client.Done > 0 && Cluster.Leader is not null && !Cluster.Groups.Any(static g => g.Balances);
+            },
+            "rebalancing has ended"
+        );
         client.Leave();
     }
 
@@ -109,8 +129,13 @@ internal sealed class ScaleWorld
         Cluster.RunUntil(() => Faults.IsHealed && Cluster.IsSettled && IsRedundant(), "all replicas are current", 250_000);
     }
 
-    private bool IsRedundant() => Cluster.Leader is { Member.Health.Survey: var survey } && Cluster.Groups.All(g => g.Partitions.All(
-        p => survey.Of(g, p).Replicas.Count(static r => r.Condition == Runtime.Health.ReplicaCondition.Current) == Replicas));
+    private bool IsRedundant() =>
+        Cluster.Leader is { Member.Health.Survey: var survey }
+        && Cluster.Groups.All(g =>
+            g.Partitions.All(p =>
+                survey.Of(g, p).Replicas.Count(static r => r.Condition == Runtime.Health.ReplicaCondition.Current) == Replicas
+            )
+        );
 
     private void CheckPlacement()
     {
@@ -122,7 +147,11 @@ internal sealed class ScaleWorld
         int bytes = Cluster.Groups.Sum(static g => g.Encode().Length);
         if (bytes > CatalogSize.Estimate(Cluster.Groups, Cluster.Members[0].Member.Sessions.Configuration))
             throw new BreachException("CatalogSize", $"the catalog has {bytes} bytes, which exceeds its estimate");
-        Cluster.Fabric.Trace.Line(Cluster.Schedule.NowMicros, "operator", $"{held.Length} members hold {held.Min()} to {held.Max()} "
-            + $"replicas after {Cluster.Partitions.Sum(static p => p.Moves)} moves; the catalog has {bytes} bytes");
+        Cluster.Fabric.Trace.Line(
+            Cluster.Schedule.NowMicros,
+            "operator",
+            $"{held.Length} members hold {held.Min()} to {held.Max()} "
+                + $"replicas after {Cluster.Partitions.Sum(static p => p.Moves)} moves; the catalog has {bytes} bytes"
+        );
     }
 }

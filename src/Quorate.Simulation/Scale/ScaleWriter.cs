@@ -13,15 +13,18 @@ internal sealed class ScaleWriter
     private static readonly byte[] s_map = "ledger"u8.ToArray();
     private readonly ScriptedCaller _caller;
     private readonly SortedDictionary<int, List<long>> _acknowledged = [];
-    private readonly Queue<int> _urgent = new(), _rotation = new();
+    private readonly Queue<int> _urgent = new(),
+        _rotation = new();
     private long _lastKey;
 
     public ScaleWriter(ScaleCluster cluster, int number, ulong seed)
     {
         _caller = new ScriptedCaller(cluster.Fabric, [], cluster.NewClock(), "writer" + number, seed)
         {
-            ServersOf = partition => cluster.Partitions.FirstOrDefault(p => p.Number == partition) is not { } row ? cluster.Servers
-                : [.. cluster.Members.Where(m => row.Names(ScaleCluster.IdOf(m))).Select(static m => m.ClientAddress)],
+            ServersOf = partition =>
+                cluster.Partitions.FirstOrDefault(p => p.Number == partition) is not { } row
+                    ? cluster.Servers
+                    : [.. cluster.Members.Where(m => row.Names(ScaleCluster.IdOf(m))).Select(static m => m.ClientAddress)],
         };
         _caller.Run(Script());
     }
@@ -42,20 +45,26 @@ internal sealed class ScaleWriter
     /// <summary>Visits all partitions without pauses.</summary>
     public void Audit()
     {
-        foreach (int partition in _acknowledged.Keys) _urgent.Enqueue(partition);
+        foreach (int partition in _acknowledged.Keys)
+            _urgent.Enqueue(partition);
     }
 
     private IEnumerable<Step> Script()
     {
         while (true)
         {
-            if (IsCurrent) yield return _caller.Pause(PauseMicros);
+            if (IsCurrent)
+                yield return _caller.Pause(PauseMicros);
             bool isUrgent = _urgent.TryPeek(out int partition);
-            if (!isUrgent && !_rotation.TryDequeue(out partition)) continue;
-            if (!isUrgent) _rotation.Enqueue(partition);
+            if (!isUrgent && !_rotation.TryDequeue(out partition))
+                continue;
+            if (!isUrgent)
+                _rotation.Enqueue(partition);
             int before = _acknowledged[partition].Count;
-            foreach (var step in Visit(partition).Concat(_caller.Leave(partition))) yield return step;
-            if (isUrgent && _acknowledged[partition].Count > before) _urgent.Dequeue();
+            foreach (var step in Visit(partition).Concat(_caller.Leave(partition)))
+                yield return step;
+            if (isUrgent && _acknowledged[partition].Count > before)
+                _urgent.Dequeue();
         }
     }
 
@@ -66,7 +75,8 @@ internal sealed class ScaleWriter
         yield return ScriptedCaller.All(reads);
         foreach (var (key, read) in keys.Zip(reads))
         {
-            if (read.Code is null) yield break;
+            if (read.Code is null)
+                yield break;
             if (!read.IsDone || !read.Rest.AsSpan().EndsWith(MapChange.KeyOf(key)))
                 throw new BreachException("NothingIsLost", $"partition {partition} acknowledged key {key}, and now answers {read}");
             Operations++;
@@ -74,8 +84,10 @@ internal sealed class ScaleWriter
         byte[] next = MapChange.KeyOf(++_lastKey);
         var write = _caller.Change(partition, s_map, new MapChange(DataAction.Set, next, next, DataCondition.IsAbsent));
         yield return write.IsOver;
-        if (write.Code is null) yield break;
-        if (!write.IsDone) throw new BreachException("AppliedOnce", $"partition {partition} answers {write} for the new key {_lastKey}");
+        if (write.Code is null)
+            yield break;
+        if (!write.IsDone)
+            throw new BreachException("AppliedOnce", $"partition {partition} answers {write} for the new key {_lastKey}");
         keys.Add(_lastKey);
         Operations++;
     }

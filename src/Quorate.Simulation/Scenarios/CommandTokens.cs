@@ -18,8 +18,10 @@ internal sealed class CommandTokens
         foreach (string word in Split(line))
         {
             int equals = word.IndexOf('=', StringComparison.Ordinal);
-            if (equals > 0 && char.IsAsciiLetter(word[0])) _settings[word[..equals]] = word[(equals + 1)..];
-            else _tokens.Add(word);
+            if (equals > 0 && char.IsAsciiLetter(word[0]))
+                _settings[word[..equals]] = word[(equals + 1)..];
+            else
+                _tokens.Add(word);
         }
     }
 
@@ -34,7 +36,8 @@ internal sealed class CommandTokens
     /// <summary>Consumes the next token if it equals the given word.</summary>
     public bool Take(string word)
     {
-        if (Peek != word) return false;
+        if (Peek != word)
+            return false;
         _at++;
         return true;
     }
@@ -48,7 +51,8 @@ internal sealed class CommandTokens
 
     public void End()
     {
-        if (!AtEnd) throw new ScenarioException($"unexpected argument '{Peek}': {Line}");
+        if (!AtEnd)
+            throw new ScenarioException($"unexpected argument '{Peek}': {Line}");
     }
 
     public string? Setting(string key) => _settings.GetValueOrDefault(key);
@@ -64,7 +68,15 @@ internal sealed class CommandTokens
     private static long Measured(string text, string expected, params ReadOnlySpan<(string Unit, long Factor)> units)
     {
         foreach (var (unit, factor) in units)
-            if (text.EndsWith(unit, StringComparison.Ordinal) && long.TryParse(text.AsSpan(0, text.Length - unit.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number))
+            if (
+                text.EndsWith(unit, StringComparison.Ordinal)
+                && long.TryParse(
+                    text.AsSpan(0, text.Length - unit.Length),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out long number
+                )
+            )
                 return number * factor;
         throw new ScenarioException($"'{text}' is not {expected}");
     }
@@ -79,10 +91,18 @@ internal sealed class CommandTokens
                 at++;
                 continue;
             }
-            char end = line[at] switch { '"' => '"', '{' => '}', _ => ' ' };
-            int from = end == '"' ? at + 1 : at, to = line.IndexOf(end, at + 1);
-            if (to < 0) to = line.Length;
-            if (end == '}') to = Math.Min(line.Length, to + 1);
+            char end = line[at] switch
+            {
+                '"' => '"',
+                '{' => '}',
+                _ => ' ',
+            };
+            int from = end == '"' ? at + 1 : at,
+                to = line.IndexOf(end, at + 1);
+            if (to < 0)
+                to = line.Length;
+            if (end == '}')
+                to = Math.Min(line.Length, to + 1);
             yield return line[from..to];
             at = to + (end == '"' ? 1 : 0);
         }

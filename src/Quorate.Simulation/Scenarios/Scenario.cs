@@ -14,23 +14,28 @@ internal static class Scenario
     /// <summary>Returns the script with its transcript, and the reason why the run failed, or null.</summary>
     public static (string Text, string? Broken) Run(string script, Action<string>? trace = null)
     {
-        if (SeededScenario.Is(script)) return RunSeeded(script, trace);
+        if (SeededScenario.Is(script))
+            return RunSeeded(script, trace);
         var world = new ScriptedWorld(trace);
         var text = new StringBuilder();
         string? broken = null;
         foreach (string line in script.Split('\n'))
         {
-            if (line.StartsWith(' ')) continue; // output of the previous run
+            if (line.StartsWith(' '))
+                continue; // output of the previous run
             string command = line.TrimEnd();
             text.Append(command).Append('\n');
-            if (broken is not null || command.Length == 0 || command[0] == '#') continue;
+            if (broken is not null || command.Length == 0 || command[0] == '#')
+                continue;
             trace?.Invoke("> " + command);
             broken = Do(world, command);
             Print(world.Said, text);
             world.Said.Clear();
-            if (broken is not null) text.Append("  BROKEN: ").Append(broken.ReplaceLineEndings("\n  ")).Append('\n');
+            if (broken is not null)
+                text.Append("  BROKEN: ").Append(broken.ReplaceLineEndings("\n  ")).Append('\n');
         }
-        if (broken is null && !world.Judged) broken = "the file expects nothing";
+        if (broken is null && !world.Judged)
+            broken = "the file expects nothing";
         return (text.ToString().TrimEnd('\n') + "\n", broken);
     }
 
@@ -48,21 +53,26 @@ internal static class Scenario
         }
         var text = new StringBuilder();
         foreach (string line in script.Split('\n'))
-            if (!line.StartsWith(' ')) text.Append(line.TrimEnd()).Append('\n');
-        if (broken is null) return (text.ToString().TrimEnd('\n') + "\n", null);
+            if (!line.StartsWith(' '))
+                text.Append(line.TrimEnd()).Append('\n');
+        if (broken is null)
+            return (text.ToString().TrimEnd('\n') + "\n", null);
         return (text.ToString().TrimEnd('\n') + "\n  BROKEN: " + broken.ReplaceLineEndings("\n  ") + "\n", broken);
     }
 
     /// <summary>Prints a command's output. A long run of lines with the same first two words, ignoring digits, is abbreviated.</summary>
     private static void Print(List<string> said, StringBuilder text)
     {
-        for (int i = 0; i < said.Count;)
+        for (int i = 0; i < said.Count; )
         {
             int end = i + 1;
-            while (end < said.Count && Begin(said[end]) == Begin(said[i])) end++;
+            while (end < said.Count && Begin(said[end]) == Begin(said[i]))
+                end++;
             int shown = end - i > 5 ? 2 : end - i;
-            for (int k = i; k < i + shown; k++) text.Append("  ").Append(said[k]).Append('\n');
-            if (shown < end - i) text.Append(CultureInfo.InvariantCulture, $"  ({end - i - 3} more)\n  {said[end - 1]}\n");
+            for (int k = i; k < i + shown; k++)
+                text.Append("  ").Append(said[k]).Append('\n');
+            if (shown < end - i)
+                text.Append(CultureInfo.InvariantCulture, $"  ({end - i - 3} more)\n  {said[end - 1]}\n");
             i = end;
         }
 

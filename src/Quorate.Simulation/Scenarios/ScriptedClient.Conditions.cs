@@ -36,7 +36,8 @@ internal sealed partial class ScriptedClient
                 return () =>
                 {
                     string heard = Events.Count == 0 ? "none" : string.Join(", ", Events);
-                    if (heard != wanted) return $"{Name}'s events: {heard}";
+                    if (heard != wanted)
+                        return $"{Name}'s events: {heard}";
                     Events.Clear();
                     return null;
                 };

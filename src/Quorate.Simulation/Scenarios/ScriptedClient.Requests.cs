@@ -33,7 +33,8 @@ internal sealed partial class ScriptedClient
             default:
                 bool waits = !tokens.Take("asks");
                 long tag = Ask(tokens);
-                if (waits) Await(tag);
+                if (waits)
+                    Await(tag);
                 return;
         }
     }
@@ -41,14 +42,18 @@ internal sealed partial class ScriptedClient
     private void Await(long tag)
     {
         long deadline = Now + AnswerTimeout;
-        while (_asked.ContainsKey(tag) && Now < deadline) _world.Run(1_000);
-        if (_asked.TryGetValue(tag, out string? asked)) _world.Print($"{Name} {asked}: no answer yet");
-        else _world.Settles();
+        while (_asked.ContainsKey(tag) && Now < deadline)
+            _world.Run(1_000);
+        if (_asked.TryGetValue(tag, out string? asked))
+            _world.Print($"{Name} {asked}: no answer yet");
+        else
+            _world.Settles();
     }
 
     private long Ask(CommandTokens tokens)
     {
-        string verb = tokens.Next(), path = tokens.Next("a path");
+        string verb = tokens.Next(),
+            path = tokens.Next("a path");
         byte[] name = Encoding.UTF8.GetBytes(path);
         long tag = ++_tag;
         var asked = new List<string> { verb, path };
@@ -83,9 +88,12 @@ internal sealed partial class ScriptedClient
         {
             string word = tokens.Next();
             asked.Add(word.Length > 40 ? "…" : word);
-            if (word == "ephemeral") flags |= 1;
-            else if (word == "sequential") flags |= 2;
-            else data = DataOf(word);
+            if (word == "ephemeral")
+                flags |= 1;
+            else if (word == "sequential")
+                flags |= 2;
+            else
+                data = DataOf(word);
         }
         return () => Client.Create(path, data, flags, tag);
     }
@@ -102,23 +110,27 @@ internal sealed partial class ScriptedClient
     private Action Watch(CommandTokens tokens, byte[] name, long tag, List<string> asked)
     {
         bool recursive = tokens.Take("recursive");
-        if (recursive) asked.Add("recursive");
+        if (recursive)
+            asked.Add("recursive");
         return () => Client.AddWatch(name, recursive ? 1 : 0, tag);
     }
 
     private static Action Watching(CommandTokens tokens, List<string> asked, Action<bool> send)
     {
         bool watch = tokens.Take("watch");
-        if (watch) asked.Add("watch");
+        if (watch)
+            asked.Add("watch");
         return () => send(watch);
     }
 
     /// <summary>Returns the bytes of a word. <c>*20KiB</c> generates that much data instead.</summary>
     private static byte[] DataOf(string word)
     {
-        if (word[0] != '*') return Encoding.UTF8.GetBytes(word);
+        if (word[0] != '*')
+            return Encoding.UTF8.GetBytes(word);
         var bytes = new byte[CommandTokens.BytesOf(word[1..])];
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)('a' + i % 26);
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)('a' + i % 26);
         return bytes;
     }
 }

@@ -16,6 +16,7 @@ internal sealed class ScriptedLockChecker
 
     public void StopAssumingHeld(string path, string client)
     {
-        if (HolderOf(path) == client) _holders.Remove(path);
+        if (HolderOf(path) == client)
+            _holders.Remove(path);
     }
 }

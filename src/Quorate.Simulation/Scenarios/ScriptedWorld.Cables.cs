@@ -15,22 +15,33 @@ internal sealed partial class ScriptedWorld
             case "block" or "unblock":
                 foreach (var (from, to) in LinksOf(tokens.Next("a link")))
                 {
-                    if (verb == "block") Fabric.Block(from, to);
-                    else Fabric.Unblock(from, to);
+                    if (verb == "block")
+                        Fabric.Block(from, to);
+                    else
+                        Fabric.Unblock(from, to);
                 }
                 return true;
             case "slow":
                 var links = LinksOf(tokens.Next("a link"));
                 long micros = tokens.Micros();
-                foreach (var (from, to) in links) Fabric.Slow(from, to, new Delay(micros, 1));
+                foreach (var (from, to) in links)
+                    Fabric.Slow(from, to, new Delay(micros, 1));
                 return true;
             case "partition":
-                Partition([.. tokens.Next("a list of sides").Trim('{', '}').Split('|')
-                    .Select(s => s.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(MachineOf).ToArray())]);
+                Partition([
+                    .. tokens
+                        .Next("a list of sides")
+                        .Trim('{', '}')
+                        .Split('|')
+                        .Select(s => s.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(MachineOf).ToArray()),
+                ]);
                 return true;
             case "isolate":
                 var inside = tokens.Rest().ConvertAll(MachineOf).ToArray();
-                Partition([inside, [.. _members.Values.Select(m => m.Network.Number).Concat(_clients.Values.Select(c => c.Machine)).Except(inside)]]);
+                Partition([
+                    inside,
+                    [.. _members.Values.Select(m => m.Network.Number).Concat(_clients.Values.Select(c => c.Machine)).Except(inside)],
+                ]);
                 return true;
             case "heal":
                 Fabric.Heal();
@@ -45,8 +56,10 @@ internal sealed partial class ScriptedWorld
     {
         bool one = link.Contains("->", StringComparison.Ordinal);
         string[] ends = link.Split(one ? "->" : "-");
-        if (ends.Length != 2) throw new ScenarioException($"'{link}' is not a link; write n1-n2 or n1->n2");
-        int a = MachineOf(ends[0]), b = MachineOf(ends[1]);
+        if (ends.Length != 2)
+            throw new ScenarioException($"'{link}' is not a link; write n1-n2 or n1->n2");
+        int a = MachineOf(ends[0]),
+            b = MachineOf(ends[1]);
         return one ? [(a, b)] : [(a, b), (b, a)];
     }
 
@@ -54,11 +67,13 @@ internal sealed partial class ScriptedWorld
     private void Partition(int[][] sides)
     {
         foreach (int[] side in sides)
-            foreach (int[] other in sides)
-            {
-                if (ReferenceEquals(side, other)) continue;
-                foreach (int from in side)
-                    foreach (int to in other) Fabric.Block(from, to);
-            }
+        foreach (int[] other in sides)
+        {
+            if (ReferenceEquals(side, other))
+                continue;
+            foreach (int from in side)
+            foreach (int to in other)
+                Fabric.Block(from, to);
+        }
     }
 }

@@ -10,7 +10,8 @@ internal sealed partial class ScriptedWorld
 
     private bool RunDiskCommand(string verb, CommandTokens tokens)
     {
-        if (verb != "disk") return false;
+        if (verb != "disk")
+            return false;
         var member = MemberOf(tokens.Next("a member"));
         var disk = member.Disk;
         switch (tokens.Next("a disk fault"))
@@ -49,7 +50,12 @@ internal sealed partial class ScriptedWorld
                 disk.MakeUnreadable(bad, where);
                 break;
             case "flip" when tokens.Take("any"):
-                _flipped = DiskDamage.FlipAny(disk, member.Directory, tokens.Next("log or snapshot") == "snapshot", ulong.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture));
+                _flipped = DiskDamage.FlipAny(
+                    disk,
+                    member.Directory,
+                    tokens.Next("log or snapshot") == "snapshot",
+                    ulong.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture)
+                );
                 break;
             case "flip" when tokens.Take("back"):
                 disk.FlipBit(_flipped.Path, _flipped.Offset, _flipped.Bit);
@@ -60,7 +66,8 @@ internal sealed partial class ScriptedWorld
                 break;
             case "ruin" when tokens.Take("identity"):
                 string path = disk.Paths.First(p => p.EndsWith("/identity", StringComparison.Ordinal));
-                foreach (string slot in tokens.Rest()) disk.FlipBit(path, (slot == "first" ? 0 : Limits.BlockBytes) + 30, 2);
+                foreach (string slot in tokens.Rest())
+                    disk.FlipBit(path, (slot == "first" ? 0 : Limits.BlockBytes) + 30, 2);
                 break;
             case "ruin" when tokens.Take("log"):
                 StoredText.Ruin(disk, tokens.Next("a string"));

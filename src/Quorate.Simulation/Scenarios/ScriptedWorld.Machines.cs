@@ -38,11 +38,13 @@ internal sealed partial class ScriptedWorld
                 Start(MemberOf(tokens.Next("a member")), tokens);
                 return true;
             case "kill" or "power" or "stop":
-                foreach (string name in tokens.Rest()) End(verb, MemberOf(name));
+                foreach (string name in tokens.Rest())
+                    End(verb, MemberOf(name));
                 Settles();
                 return true;
             case "copy":
-                foreach (string name in tokens.Rest()) _copies[name] = MemberOf(name).Disk.Copy(_seeds.Next());
+                foreach (string name in tokens.Rest())
+                    _copies[name] = MemberOf(name).Disk.Copy(_seeds.Next());
                 return true;
             case "restore":
                 Restore(tokens.Rest());
@@ -67,22 +69,36 @@ internal sealed partial class ScriptedWorld
     /// <summary><c>cluster 3 leader=n1 protocol=pbft seed=7</c> starts the members and waits until all of them serve.</summary>
     private void Cluster(CommandTokens tokens)
     {
-        if (tokens.Setting("seed") is { } seed) _seeds = new Prng(ulong.Parse(seed, CultureInfo.InvariantCulture));
-        if (tokens.Setting("snapshot") is { } snapshot) SnapshotBytes = CommandTokens.BytesOf(snapshot);
-        if (tokens.Setting("trailing") is { } trailing) TrailingBytes = CommandTokens.BytesOf(trailing);
-        if (tokens.Setting("level") is { } level) Level = Enum.Parse<StorageLevel>(level, ignoreCase: true);
-        if (tokens.Setting("protocol") is { } protocol) Protocol = Fabric.Protocol = protocol;
-        if (Protocol == "pbft") Keys = new ServedKeys(_seeds.Next(), Schedule);
+        if (tokens.Setting("seed") is { } seed)
+            _seeds = new Prng(ulong.Parse(seed, CultureInfo.InvariantCulture));
+        if (tokens.Setting("snapshot") is { } snapshot)
+            SnapshotBytes = CommandTokens.BytesOf(snapshot);
+        if (tokens.Setting("trailing") is { } trailing)
+            TrailingBytes = CommandTokens.BytesOf(trailing);
+        if (tokens.Setting("level") is { } level)
+            Level = Enum.Parse<StorageLevel>(level, ignoreCase: true);
+        if (tokens.Setting("protocol") is { } protocol)
+            Protocol = Fabric.Protocol = protocol;
+        if (Protocol == "pbft")
+            Keys = new ServedKeys(_seeds.Next(), Schedule);
         int members = int.Parse(tokens.Next("a number"), CultureInfo.InvariantCulture);
-        for (int i = 1; i <= members; i++) AddMember(i);
-        IReadOnlyList<(ReplicaId Id, string Address)> listed = [.. _members.Values.Select(m => (new ReplicaId((byte)m.Number), m.PeerAddress))];
-        for (int i = 1; i <= members; i++) _listed[i] = listed;
+        for (int i = 1; i <= members; i++)
+            AddMember(i);
+        IReadOnlyList<(ReplicaId Id, string Address)> listed =
+        [
+            .. _members.Values.Select(m => (new ReplicaId((byte)m.Number), m.PeerAddress)),
+        ];
+        for (int i = 1; i <= members; i++)
+            _listed[i] = listed;
         Keys?.Give([.. _members.Values]);
-        if (tokens.Take("down")) return;
+        if (tokens.Take("down"))
+            return;
         int before = Said.Count;
-        foreach (var member in _members.Values) Start(member);
+        foreach (var member in _members.Values)
+            Start(member);
         Until(tokens, () => Unsettled([]));
-        if (tokens.Setting("leader") is { } leader) Transfer(leader);
+        if (tokens.Setting("leader") is { } leader)
+            Transfer(leader);
         Until(tokens, () => Unsettled([]));
         Said.RemoveRange(before, Said.Count - before);
         Print(_members.Values.Any(Leads) ? $"{NameOf(Leader())} leads" : $"{members} members serve");
@@ -121,7 +137,8 @@ internal sealed partial class ScriptedWorld
         var client = new ScriptedClient(this, name, begin, servers.ConvertAll(s => MemberOf(s).ClientAddress), timeout);
         _clients.Add(name, client);
         client.Begin(tokens.Setting("session") is { } other ? ClientOf(other) as ScriptedClient : null);
-        if (!later) Until(tokens, () => client.IsConnected ? null : $"{name} is {client.Client.State}");
+        if (!later)
+            Until(tokens, () => client.IsConnected ? null : $"{name} is {client.Client.State}");
     }
 
     /// <summary><c>typed X n1 n2 timeout=4s</c> does the same for the core of Quorate.Client.</summary>
@@ -134,14 +151,16 @@ internal sealed partial class ScriptedWorld
         var clock = new SimClock(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
         var client = new ScriptedTypedClient(this, name, clock, servers.ConvertAll(s => MemberOf(s).ClientAddress), timeout);
         _clients.Add(name, client);
-        if (!later) Until(tokens, () => client.IsConnected ? null : $"{name} is not connected");
+        if (!later)
+            Until(tokens, () => client.IsConnected ? null : $"{name} is not connected");
     }
 
     private string NewName(CommandTokens tokens)
     {
         string name = tokens.Next("a name");
         bool free = !_clients.ContainsKey(name) && name.Length <= 3 && char.IsAsciiLetterUpper(name[0]);
-        return free ? name
+        return free
+            ? name
             : throw new ScenarioException($"invalid client name '{name}'; use an unused, capitalized name of 1 to 3 characters");
     }
 
@@ -149,14 +168,17 @@ internal sealed partial class ScriptedWorld
     private void Start(SimMember member, CommandTokens? tokens = null)
     {
         RequireDown(member);
-        if (tokens?.Take("unlisted") == true) _listed[member.Number] = [(new ReplicaId((byte)member.Number), "")];
+        if (tokens?.Take("unlisted") == true)
+            _listed[member.Number] = [(new ReplicaId((byte)member.Number), "")];
         member.Clock.Restart(_seeds.Below(1L << 40));
-        if (tokens?.Setting("cut") is { } cut) member.Disk.CrashAfter(long.Parse(cut, CultureInfo.InvariantCulture));
+        if (tokens?.Setting("cut") is { } cut)
+            member.Disk.CrashAfter(long.Parse(cut, CultureInfo.InvariantCulture));
         try
         {
             member.Start();
             member.Disk.CrashAfter(long.MaxValue);
-            if (tokens is not null) Settles();
+            if (tokens is not null)
+                Settles();
         }
         catch (SimCrash)
         {
@@ -174,9 +196,12 @@ internal sealed partial class ScriptedWorld
     private void End(string verb, SimMember member)
     {
         // A machine can lose power even after its process has ended.
-        if (verb == "stop") Stop(member);
-        else if (verb == "power") member.LosePower();
-        else member.Kill();
+        if (verb == "stop")
+            Stop(member);
+        else if (verb == "power")
+            member.LosePower();
+        else
+            member.Kill();
     }
 
     /// <summary>Stops a member as SIGTERM does: it hands over, disconnects and writes a final empty batch (storage.md §1.6).</summary>
@@ -185,11 +210,13 @@ internal sealed partial class ScriptedWorld
         long deadline = Schedule.NowMicros + 4_000_000;
         member.Member.Retire();
         member.WakeAt(Schedule.NowMicros + 1);
-        while (!member.Member.Retired && Schedule.NowMicros < deadline) Run(1_000);
+        while (!member.Member.Retired && Schedule.NowMicros < deadline)
+            Run(1_000);
         member.Member.BeginClose();
         member.WakeAt(Schedule.NowMicros + 1);
         deadline = Schedule.NowMicros + 1_000_000;
-        while (!member.Member.Closed && Schedule.NowMicros < deadline) Run(1_000);
+        while (!member.Member.Closed && Schedule.NowMicros < deadline)
+            Run(1_000);
         Print($"{NameOf(member)} {(member.Member.Closed ? "stops" : "is stopped in the middle")}");
         member.Kill();
     }
@@ -202,7 +229,8 @@ internal sealed partial class ScriptedWorld
 
     private static void RequireDown(SimMember member)
     {
-        if (member.Alive) throw new ScenarioException($"{NameOf(member)} is running; stop it first");
+        if (member.Alive)
+            throw new ScenarioException($"{NameOf(member)} is running; stop it first");
     }
 
     private void Pause(CommandTokens tokens)
@@ -211,8 +239,10 @@ internal sealed partial class ScriptedWorld
         long micros = CommandTokens.MicrosOf(names[^1]);
         foreach (string name in names[..^1])
         {
-            if (_clients.TryGetValue(name, out var client)) client.PauseFor(micros);
-            else MemberOf(name).PausedUntil = Schedule.NowMicros + micros;
+            if (_clients.TryGetValue(name, out var client))
+                client.PauseFor(micros);
+            else
+                MemberOf(name).PausedUntil = Schedule.NowMicros + micros;
         }
     }
 
@@ -223,15 +253,20 @@ internal sealed partial class ScriptedWorld
     public static string NameOf(SimMember member) => string.Create(CultureInfo.InvariantCulture, $"n{member.Number}");
 
     /// <summary>Returns the name of the member with this client address.</summary>
-    public string NameAt(string address) => _members.Values.Where(m => m.ClientAddress == address).Select(NameOf).FirstOrDefault() ?? address;
+    public string NameAt(string address) =>
+        _members.Values.Where(m => m.ClientAddress == address).Select(NameOf).FirstOrDefault() ?? address;
 
     /// <summary>Returns the name of the client that owns a session.</summary>
-    public string OwnerOf(long session) => _clients.Values.Where(c => c.Sessions.Contains(session)).Select(c => c.Name).LastOrDefault() ?? "nobody";
+    public string OwnerOf(long session) =>
+        _clients.Values.Where(c => c.Sessions.Contains(session)).Select(c => c.Name).LastOrDefault() ?? "nobody";
 
-    private SimMember MemberOf(string name) => _members.TryGetValue(CommandTokens.NumberOf(name), out var member) ? member
-        : throw new ScenarioException($"there is no member {name}");
+    private SimMember MemberOf(string name) =>
+        _members.TryGetValue(CommandTokens.NumberOf(name), out var member)
+            ? member
+            : throw new ScenarioException($"there is no member {name}");
 
-    public IScriptedClient ClientOf(string name) => _clients.TryGetValue(name, out var client) ? client : throw new ScenarioException($"there is no client {name}");
+    public IScriptedClient ClientOf(string name) =>
+        _clients.TryGetValue(name, out var client) ? client : throw new ScenarioException($"there is no client {name}");
 
     private int MachineOf(string name) => _clients.TryGetValue(name, out var client) ? client.Machine : MemberOf(name).Network.Number;
 }

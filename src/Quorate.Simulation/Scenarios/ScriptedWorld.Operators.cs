@@ -12,15 +12,18 @@ internal sealed partial class ScriptedWorld
         {
             case "transfer":
                 string target = tokens.Next("a member");
-                if (tokens.Take("later")) AskTransfer(MemberOf(target));
-                else Transfer(target);
+                if (tokens.Take("later"))
+                    AskTransfer(MemberOf(target));
+                else
+                    Transfer(target);
                 return true;
             case "snapshot":
                 string at = tokens.Next("a member");
                 string? stored = null;
                 MemberOf(at).Member.Host!.AskSnapshot(answer => stored = answer);
                 MemberOf(at).WakeAt(Schedule.NowMicros + 1);
-                if (tokens.Take("later")) return true;
+                if (tokens.Take("later"))
+                    return true;
                 Until(tokens, () => stored is null ? "no snapshot was stored" : null);
                 Print($"{at}: {TranscriptFormatter.Plain(stored!)}");
                 return true;
@@ -38,16 +41,19 @@ internal sealed partial class ScriptedWorld
         long deadline = Schedule.NowMicros + Timeout;
         while (!Leads(target))
         {
-            if (Schedule.NowMicros > deadline) throw new ScenarioException($"{name} did not become the leader in time");
+            if (Schedule.NowMicros > deadline)
+                throw new ScenarioException($"{name} did not become the leader in time");
             AskTransfer(target);
-            for (int i = 0; i < 50 && !Leads(target); i++) Run(10_000);
+            for (int i = 0; i < 50 && !Leads(target); i++)
+                Run(10_000);
         }
         Settles();
     }
 
     private void AskTransfer(SimMember target)
     {
-        if (_members.Values.FirstOrDefault(Leads) is not { } leader) return;
+        if (_members.Values.FirstOrDefault(Leads) is not { } leader)
+            return;
         leader.Member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId((byte)target.Number), (_, _) => { });
         leader.WakeAt(Schedule.NowMicros + 1);
     }
@@ -57,7 +63,8 @@ internal sealed partial class ScriptedWorld
     /// </summary>
     private void Change(CommandTokens tokens)
     {
-        string verb = tokens.Next("a change"), name = tokens.Next("a member");
+        string verb = tokens.Next("a change"),
+            name = tokens.Next("a member");
         var change = verb switch
         {
             "add" => MembershipChange.Add,
@@ -74,16 +81,20 @@ internal sealed partial class ScriptedWorld
             Print($"members {verb} {name}: {wrong ?? "done"}");
         });
         asked.WakeAt(Schedule.NowMicros + 1);
-        if (tokens.Take("later")) return;
+        if (tokens.Take("later"))
+            return;
         Until(tokens, () => answered ? null : "the change was not answered");
         Settles();
     }
 
-    public bool Leads(SimMember member) => member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Leading && Schedule.NowMicros >= member.PausedUntil;
+    public bool Leads(SimMember member) =>
+        member is { Alive: true, Member.Host: not null } && member.Member.Sessions.Leading && Schedule.NowMicros >= member.PausedUntil;
 
-    private SimMember Leader() => _members.Values.Where(Leads).OrderByDescending(m => m.Member.Status.Term).FirstOrDefault()
+    private SimMember Leader() =>
+        _members.Values.Where(Leads).OrderByDescending(m => m.Member.Status.Term).FirstOrDefault()
         ?? throw new ScenarioException("there is no leader");
 
     /// <summary>Formats a configuration, such as <c>n1 n2 n3?</c>. A question mark denotes a learner.</summary>
-    public string ConfigurationOf(SimMember member) => string.Join(' ', member.Member.Sessions.Configuration.Members.Select(m => m.Voter ? $"n{m.Id.Value}" : $"n{m.Id.Value}?"));
+    public string ConfigurationOf(SimMember member) =>
+        string.Join(' ', member.Member.Sessions.Configuration.Members.Select(m => m.Voter ? $"n{m.Id.Value}" : $"n{m.Id.Value}?"));
 }

@@ -15,8 +15,10 @@ internal sealed partial class ScriptedWorld
     /// <summary>Restores the members' disks from their latest copies.</summary>
     private void Restore(List<string> names)
     {
-        foreach (string name in names) Restore(name);
-        if (names.Count == _members.Count) _checker.Reset();
+        foreach (string name in names)
+            Restore(name);
+        if (names.Count == _members.Count)
+            _checker.Reset();
     }
 
     private void Restore(string name)
@@ -32,12 +34,22 @@ internal sealed partial class ScriptedWorld
         RequireDown(member);
         try
         {
-            var options = Survivor.Find(member.Disk, member.Storage.DataDirectory,
-                null) with { SegmentBytes = member.Storage.SegmentBytes, MaxEntryBytes = member.Storage.MaxEntryBytes };
+            var options = Survivor.Find(member.Disk, member.Storage.DataDirectory, null) with
+            {
+                SegmentBytes = member.Storage.SegmentBytes,
+                MaxEntryBytes = member.Storage.MaxEntryBytes,
+            };
             using var held = MemberStore.Hold(member.Disk, options);
-            using var survivor = Survivor.Read(member.Disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), member,
-                new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store),
-                    static () => new PartitionStateMachine()));
+            using var survivor = Survivor.Read(
+                member.Disk,
+                options,
+                new PartitionStateMachine(views: CatalogedViews.Instance),
+                member,
+                new GroupReader(
+                    static root => new CatalogView(((PartitionStateMachine)root).Store),
+                    static () => new PartitionStateMachine()
+                )
+            );
             using var cluster = new NewCluster(survivor, member.Disk, new SimSeed(_seeds.Next()), member);
             while (!cluster.Poll(member.Now))
             {

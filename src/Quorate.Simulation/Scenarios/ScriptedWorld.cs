@@ -54,9 +54,15 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     {
         var tokens = new CommandTokens(line);
         string verb = tokens.Next();
-        if (_clients.TryGetValue(verb, out var client)) client.Do(tokens);
-        else if (!RunTimeCommand(verb, tokens) && !RunMachineCommand(verb, tokens) && !RunDiskCommand(verb, tokens)
-            && !RunNetworkCommand(verb, tokens) && !RunOperatorCommand(verb, tokens))
+        if (_clients.TryGetValue(verb, out var client))
+            client.Do(tokens);
+        else if (
+            !RunTimeCommand(verb, tokens)
+            && !RunMachineCommand(verb, tokens)
+            && !RunDiskCommand(verb, tokens)
+            && !RunNetworkCommand(verb, tokens)
+            && !RunOperatorCommand(verb, tokens)
+        )
             throw new ScenarioException($"no such command: {line}");
         tokens.End();
     }
@@ -73,7 +79,8 @@ internal sealed partial class ScriptedWorld : IMemberWorld
                 return true;
             case "expect":
                 Judged = true;
-                if (Condition(tokens)() is { } reason) throw new ScenarioException(reason);
+                if (Condition(tokens)() is { } reason)
+                    throw new ScenarioException(reason);
                 return true;
             case "settle":
                 Settle(tokens);
@@ -89,7 +96,8 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     private void Repeat(int times, CommandTokens tokens)
     {
         string command = string.Join(' ', tokens.Rest().Select(w => w.Contains(' ', StringComparison.Ordinal) ? $"\"{w}\"" : w));
-        for (int i = 1; i <= times; i++) Do(command.Replace("$i", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
+        for (int i = 1; i <= times; i++)
+            Do(command.Replace("$i", i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal));
     }
 
     public void Run(long micros) => Schedule.RunFor(micros);
@@ -100,7 +108,8 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         long deadline = Schedule.NowMicros + (tokens.Setting("within") is { } within ? CommandTokens.MicrosOf(within) : Timeout);
         while (condition() is { } reason)
         {
-            if (Schedule.NowMicros >= deadline) throw new ScenarioException($"timed out waiting for a condition: {reason}");
+            if (Schedule.NowMicros >= deadline)
+                throw new ScenarioException($"timed out waiting for a condition: {reason}");
             Run(1_000);
         }
     }
@@ -118,21 +127,25 @@ internal sealed partial class ScriptedWorld : IMemberWorld
         long applied = -1;
         foreach (var member in _members.Values)
         {
-            if (!member.Alive || (only.Count > 0 && !only.Contains(NameOf(member)))) continue;
-            if (member.Member.Host is null || !member.Member.Sessions.Serving) return $"{NameOf(member)} is not serving";
+            if (!member.Alive || (only.Count > 0 && !only.Contains(NameOf(member))))
+                continue;
+            if (member.Member.Host is null || !member.Member.Sessions.Serving)
+                return $"{NameOf(member)} is not serving";
             if (applied >= 0 && applied != member.Member.Sessions.AppliedIndex)
                 return $"{NameOf(member)} has applied a different index than the others";
             applied = member.Member.Sessions.AppliedIndex;
         }
         foreach (var client in _clients.Values)
-            if (client.Waits && (only.Count == 0 || only.Contains(client.Name))) return $"{client.Name} waits for an answer";
+            if (client.Waits && (only.Count == 0 || only.Contains(client.Name)))
+                return $"{client.Name} waits for an answer";
         return null;
     }
 
     /// <summary>Returns the number of a lock's wait queue, in order of first use in the script.</summary>
     public int WaitQueueNumber(string name)
     {
-        if (!_waitQueueNames.Contains(name)) _waitQueueNames.Add(name);
+        if (!_waitQueueNames.Contains(name))
+            _waitQueueNames.Add(name);
         return _waitQueueNames.IndexOf(name);
     }
 
@@ -140,7 +153,8 @@ internal sealed partial class ScriptedWorld : IMemberWorld
     {
         Said.Add(line);
         _all.Add(line);
-        if (_trace.Verbose) _trace.Line(Schedule.NowMicros, "", line);
+        if (_trace.Verbose)
+            _trace.Line(Schedule.NowMicros, "", line);
     }
 
     // ---- IMemberWorld
@@ -151,14 +165,17 @@ internal sealed partial class ScriptedWorld : IMemberWorld
 
     public void OnLogged(SimMember member, int level, string text)
     {
-        if (_trace.Verbose) _trace.Line(Schedule.NowMicros, NameOf(member), text);
+        if (_trace.Verbose)
+            _trace.Line(Schedule.NowMicros, NameOf(member), text);
         _told[member.Number].Add(text);
-        if (TranscriptFormatter.Of(this, member, level, text) is { } line) Print($"{NameOf(member)} {line}");
+        if (TranscriptFormatter.Of(this, member, level, text) is { } line)
+            Print($"{NameOf(member)} {line}");
     }
 
     public void OnApplied(SimMember member, long index)
     {
-        if (_waitQueueNames.Count == 0 || index <= _lines.Index) return;
+        if (_waitQueueNames.Count == 0 || index <= _lines.Index)
+            return;
         var busy = new List<int>();
         _lines.Applied(index, Schedule.NowMicros, SimWaitQueueRows.Of(member, _waitQueueNames, busy), busy);
     }

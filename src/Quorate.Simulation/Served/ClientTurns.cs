@@ -44,14 +44,18 @@ internal abstract class ClientTurns
 
     public void WakeAt(long micros)
     {
-        if (micros >= _turnAt) return;
+        if (micros >= _turnAt)
+            return;
         _turnAt = micros;
         Fabric.Schedule.At(micros, () =>
         {
-            if (_turnAt != micros) return;
+            if (_turnAt != micros)
+                return;
             _turnAt = Instant.Never;
-            if (Micros < PausedUntil) WakeAt(PausedUntil);
-            else Turn();
+            if (Micros < PausedUntil)
+                WakeAt(PausedUntil);
+            else
+                Turn();
         });
     }
 
@@ -62,14 +66,16 @@ internal abstract class ClientTurns
         long next = Poll(Now);
         Network.Collect();
         long wake = Clock.WorldOf(next);
-        if (wake != Instant.Never) WakeAt(Math.Max(Micros + MinPauseMicros, wake));
+        if (wake != Instant.Never)
+            WakeAt(Math.Max(Micros + MinPauseMicros, wake));
     }
 }
 
 /// <summary>A machine that runs one instance of the real client core and writes its log to the trace.</summary>
 internal abstract class SingleCoreClient : ClientTurns, IEventLog
 {
-    protected SingleCoreClient(SimFabric fabric, SimClock clock, string traceName, ClientSettings settings) : base(fabric, clock)
+    protected SingleCoreClient(SimFabric fabric, SimClock clock, string traceName, ClientSettings settings)
+        : base(fabric, clock)
     {
         TraceName = traceName;
         Core = new ClientCore(Network, settings, this);
@@ -80,7 +86,8 @@ internal abstract class SingleCoreClient : ClientTurns, IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, TraceName, text);
+        if (Fabric.Trace.Verbose)
+            Fabric.Trace.Line(Micros, TraceName, text);
     }
 
     protected override void Begin(Instant now) => Core.BeginTurn(now);

@@ -12,16 +12,21 @@ namespace Quorate.Simulation.Served;
 /// </summary>
 internal sealed class Crowd : ClientTurns
 {
-    private const long GetTag = 1, SyncTag = 2, LookTag = 3;
+    private const long GetTag = 1,
+        SyncTag = 2,
+        LookTag = 3;
     private readonly ServedWorld _world;
     private readonly List<Member> _clients = [];
     private bool _finishing;
 
-    public Crowd(ServedWorld world, SimClock clock, int count) : base(world.Fabric, clock)
+    public Crowd(ServedWorld world, SimClock clock, int count)
+        : base(world.Fabric, clock)
     {
         _world = world;
-        for (int i = 0; i < count; i++) _clients.Add(new Member(this, i));
-        foreach (var client in _clients) client.Client.Start(Now);
+        for (int i = 0; i < count; i++)
+            _clients.Add(new Member(this, i));
+        foreach (var client in _clients)
+            client.Client.Start(Now);
         WakeSoon();
     }
 
@@ -35,17 +40,20 @@ internal sealed class Crowd : ClientTurns
     public void Finish()
     {
         _finishing = true;
-        foreach (var client in _clients) client.Look();
+        foreach (var client in _clients)
+            client.Look();
     }
 
     public void Check()
     {
-        foreach (var client in _clients) client.Check();
+        foreach (var client in _clients)
+            client.Check();
     }
 
     public void CloseSession()
     {
-        foreach (var client in _clients) client.Client.Close();
+        foreach (var client in _clients)
+            client.Client.Close();
         WakeSoon();
     }
 
@@ -67,7 +75,8 @@ internal sealed class Crowd : ClientTurns
     private sealed class Member : IClientListener
     {
         private readonly Crowd _crowd;
-        private readonly int _number, _register;
+        private readonly int _number,
+            _register;
         private readonly byte[] _path;
         private readonly SessionChecker _checker;
         private bool _arming;
@@ -80,11 +89,18 @@ internal sealed class Crowd : ClientTurns
             _register = number % ServedPlan.Registers;
             _path = Encoding.UTF8.GetBytes("/r" + _register.ToString(CultureInfo.InvariantCulture));
             _checker = new SessionChecker(10_000 + number, ServedPlan.Registers);
-            Client = new ZooKeeperClient(crowd.Network, new ClientOptions
-            {
-                Servers = world.ClientAddresses, SessionTimeoutMillis = world.Plan.SessionMillis * 2, Seed = world.NextSeed(),
-                LongestPauseMillis = 400, ConnectMillis = 1_500,
-            }, this);
+            Client = new ZooKeeperClient(
+                crowd.Network,
+                new ClientOptions
+                {
+                    Servers = world.ClientAddresses,
+                    SessionTimeoutMillis = world.Plan.SessionMillis * 2,
+                    Seed = world.NextSeed(),
+                    LongestPauseMillis = 400,
+                    ConnectMillis = 1_500,
+                },
+                this
+            );
         }
 
         public ZooKeeperClient Client { get; }
@@ -96,7 +112,8 @@ internal sealed class Crowd : ClientTurns
 
         public void OnState(ZooKeeperClient client, ClientState state)
         {
-            if (_crowd._world.Trace.Verbose) Log($"is {state}, session 0x{client.Session:x} at {client.Server}, last zxid 0x{client.LastZxid:x}");
+            if (_crowd._world.Trace.Verbose)
+                Log($"is {state}, session 0x{client.Session:x} at {client.Server}, last zxid 0x{client.LastZxid:x}");
             if (state == ClientState.Expired)
             {
                 _arming = false;
@@ -112,29 +129,39 @@ internal sealed class Crowd : ClientTurns
 
         public void OnEvent(ZooKeeperClient client, int type, ReadOnlySpan<byte> path, long zxid)
         {
-            if (_crowd._world.Trace.Verbose) Log($"event {type}");
+            if (_crowd._world.Trace.Verbose)
+                Log($"event {type}");
             _checker.Fired(_register);
             Arm();
         }
 
         public void OnReply(ZooKeeperClient client, in ClientReply reply)
         {
-            if (_crowd._world.Trace.Verbose) Log($"reply: error {reply.Error}, zxid 0x{reply.Zxid:x}, version {(reply.Ok && reply.Tag == GetTag ? reply.Stat.Version : -1)}");
-            if (reply.Tag is not (GetTag or LookTag)) return; // replies to sync and close have no stat
-            if (reply.Tag == GetTag) _arming = false;
+            if (_crowd._world.Trace.Verbose)
+                Log(
+                    $"reply: error {reply.Error}, zxid 0x{reply.Zxid:x}, version {(reply.Ok && reply.Tag == GetTag ? reply.Stat.Version : -1)}"
+                );
+            if (reply.Tag is not (GetTag or LookTag))
+                return; // replies to sync and close have no stat
+            if (reply.Tag == GetTag)
+                _arming = false;
             if (reply.Ok)
             {
                 _checker.Replied(reply.Zxid);
                 _checker.Saw(_register, reply.Stat.Version, own: false);
-                if (reply.Tag == GetTag) _checker.Armed(_register, reply.Stat.Version);
-                else HasLooked = true;
+                if (reply.Tag == GetTag)
+                    _checker.Armed(_register, reply.Stat.Version);
+                else
+                    HasLooked = true;
             }
-            else if (client.State == ClientState.Connected) Arm();
+            else if (client.State == ClientState.Connected)
+                Arm();
         }
 
         public void Look()
         {
-            if (!_crowd._finishing || Client.State != ClientState.Connected) return;
+            if (!_crowd._finishing || Client.State != ClientState.Connected)
+                return;
             Client.Sync(_path, SyncTag);
             Client.GetData(_path, watch: false, LookTag);
             _crowd.WakeAt(_crowd._world.Schedule.NowMicros + 10);
@@ -143,8 +170,10 @@ internal sealed class Crowd : ClientTurns
         public void Check()
         {
             if (Client.ProtocolErrors > 0)
-                throw new BreachException("RepliesFit",
-                    $"a client of the crowd received {Client.ProtocolErrors} replies that match no request");
+                throw new BreachException(
+                    "RepliesFit",
+                    $"a client of the crowd received {Client.ProtocolErrors} replies that match no request"
+                );
             _checker.Check(_register, _crowd._world.FinalVersion(_register));
         }
 
@@ -152,7 +181,8 @@ internal sealed class Crowd : ClientTurns
 
         private void Arm()
         {
-            if (_arming || _checker.IsArmed(_register) || Client.State != ClientState.Connected) return;
+            if (_arming || _checker.IsArmed(_register) || Client.State != ClientState.Connected)
+                return;
             _arming = true;
             Client.GetData(_path, watch: true, GetTag);
             _crowd.WakeAt(_crowd._world.Schedule.NowMicros + 10);

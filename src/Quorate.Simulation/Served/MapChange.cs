@@ -19,17 +19,30 @@ internal sealed record MapChange(DataAction Action, byte[] Key, byte[] Value, Da
         default(FenceMark).Write(into);
         into.Int32(changes.Count);
         foreach (var (action, key, value, condition, version) in changes)
-            new DataChange { Action = action, Key = key, Value = value, Condition = condition, Version = version }.Write(into);
+            new DataChange
+            {
+                Action = action,
+                Key = key,
+                Value = value,
+                Condition = condition,
+                Version = version,
+            }.Write(into);
     }
 
     /// <summary>Writes the parts of a transaction that changes one map. Without changes it has no part.</summary>
     public static void WriteParts(ByteWriter into, byte[] map, IReadOnlyList<MapChange> changes)
     {
         into.Int32(changes.Count == 0 ? 0 : 1);
-        if (changes.Count == 0) return;
+        if (changes.Count == 0)
+            return;
         var arguments = new ByteWriter();
         Write(arguments, changes);
-        new TransactionPart { Kind = PrimitiveKind.Map, Name = map, Operation = (byte)DataOperation.Change, Arguments = arguments.Written }
-            .Write(into);
+        new TransactionPart
+        {
+            Kind = PrimitiveKind.Map,
+            Name = map,
+            Operation = (byte)DataOperation.Change,
+            Arguments = arguments.Written,
+        }.Write(into);
     }
 }

@@ -17,7 +17,8 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
 
     public void After(SimMember member, long micros)
     {
-        if (member.Member.Host is null) return;
+        if (member.Member.Host is null)
+            return;
         var status = member.Member.Status;
         if (trace.Timeline is { } timeline && member.ShownRole != (status.Role, status.Term))
         {
@@ -27,10 +28,12 @@ internal sealed class MemberChecker(Trace trace, DigestChecker digests)
         if (status.Role == Role.Leader && status.Term != member.LedTerm)
         {
             member.LedTerm = status.Term;
-            if (!_leaders.TryAdd(status.Term, member.Number) && _leaders[status.Term] != member.Number) throw new BreachException("ElectionSafety", $"n{_leaders[status.Term]} and n{member.Number} both lead term {status.Term}");
+            if (!_leaders.TryAdd(status.Term, member.Number) && _leaders[status.Term] != member.Number)
+                throw new BreachException("ElectionSafety", $"n{_leaders[status.Term]} and n{member.Number} both lead term {status.Term}");
         }
         var sessions = member.Member.Sessions;
-        if (sessions.AppliedIndex == member.SeenApplied || sessions.IsApplying) return;
+        if (sessions.AppliedIndex == member.SeenApplied || sessions.IsApplying)
+            return;
         member.SeenApplied = sessions.AppliedIndex;
         ulong digest = StateSnapshots.DigestOf(sessions);
         trace.Add(micros, 3, member.Number, sessions.AppliedIndex);

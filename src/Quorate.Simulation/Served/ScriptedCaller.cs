@@ -31,7 +31,8 @@ internal sealed class CallResult
 
     public void End(AnswerCode? code, ReadOnlySpan<byte> rest = default, long number = 0)
     {
-        if (!_hasEnded) (_hasEnded, Code, Rest, Number) = (true, code, rest.ToArray(), number);
+        if (!_hasEnded)
+            (_hasEnded, Code, Rest, Number) = (true, code, rest.ToArray(), number);
     }
 
     public override string ToString() => Code is null ? "unknown" : $"{Code} {Reason}".TrimEnd();
@@ -42,7 +43,8 @@ internal sealed class CallResult
 /// and yields what it waits for. Requests have no timeout, so one ends without an answer only if its session is lost.
 /// </summary>
 internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, string name, ulong seed)
-    : ClientTurns(fabric, clock), IEventLog
+    : ClientTurns(fabric, clock),
+        IEventLog
 {
     private readonly SortedDictionary<int, ClientCore> _cores = [];
     private IEnumerator<Step>? _script;
@@ -66,7 +68,8 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     /// <summary>Ends all its sessions.</summary>
     public void Close()
     {
-        foreach (var core in _cores.Values) core.Close();
+        foreach (var core in _cores.Values)
+            core.Close();
         Run([]);
     }
 
@@ -131,23 +134,27 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
 
     /// <summary>Requests a lock without waiting for its holder. The answer Done begins with the token.</summary>
     public CallResult TryLock(int partition, byte[] wanted) => Do(partition, PrimitiveKind.Lock, wanted, (byte)WaitQueueOperation.Join, w =>
-    {
-        w.Int32(1); // permits
-        w.Int32(1); // capacity
-        w.Bool(false); // shared
-        w.Bool(false); // waits
-        w.Text(name);
-    });
+        {
+            w.Int32(1); // permits
+            w.Int32(1); // capacity
+            w.Bool(false); // shared
+            w.Bool(false); // waits
+            w.Text(name);
+        });
 
     public CallResult Unlock(int partition, byte[] held, CallResult grant) =>
         Do(partition, PrimitiveKind.Lock, held, (byte)WaitQueueOperation.Leave, w => w.Int64(grant.Number));
 
     public ClientCore CoreOf(int partition)
     {
-        if (_cores.TryGetValue(partition, out var core)) return core;
+        if (_cores.TryGetValue(partition, out var core))
+            return core;
         var settings = new ClientSettings
         {
-            Servers = ServersOf?.Invoke(partition) ?? servers, Name = name, SessionTimeoutMillis = SessionMillis, Partition = partition,
+            Servers = ServersOf?.Invoke(partition) ?? servers,
+            Name = name,
+            SessionTimeoutMillis = SessionMillis,
+            Partition = partition,
             Seed = seed + (ulong)partition,
         };
         _cores.Add(partition, core = new ClientCore(Network, settings, this));
@@ -157,12 +164,14 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Micros, name, text);
+        if (Fabric.Trace.Verbose)
+            Fabric.Trace.Line(Micros, name, text);
     }
 
     protected override void Begin(Instant now)
     {
-        foreach (var core in _cores.Values) core.BeginTurn(now);
+        foreach (var core in _cores.Values)
+            core.BeginTurn(now);
     }
 
     protected override long Poll(Instant now)
@@ -172,13 +181,15 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         {
             while (CanContinue)
             {
-                if (_script!.MoveNext()) _step = _script.Current;
-                else _script = null;
+                if (_script!.MoveNext())
+                    _step = _script.Current;
+                else
+                    _script = null;
             }
             wake = Instant.Never;
-            foreach (var core in _cores.Values) wake = Math.Min(wake, core.Poll(now));
-        }
-        while (CanContinue); // a core that loses its session completes requests while it is polled
+            foreach (var core in _cores.Values)
+                wake = Math.Min(wake, core.Poll(now));
+        } while (CanContinue); // a core that loses its session completes requests while it is polled
         return wake;
     }
 

@@ -9,7 +9,8 @@ namespace Quorate.Simulation.Served;
 /// Adds faults to the common ones for complete members: cut connections, slow links, a member isolated with its clients, and clients that
 /// vanish.
 /// </summary>
-internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> members, List<IServedClient> clients, ulong seed) : FaultSchedule<SimMember>(world.Plan, world.Schedule, world.Trace, members, seed)
+internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> members, List<IServedClient> clients, ulong seed)
+    : FaultSchedule<SimMember>(world.Plan, world.Schedule, world.Trace, members, seed)
 {
     // Slightly less than ServeWithoutLeaderMicros in SimMember, so that the member's clients stay connected.
     private const long LagMicros = 330_000;
@@ -25,11 +26,13 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     /// Whether typed clients can connect while a member is down. Until one typed request was applied, all members must have announced
     /// support for them (primitives.md §1).
     /// </summary>
-    private bool KnowsTyped =>
-        !world.IsTyped || Machines.Exists(m => m is { Alive: true, Machine.Store.WasUsed: true });
+    private bool KnowsTyped => !world.IsTyped || Machines.Exists(m => m is { Alive: true, Machine.Store.WasUsed: true });
 
     // With membership changes, the longest log may end in a configuration that needs the stopped member for its quorum (seed 249).
-    protected override bool MayLeaveOneDown => KnowsTyped && MajoritiesDecide && !world.NeedsEverybody
+    protected override bool MayLeaveOneDown =>
+        KnowsTyped
+        && MajoritiesDecide
+        && !world.NeedsEverybody
         && world.Plan is { Members: >= 3, Membership: 0 }
         && (world.Keys is null || world.Plan.Pause == 0); // PBFT with four members tolerates only one absent member
 
@@ -38,13 +41,24 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     protected override void ArrangeMore()
     {
         var plan = world.Plan;
-        Every(plan.CutClient, FaultKind.ConnectionCut, () => world.Fabric.Cut(AnyMachine().Network.Number, AnyClient().Network.Number), "cut client");
-        Every(plan.CutPeer, FaultKind.ConnectionCut, () => world.Fabric.Cut(AnyMachine().Network.Number, AnyMachine().Network.Number), "cut peer");
+        Every(
+            plan.CutClient,
+            FaultKind.ConnectionCut,
+            () => world.Fabric.Cut(AnyMachine().Network.Number, AnyClient().Network.Number),
+            "cut client"
+        );
+        Every(
+            plan.CutPeer,
+            FaultKind.ConnectionCut,
+            () => world.Fabric.Cut(AnyMachine().Network.Number, AnyMachine().Network.Number),
+            "cut peer"
+        );
         Every(plan.Slow, FaultKind.SlowLink, SlowLink);
         Every(plan.Snapshot, FaultKind.SnapshotAsked, () => AskSnapshot(AnyMachine()));
         Every(plan.ClientVanishes, FaultKind.ClientVanishes, () =>
         {
-            if (Forming) return false; // a client must create the tree first
+            if (Forming)
+                return false; // a client must create the tree first
             AnyClient().Vanish();
             world.AddClient(setsUp: false);
             return true;
@@ -63,13 +77,16 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     private static bool AskSnapshot(SimMember member)
     {
-        if (member is not { Alive: true, Member.Host: { } host }) return false;
+        if (member is not { Alive: true, Member.Host: { } host })
+            return false;
         host.AskSnapshot(_ => { });
         return true;
     }
 
     protected override string EndpointName(int place) =>
-        place < Machines.Count ? base.EndpointName(place + 1) : clients.Find(c => c.Network.Number == place) is { } client ? "c" + client.Number : "place" + place;
+        place < Machines.Count ? base.EndpointName(place + 1)
+        : clients.Find(c => c.Network.Number == place) is { } client ? "c" + client.Number
+        : "place" + place;
 
     protected override int EndpointOf(SimMember machine) => machine.Network.Number;
 
@@ -80,7 +97,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     // counts as faulty, and two of four would stop the group.
     protected override bool JumpWall()
     {
-        if (world.Keys is null) return base.JumpWall();
+        if (world.Keys is null)
+            return base.JumpWall();
         var member = AnyMachine();
         long reach = member.Number == _strayClock && !Healed ? 10_000_000 : 1_000;
         member.Clock.WallOffsetMillis = world.WallMillis + Random.Between(-reach, reach);
@@ -89,7 +107,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     protected override bool JumpAllWalls()
     {
-        if (world.Keys is null) return base.JumpAllWalls();
+        if (world.Keys is null)
+            return base.JumpAllWalls();
         SetWalls(Random.Between(-100_000_000, 100_000_000));
         return true;
     }
@@ -97,7 +116,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     private void SetWalls(long leap)
     {
         world.WallMillis += leap;
-        foreach (var member in Machines) member.Clock.WallOffsetMillis = world.WallMillis + Random.Between(-1_000, 1_000);
+        foreach (var member in Machines)
+            member.Clock.WallOffsetMillis = world.WallMillis + Random.Between(-1_000, 1_000);
     }
 
     protected override void Block(int from, int to) => world.Fabric.Block(from, to);
@@ -107,8 +127,10 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     protected override void RepairNetwork()
     {
         world.Fabric.Heal();
-        if (world.Keys is not null) SetWalls(0);
-        if (world.Plan.Membership > 0) RepairMembers();
+        if (world.Keys is not null)
+            SetWalls(0);
+        if (world.Plan.Membership > 0)
+            RepairMembers();
     }
 
     protected override void LingerMore() => WhileLingering(world.Plan.Slow, FaultKind.SlowLink, SlowLink);
@@ -121,28 +143,44 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         foreach (var member in Machines)
             if (member is { Alive: true, Member: { Host: { } host, Status.Role: Role.Leader } })
             {
-                host.Ask(ProposalKind.Transfer, null, Random.Chance(0.5) ? ReplicaId.None : new ReplicaId((byte)AnyMachine().Number), (_, _) => { });
+                host.Ask(
+                    ProposalKind.Transfer,
+                    null,
+                    Random.Chance(0.5) ? ReplicaId.None : new ReplicaId((byte)AnyMachine().Number),
+                    (_, _) => { }
+                );
                 any = true;
             }
         return any;
     }
 
     protected override bool ChangesMembership =>
-        world.Leader() is { } leader && (leader.Member.Status.ConfigurationIndex > leader.Member.Status.Commit || leader.Member.Sessions.Configuration is { } now && now.VoterCount < now.Members.Length);
+        world.Leader() is { } leader
+        && (
+            leader.Member.Status.ConfigurationIndex > leader.Member.Status.Commit
+            || leader.Member.Sessions.Configuration is { } now && now.VoterCount < now.Members.Length
+        );
 
     // Uses the configuration that the leader of the highest term has applied.
     protected override bool TakesPart(SimMember member) =>
-        world.Leader() is { } leader && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } me && me.Directory == member.Directory
+        world.Leader() is { } leader
+        && leader.Member.Sessions.Configuration.Find(new ReplicaId((byte)member.Number)) is { Voter: true } me
+        && me.Directory == member.Directory
         && TakesPartInGroups(member, leader);
 
     /// <summary>
     /// A member that lost its disk is a learner in its partitions for a while. A second loss during that time could destroy the last copy.
     /// The leader's catalog is used, because a member that has just started does not know its groups yet.
     /// </summary>
-    private static bool TakesPartInGroups(SimMember member, SimMember leader) => member is not { Alive: true, Member.Groups: { } groups }
+    private static bool TakesPartInGroups(SimMember member, SimMember leader) =>
+        member is not { Alive: true, Member.Groups: { } groups }
         || (leader.Member.Groups ?? groups).Catalog.Groups.All(g =>
-        g.State != GroupState.Listed || g.IsVolatile || g.Partitions.All(p =>
-            p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }));
+            g.State != GroupState.Listed
+            || g.IsVolatile
+            || g.Partitions.All(p =>
+                p.Present.Find(new ReplicaId((byte)member.Number)) is null || groups.Find(p.Number) is { Status.Role: not Role.Learner }
+            )
+        );
 
     protected override SimDisk NewDisk() => world.Plan.NewDisk(world.NextSeed());
 
@@ -153,7 +191,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
     /// </summary>
     protected override void Ended(SimMember member, bool power)
     {
-        if (power || Healed || !member.Disk.HasFolder(MappedFolder) || !Random.Chance(0.3)) return;
+        if (power || Healed || !member.Disk.HasFolder(MappedFolder) || !Random.Chance(0.3))
+            return;
         member.Note(1, $"loses {MappedFolder}");
         member.Disk.RemoveFolder(MappedFolder);
         Count(FaultKind.DiskLost);
@@ -199,11 +238,13 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         var member = AnyMachine();
         var inside = new List<int> { member.Network.Number };
         foreach (var client in clients)
-            if (client.Server == member.ClientAddress) inside.Add(client.Network.Number);
+            if (client.Server == member.ClientAddress)
+                inside.Add(client.Network.Number);
         for (int other = FirstEndpoint; other < FirstEndpoint + Endpoints; other++)
             foreach (int machine in inside)
             {
-                if (inside.Contains(other)) continue;
+                if (inside.Contains(other))
+                    continue;
                 Block(machine, other);
                 Block(other, machine);
             }
@@ -217,7 +258,8 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
         foreach (var other in Machines)
         {
             int from = other.Network.Number;
-            if (from == to) continue;
+            if (from == to)
+                continue;
             Block(from, to);
             Later(LagMicros, () => Unblock(from, to));
             for (long at = 20_000; at < LagMicros; at += 60_000)
@@ -228,8 +270,10 @@ internal sealed partial class ServedFaults(ServedWorld world, List<SimMember> me
 
     private bool SlowLink()
     {
-        int from = AnyEndpoint(), to = AnyEndpoint();
-        if (from == to) return false;
+        int from = AnyEndpoint(),
+            to = AnyEndpoint();
+        if (from == to)
+            return false;
         world.Fabric.Slow(from, to, new Delay(1_000, 1 + Random.Below(60_000)));
         Schedule.After(50_000 + Random.Below(1_000_000), () => world.Fabric.Slow(from, to, world.Fabric.Usual));
         return true;

@@ -22,7 +22,11 @@ internal sealed class ServedKeys(ulong seed, Schedule schedule)
             named.Add(new ConfiguredMember(new ReplicaId((byte)m.Number), directory, true, m.PeerAddress, Key: _issuer.New()));
         }
         var chance = new Prng(seed ^ 0x0b710f5);
-        Group = new KeyedGroup("pbft", named, rules: new GroupRules { RotateEvery = chance.Chance(0.25) ? (int)chance.Between(1, 100) : 0 });
+        Group = new KeyedGroup(
+            "pbft",
+            named,
+            rules: new GroupRules { RotateEvery = chance.Chance(0.25) ? (int)chance.Between(1, 100) : 0 }
+        );
     }
 
     /// <summary>Creates the signing interface for the member's current process.</summary>
@@ -30,9 +34,17 @@ internal sealed class ServedKeys(ulong seed, Schedule schedule)
     {
         var named = Group!.Formed.Configuration.Find(new ReplicaId((byte)member.Number))!;
         int life = member.Incarnation;
-        return new SimSignatures(_issuer, named.Key, new Signer(named.Id, named.Directory), schedule, () =>
-        {
-            if (member.Incarnation == life) member.WakeAfter(1);
-        }, seed ^ (ulong)(member.Number * 1_000_003 + life));
+        return new SimSignatures(
+            _issuer,
+            named.Key,
+            new Signer(named.Id, named.Directory),
+            schedule,
+            () =>
+            {
+                if (member.Incarnation == life)
+                    member.WakeAfter(1);
+            },
+            seed ^ (ulong)(member.Number * 1_000_003 + life)
+        );
     }
 }

@@ -13,9 +13,13 @@ internal sealed class ServedPlan : FaultPlan
     /// <summary>The names of the locks of typed clients.</summary>
     public static IReadOnlyList<string> LockNames { get; } = [.. Enumerable.Range(0, Locks).Select(static i => "l" + i)];
 
-    public ServedPlan(ref Prng prng) : base(ref prng, pace: 2)
+    public ServedPlan(ref Prng prng)
+        : base(ref prng, pace: 2)
     {
-        Members = prng.Chance(0.8) ? 3 : prng.Chance(0.5) ? 5 : 1;
+        Members =
+            prng.Chance(0.8) ? 3
+            : prng.Chance(0.5) ? 5
+            : 1;
         Clients = 2 + (int)prng.Below(4);
         ThinkMicros = Pick(ref prng, 3_000, 15_000, 60_000);
         Pipelined = 1 + (int)prng.Below(4);
@@ -30,12 +34,14 @@ internal sealed class ServedPlan : FaultPlan
         TrailingBytes = Pick(ref prng, 0, 4_000, 100_000);
         Isolate = Members >= 3 && prng.Chance(0.25) ? prng.Between(100_000, 900_000) : 0;
         LongestRest = Isolate > 0 ? 10_000_000 : 3_000_000;
-        if (Isolate > 0) SessionMillis = 1_500;
+        if (Isolate > 0)
+            SessionMillis = 1_500;
         Retire = Rate(ref prng, 0.2);
         Rolling = Once(ref prng, 0.12);
         Membership = Rate(ref prng, 0.2);
         Lag = Rate(ref prng, 0.25);
-        if (Lag > 0) (SnapshotBytes, TrailingBytes) = (10_000, 0);
+        if (Lag > 0)
+            (SnapshotBytes, TrailingBytes) = (10_000, 0);
         Borrow = Rate(ref prng, 0.25);
         Crowd = prng.Chance(0.04) ? Pick(ref prng, 60, 60, 300, 2_000) : 0;
         RecentBytes = Pick(ref prng, 16 * 1024, 32L * 1024 * 1024);
@@ -63,12 +69,23 @@ internal sealed class ServedPlan : FaultPlan
     public void Choose(string protocol, ulong seed)
     {
         var prng = new Prng(seed ^ 0xC401CE);
-        if (protocol == "zab") Election = Pick(ref prng, ElectionKind.Fast, ElectionKind.Fast, ElectionKind.Leader, ElectionKind.Auth);
-        if (protocol is not ("zab" or "multi-paxos") || Members < 3 || !prng.Chance(0.25)) return;
-        string choice = Members == 3
-            ? Pick(ref prng, "flexible:3/1", "flexible:1/3", "weights:1=2,2=1,3=1", "weights:1=1,2=1,3=0", "zones:1=a,2=a,3=b")
-            : Pick(ref prng, "flexible:4/2", "flexible:2/4", "weights:1=3,2=1,3=1,4=1,5=1", "zones:1=a,2=a,3=b,4=b,5=c", "zones:1=a*2,2=a,3=b,4=b,5=c");
-        Quorums = QuorumChoice.Parse(choice, [.. Enumerable.Range(1, Members).Select(id => (byte)id)], out string reason) ?? throw new InvalidOperationException($"{choice}: {reason}");
+        if (protocol == "zab")
+            Election = Pick(ref prng, ElectionKind.Fast, ElectionKind.Fast, ElectionKind.Leader, ElectionKind.Auth);
+        if (protocol is not ("zab" or "multi-paxos") || Members < 3 || !prng.Chance(0.25))
+            return;
+        string choice =
+            Members == 3
+                ? Pick(ref prng, "flexible:3/1", "flexible:1/3", "weights:1=2,2=1,3=1", "weights:1=1,2=1,3=0", "zones:1=a,2=a,3=b")
+                : Pick(
+                    ref prng,
+                    "flexible:4/2",
+                    "flexible:2/4",
+                    "weights:1=3,2=1,3=1,4=1,5=1",
+                    "zones:1=a,2=a,3=b,4=b,5=c",
+                    "zones:1=a*2,2=a,3=b,4=b,5=c"
+                );
+        Quorums = QuorumChoice.Parse(choice, [.. Enumerable.Range(1, Members).Select(id => (byte)id)], out string reason)
+            ?? throw new InvalidOperationException($"{choice}: {reason}");
         Damage = Wipe = OlderCopy = Membership = 0;
     }
 
@@ -83,7 +100,8 @@ internal sealed class ServedPlan : FaultPlan
         Crowd = 0;
         ClientAlone = Rate(ref prng, 0.5) * 2;
         ClientWall = Rate(ref prng, 0.5);
-        if (ExpiryRace == 0) ExpiryRace = Rate(ref prng, 0.5) * 2;
+        if (ExpiryRace == 0)
+            ExpiryRace = Rate(ref prng, 0.5) * 2;
         SessionMillis = Pick(ref prng, 1_500, 2_500, 4_000);
         LongestRest = SessionMillis * 1_500;
     }

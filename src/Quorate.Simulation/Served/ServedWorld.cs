@@ -23,7 +23,8 @@ namespace Quorate.Simulation.Served;
 /// </summary>
 internal sealed class ServedWorld : IMemberWorld
 {
-    private const long FormMicros = 20_000_000, FaultsFormMicros = 2_000_000;
+    private const long FormMicros = 20_000_000,
+        FaultsFormMicros = 2_000_000;
     private readonly SimOptions _options;
     private readonly ServedFaults _faults;
     private readonly MemberChecker _checker;
@@ -31,14 +32,16 @@ internal sealed class ServedWorld : IMemberWorld
     private readonly List<IServedClient> _clients = [];
     private readonly List<Operation> _history = [];
     private readonly int[] _finalVersions = new int[ServedPlan.Registers];
-    private Prng _prng, _seeds;
+    private Prng _prng,
+        _seeds;
     private readonly IGroupSetup? _groups;
     private readonly FalsePresenceInjector? _falsePresence;
     private LimitUser? _limitUser;
     private Crowd? _crowd;
     private SessionBorrower? _borrower;
     private readonly long[] _busyAt = new long[ServedPlan.Locks]; // per lock, the version of the last change that showed it busy
-    private long _order, _nextValue;
+    private long _order,
+        _nextValue;
     private int _clientsSoFar;
 
     public ServedWorld(ulong seed, SimOptions options)
@@ -49,17 +52,26 @@ internal sealed class ServedWorld : IMemberWorld
         _seeds = new Prng(seed ^ 0x5EED);
         Plan = new ServedPlan(ref _prng);
         Limits = IsTyped ? DrawnLimits.Of(options.World, seed) : null;
-        Fabric = new SimFabric(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Trace) { Chop = options.Script is { CalmNetwork: true } ? 0 : Plan.Chop, Protocol = options.Protocol };
+        Fabric = new SimFabric(Schedule, NextSeed() ^ (options.Script?.Salt ?? 0), Trace)
+        {
+            Chop = options.Script is { CalmNetwork: true } ? 0 : Plan.Chop,
+            Protocol = options.Protocol,
+        };
         _faults = new ServedFaults(this, _members, _clients, NextSeed()) { Script = options.Script, Record = options.Record };
         _checker = new MemberChecker(Trace, Digests);
         WaitQueues = new WaitQueueChecker(Holders);
         Shared = new SharedLockChecker(Stats);
         Plan.Choose(options.Protocol, seed);
-        if (IsTyped) Plan.BeTyped(seed);
-        if (options.World == WorldKind.Groups) _groups = new GroupsUnderTest(this, _members, seed);
-        if (options.World == WorldKind.Keys) _groups = KeyedGroups = new KeyedGroups(this, _members, seed);
-        if (options.World == WorldKind.Rumours) _falsePresence = new FalsePresenceInjector(_members, seed);
-        if (options.Protocol != "pbft") return;
+        if (IsTyped)
+            Plan.BeTyped(seed);
+        if (options.World == WorldKind.Groups)
+            _groups = new GroupsUnderTest(this, _members, seed);
+        if (options.World == WorldKind.Keys)
+            _groups = KeyedGroups = new KeyedGroups(this, _members, seed);
+        if (options.World == WorldKind.Rumours)
+            _falsePresence = new FalsePresenceInjector(_members, seed);
+        if (options.Protocol != "pbft")
+            return;
         Keys = new ServedKeys(seed, Schedule);
         Plan.TolerateByzantine();
     }
@@ -143,39 +155,53 @@ internal sealed class ServedWorld : IMemberWorld
         Form();
         _faults.Forming = false;
         Loaded = true;
-        if (Plan.Crowd > 0) _crowd = NewCrowd();
-        if (Limits is not null) _limitUser = new LimitUser(this, Limits, NewClock(), NextSeed());
-        if (Plan.FaultsWhileForming) _faults.Held = false;
-        else _faults.Arrange();
+        if (Plan.Crowd > 0)
+            _crowd = NewCrowd();
+        if (Limits is not null)
+            _limitUser = new LimitUser(this, Limits, NewClock(), NextSeed());
+        if (Plan.FaultsWhileForming)
+            _faults.Held = false;
+        else
+            _faults.Arrange();
         Schedule.RunFor(_options.FaultMicros);
         Loaded = false;
         _faults.Heal();
         _borrower?.LetGo();
-        foreach (var client in _clients) client.Finish();
+        foreach (var client in _clients)
+            client.Finish();
         _crowd?.Finish();
-        long deadline = Schedule.NowMicros + _options.HealMicros, heldBack = 0;
+        long deadline = Schedule.NowMicros + _options.HealMicros,
+            heldBack = 0;
         while (!AllDone())
         {
             // The longest hold-back counts, because it shrinks only after the wait that it has caused.
-            if (IsTyped) heldBack = Math.Max(heldBack, MayBeHeldBack());
+            if (IsTyped)
+                heldBack = Math.Max(heldBack, MayBeHeldBack());
             if (Schedule.NowMicros >= deadline + heldBack)
-                throw new BreachException("Progress", $"work is still outstanding {Schedule.NowMicros - deadline + _options.HealMicros} us "
-                    + $"after healing: {DescribeMembers()}; {_groups?.Describe()}");
+                throw new BreachException(
+                    "Progress",
+                    $"work is still outstanding {Schedule.NowMicros - deadline + _options.HealMicros} us "
+                        + $"after healing: {DescribeMembers()}; {_groups?.Describe()}"
+                );
             Schedule.RunFor(50_000);
 
             // A vanished client's lock is freed one timeout after the last leader change, and pauses cause such a change every second.
-            if (IsTyped && deadline - Schedule.NowMicros < _options.HealMicros / 2) _faults.Calm();
+            if (IsTyped && deadline - Schedule.NowMicros < _options.HealMicros / 2)
+                _faults.Calm();
         }
         Schedule.RunFor(200_000);
-        foreach (var client in _clients) client.Verify();
+        foreach (var client in _clients)
+            client.Verify();
         _crowd?.Check();
-        foreach (var client in _clients) client.CloseSession();
+        foreach (var client in _clients)
+            client.CloseSession();
         _crowd?.CloseSession();
         _limitUser?.Close();
         _groups?.Leave(_faults.RestartAll);
         AwaitQuiescence();
         CheckHistory();
-        if (IsTyped) CheckLocks();
+        if (IsTyped)
+            CheckLocks();
     }
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) => Listed;
@@ -183,14 +209,16 @@ internal sealed class ServedWorld : IMemberWorld
     public void OnLogged(SimMember member, int level, string text)
     {
         Trace.Timeline?.Happens("n" + member.Number, Picture.TimelineMarkKind.Note, Schedule.NowMicros, text);
-        if (Trace.Verbose) Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
+        if (Trace.Verbose)
+            Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
     }
 
     public void OnStopped(SimMember member) => _faults.OnStopped(member);
 
     public void OnApplied(SimMember member, long index)
     {
-        if (!HasLocks || _groups is { Partition: 0 } || index <= WaitQueues.Index) return;
+        if (!HasLocks || _groups is { Partition: 0 } || index <= WaitQueues.Index)
+            return;
         var busy = new List<int>();
         WaitQueues.Applied(index, Schedule.NowMicros, SimWaitQueueRows.Of(member, ServedPlan.LockNames, busy), busy);
     }
@@ -198,10 +226,14 @@ internal sealed class ServedWorld : IMemberWorld
     public void OnRow(int partition, in RowChange change)
     {
         KeyedGroups?.Rows?.Applied(partition, change);
-        if (partition != Partition) return;
-        if (_options.World == WorldKind.Queues) Work.Applied(change);
-        if (!HasLocks || _groups is { Partition: 0 }) return;
-        if (change.Kind == Wire.PrimitiveKind.ReaderWriterLock) Shared.Applied(change);
+        if (partition != Partition)
+            return;
+        if (_options.World == WorldKind.Queues)
+            Work.Applied(change);
+        if (!HasLocks || _groups is { Partition: 0 })
+            return;
+        if (change.Kind == Wire.PrimitiveKind.ReaderWriterLock)
+            Shared.Applied(change);
         int line = SimWaitQueueRows.FindBusy(change);
         if (line >= 0 && change.Version > _busyAt[line])
         {
@@ -209,7 +241,8 @@ internal sealed class ServedWorld : IMemberWorld
             WaitQueues.Busy(line, Schedule.NowMicros);
         }
         int row = DataRows.Find(change.Kind, change.Name, change.Key);
-        if (row >= 0) Data.Applied(row, change.Version, change.Exists ? DataRows.Number(change.Value) : 0, Schedule.NowMicros);
+        if (row >= 0)
+            Data.Applied(row, change.Version, change.Exists ? DataRows.Number(change.Value) : 0, Schedule.NowMicros);
     }
 
     public void OnTurn(SimMember member)
@@ -223,20 +256,30 @@ internal sealed class ServedWorld : IMemberWorld
     {
         for (int i = 1; i <= Plan.Members; i++)
         {
-            _members.Add(new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed())
-            {
-                SpaceLimits = Limits?.Space ?? RowStoreLimits.Default, FrameLimits = Limits?.Frames ?? new(),
-                Memory = Limits?.MemoryOf(i) ?? MemoryLimits.Unlimited, FrameFilter = Limits is null ? null : new FrameWatch(Limits).See,
-            });
+            _members.Add(
+                new SimMember(this, i, NewClock(), Plan.NewDisk(NextSeed()), NextSeed())
+                {
+                    SpaceLimits = Limits?.Space ?? RowStoreLimits.Default,
+                    FrameLimits = Limits?.Frames ?? new(),
+                    Memory = Limits?.MemoryOf(i) ?? MemoryLimits.Unlimited,
+                    FrameFilter = Limits is null ? null : new FrameWatch(Limits).See,
+                }
+            );
         }
         Listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
         Keys?.Give(_members);
         ClientAddresses = _members.ConvertAll(m => m.ClientAddress);
-        Fabric.NameOf = machine => machine < _members.Count ? "n" + (machine + 1) : _clients.Find(c => c.Network.Number == machine) is { } client ? "c" + client.Number : null;
+        Fabric.NameOf = machine =>
+            machine < _members.Count ? "n" + (machine + 1)
+            : _clients.Find(c => c.Network.Number == machine) is { } client ? "c" + client.Number
+            : null;
         _faults.Attend();
-        foreach (var member in _members) member.Start();
-        for (int i = 1; i <= (_groups is null ? Plan.Clients : 1); i++) AddClient(setsUp: i == 1);
-        if (Plan.FaultsWhileForming) _faults.Arrange();
+        foreach (var member in _members)
+            member.Start();
+        for (int i = 1; i <= (_groups is null ? Plan.Clients : 1); i++)
+            AddClient(setsUp: i == 1);
+        if (Plan.FaultsWhileForming)
+            _faults.Arrange();
         while (_clients is not [SimClient { IsSetUp: true }, ..])
         {
             _faults.Held = Schedule.NowMicros > FaultsFormMicros; // bootstrapping needs all listed members (storage.md §6.2)
@@ -244,18 +287,21 @@ internal sealed class ServedWorld : IMemberWorld
                 throw new BreachException("Forms", $"the cluster was not ready after {FormMicros} us: {DescribeMembers()}");
             Schedule.RunFor(20_000);
         }
-        if (_groups is null) return;
+        if (_groups is null)
+            return;
         _faults.Held = true;
         _groups.Form(NewClock);
         _faults.Held = false;
-        for (int i = 2; i <= Plan.Clients; i++) AddClient(setsUp: false);
+        for (int i = 2; i <= Plan.Clients; i++)
+            AddClient(setsUp: false);
     }
 
     public void AddClient(bool setsUp)
     {
         int number = ++_clientsSoFar;
         var (clock, seed) = (NewClock(), NextSeed()); // also drawn for omitted clients, so that the others are unaffected
-        if (number > 1 && _options.Script?.Has(number) == false) return;
+        if (number > 1 && _options.Script?.Has(number) == false)
+            return;
         _options.Record?.Client(number);
         bool isTyped = IsTyped && number % 4 != 1; // every fourth client, starting with the first, uses the ZooKeeper protocol
         if (isTyped && KeyedGroups is { } groups)
@@ -286,24 +332,32 @@ internal sealed class ServedWorld : IMemberWorld
     {
         SimMember? best = null;
         foreach (var member in _members)
-            if (member is { Alive: true, Member.Host: not null } && (member.Member.Status.Role == Role.Leader || (member.Member.Status.Role == Role.Peer && member.Member.Sessions.Leading)) && (best is null || member.Member.Status.Term > best.Member.Status.Term)) best = member;
+            if (
+                member is { Alive: true, Member.Host: not null }
+                && (member.Member.Status.Role == Role.Leader || (member.Member.Status.Role == Role.Peer && member.Member.Sessions.Leading))
+                && (best is null || member.Member.Status.Term > best.Member.Status.Term)
+            )
+                best = member;
         return best;
     }
 
     private Crowd NewCrowd()
     {
-        for (int i = 0; i < Plan.Crowd; i++) _faults.Count(FaultKind.CrowdOfWatches);
+        for (int i = 0; i < Plan.Crowd; i++)
+            _faults.Count(FaultKind.CrowdOfWatches);
         return new Crowd(this, NewClock(), Plan.Crowd);
     }
 
-    private SimClock NewClock() => new(_prng.Below(1L << 40), (int)_prng.Between(-300, 300), WallMillis + _prng.Below(1_000_000) / (Keys is null ? 1 : 1_000));
+    private SimClock NewClock() =>
+        new(_prng.Below(1L << 40), (int)_prng.Between(-300, 300), WallMillis + _prng.Below(1_000_000) / (Keys is null ? 1 : 1_000));
 
     /// <summary>The offset of a correct wall clock from simulated time.</summary>
     public long WallMillis { get; set; } = 1_700_000_000_000;
 
     public bool Borrow(IServedClient from)
     {
-        if (from is not SimClient owner) return false;
+        if (from is not SimClient owner)
+            return false;
         _borrower ??= new SessionBorrower(this, NewClock(), NextSeed());
         return _borrower.Borrow(owner);
     }
@@ -311,15 +365,20 @@ internal sealed class ServedWorld : IMemberWorld
     private bool AllDone()
     {
         foreach (var client in _clients)
-            if (!client.Done) return false;
+            if (!client.Done)
+                return false;
         _faults.Calm();
-        if (_crowd is { Calm: false } || _limitUser is { IsDone: false }) return false;
+        if (_crowd is { Calm: false } || _limitUser is { IsDone: false })
+            return false;
         long applied = -1;
         foreach (var member in _members)
         {
-            if (!member.Alive) continue;
-            if (member.Member.Host is null || !member.Member.Sessions.Serving) return false;
-            if (applied >= 0 && applied != member.Member.Sessions.AppliedIndex) return false;
+            if (!member.Alive)
+                continue;
+            if (member.Member.Host is null || !member.Member.Sessions.Serving)
+                return false;
+            if (applied >= 0 && applied != member.Member.Sessions.AppliedIndex)
+                return false;
             applied = member.Member.Sessions.AppliedIndex;
         }
         return _groups is not { IsCalm: false };
@@ -333,10 +392,13 @@ internal sealed class ServedWorld : IMemberWorld
         Schedule.RunFor(1_000_000);
         for (int i = 0; i < _members.Count; i++)
             if (Ends(_members[i]) != before[i] && !KeepsTime)
-                throw new BreachException("IdleIsQuiet",
-                $"n{i + 1}: {before[i]} became {Ends(_members[i])} in an idle second; {DescribeMembers()}");
+                throw new BreachException(
+                    "IdleIsQuiet",
+                    $"n{i + 1}: {before[i]} became {Ends(_members[i])} in an idle second; {DescribeMembers()}"
+                );
         foreach (var member in _members)
-            if (member.Alive && member.Member.Sessions.SessionCount > 0) throw new BreachException("SessionsEnd", $"n{member.Number} still knows {member.Member.Sessions.SessionCount} sessions");
+            if (member.Alive && member.Member.Sessions.SessionCount > 0)
+                throw new BreachException("SessionsEnd", $"n{member.Number} still knows {member.Member.Sessions.SessionCount} sessions");
     }
 
     /// <summary>
@@ -346,40 +408,63 @@ internal sealed class ServedWorld : IMemberWorld
     private bool KeepsTime => _groups is not null && _members.Exists(static m => m is { Alive: true, Machine.Store.HasExpiringRows: true });
 
     /// <summary>Returns the additional time by which PBFT may delay the expiry of a session.</summary>
-    private long MayBeHeldBack() => _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Status.MayBeHeldBack : 0);
+    private long MayBeHeldBack() =>
+        _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Status.MayBeHeldBack : 0);
 
-    private static (long, long) Ends(SimMember member) => member.Alive ? (member.Member.Sessions.AppliedIndex, member.Core is null ? 0 : member.Store!.Journal.Partition(0).Map.Last) : default;
+    private static (long, long) Ends(SimMember member) =>
+        member.Alive
+            ? (member.Member.Sessions.AppliedIndex, member.Core is null ? 0 : member.Store!.Journal.Partition(0).Map.Last)
+            : default;
 
     private void CheckHistory()
     {
         Ephemerals.Check();
         if (VersionedRegisters.Check(_history, out var broken, refusalsShowVersion: false) == LinearizabilityResult.Broken)
-            throw new BreachException("Linearizable", string.Join("\n  ", broken.Prepend((object)$"no order explains register {broken[0].Key}:")));
+            throw new BreachException(
+                "Linearizable",
+                string.Join("\n  ", broken.Prepend((object)$"no order explains register {broken[0].Key}:"))
+            );
     }
 
     // Every user acquires every lock once after healing, so fewer grants mean that some user did not run.
     private void CheckLocks()
     {
         _falsePresence?.Check();
-        if (WatchesPeers) Messages.Check();
+        if (WatchesPeers)
+            Messages.Check();
         WaitQueues.CheckEmpty();
         Shared.CheckEmpty();
         Data.Check();
         Data.CheckOver();
-        if (_options.World == WorldKind.Queues) Work.Check(_members.First(static m => m is { Alive: true, Member.Host: not null }));
+        if (_options.World == WorldKind.Queues)
+            Work.Check(_members.First(static m => m is { Alive: true, Member.Host: not null }));
         long min = 0;
         foreach (var client in _clients)
-            if (client is TypedClient typed) min += typed.CheckOver();
+            if (client is TypedClient typed)
+                min += typed.CheckOver();
         (Stats.Grants, Stats.HandOvers) = (Holders.Grants, Holders.HandOvers);
         if (Stats.Grants < min)
             throw new BreachException("SeesEnough", $"only {Stats.Grants} locks were granted, but at least {min} were expected");
     }
 
     private string DescribeMembers() =>
-        string.Join("; ", _members.Select(m => !m.Alive ? $"n{m.Number} down" : m.Member.Host is null ? $"n{m.Number} not formed"
-            : $"n{m.Number} {m.Member.Status.Role} t{m.Member.Status.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"))
-        + "; " + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Status}"))
+        string.Join(
+            "; ",
+            _members.Select(m =>
+                !m.Alive ? $"n{m.Number} down"
+                : m.Member.Host is null ? $"n{m.Number} not formed"
+                : $"n{m.Number} {m.Member.Status.Role} t{m.Member.Status.Term} applied {m.Member.Sessions.AppliedIndex} {(m.Member.Sessions.Serving ? "serving" : "not serving")} of [{m.Core!.Configuration}]"
+            )
+        )
+        + "; "
+        + string.Join("; ", _clients.Select(c => $"c{c.Number} {c.Status}"))
         + _limitUser?.Status
-        + _groups?.Describe() + (IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
-            ? Kind == WorldKind.Queues ? WorkChecker.Describe(one) : SimWaitQueueRows.Describe(one, ServedPlan.LockNames) : "");
+        + _groups?.Describe()
+        + (
+            IsTyped && _members.Find(m => m is { Alive: true, Member.Host: not null }) is { } one
+                ? Kind == WorldKind.Queues
+                    ? WorkChecker.Describe(one)
+                    : SimWaitQueueRows.Describe(one, ServedPlan.LockNames)
+                : ""
+        );
 }

@@ -18,45 +18,60 @@ internal sealed class SessionBorrower(ServedWorld world, SimClock clock, ulong s
     private readonly ZooKeeperTurns _turns = new(world.Fabric, clock);
     private readonly SortedDictionary<long, Operation> _asked = [];
     private Prng _prng = new(seed);
-    private int _left, _incarnations, _owner;
+    private int _left,
+        _incarnations,
+        _owner;
     private long _tag;
 
     /// <summary>Attaches to the session of a client. Returns false if that client is not connected.</summary>
     public bool Borrow(SimClient owner)
     {
         var from = owner.Client;
-        if (from is not { State: ClientState.Connected, Session: not 0 }) return false;
+        if (from is not { State: ClientState.Connected, Session: not 0 })
+            return false;
         LetGo();
         _owner = owner.Number;
         _incarnations++;
         _left = 1 + (int)_prng.Below(12);
-        var client = new ZooKeeperClient(_turns.Network, new ClientOptions
-        {
-            Servers = world.ClientAddresses, SessionTimeoutMillis = world.Plan.SessionMillis, Seed = _prng.Next(),
-            LongestPauseMillis = 200, ConnectMillis = 700, NewSessionAfterExpiry = false,
-        }, this);
+        var client = new ZooKeeperClient(
+            _turns.Network,
+            new ClientOptions
+            {
+                Servers = world.ClientAddresses,
+                SessionTimeoutMillis = world.Plan.SessionMillis,
+                Seed = _prng.Next(),
+                LongestPauseMillis = 200,
+                ConnectMillis = 700,
+                NewSessionAfterExpiry = false,
+            },
+            this
+        );
         _turns.Client = client;
         client.Start(_turns.Now, from.Session, from.Password);
         _turns.WakeSoon();
         int life = _incarnations;
         world.Schedule.After(100_000 + _prng.Below(900_000), () =>
         {
-            if (_incarnations == life) LetGo();
+            if (_incarnations == life)
+                LetGo();
         });
         return true;
     }
 
     public void LetGo()
     {
-        if (_turns.Client is null) return;
+        if (_turns.Client is null)
+            return;
         _turns.Client.Abandon();
         _turns.Network.Collect();
     }
 
     public void OnState(ZooKeeperClient client, ClientState state)
     {
-        if (world.Trace.Verbose) Log($"is {state}, session 0x{client.Session:x} at {client.Server}");
-        if (state == ClientState.Connected) Write(client);
+        if (world.Trace.Verbose)
+            Log($"is {state}, session 0x{client.Session:x} at {client.Server}");
+        if (state == ClientState.Connected)
+            Write(client);
     }
 
     // Watches belong to the owner's connection, and this client sets none.
@@ -65,20 +80,27 @@ internal sealed class SessionBorrower(ServedWorld world, SimClock clock, ulong s
 
     public void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
-        if (!_asked.Remove(reply.Tag, out var operation)) return;
+        if (!_asked.Remove(reply.Tag, out var operation))
+            return;
         bool unknown = reply.Error is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired;
-        if (reply.Op == OpCode.SetData) TakeWrite(operation, reply, unknown);
-        else if (reply.Ok) world.Once.Acknowledged(operation.Key, world.NextOrder());
-        else if (!unknown) world.Once.Refused(operation.Key);
-        if (!unknown) Write(client); // a request made while disconnected would be sent after the owner's later requests
+        if (reply.Op == OpCode.SetData)
+            TakeWrite(operation, reply, unknown);
+        else if (reply.Ok)
+            world.Once.Acknowledged(operation.Key, world.NextOrder());
+        else if (!unknown)
+            world.Once.Refused(operation.Key);
+        if (!unknown)
+            Write(client); // a request made while disconnected would be sent after the owner's later requests
     }
 
     private void Write(ZooKeeperClient client)
     {
         for (int n = 1 + (int)_prng.Below(3); n > 0 && _left > 0 && client.State == ClientState.Connected; n--, _left--)
         {
-            if (_prng.Chance(0.5)) SetRegister(client);
-            else CreateNumbered(client);
+            if (_prng.Chance(0.5))
+                SetRegister(client);
+            else
+                CreateNumbered(client);
         }
         _turns.WakeSoon();
     }
@@ -91,10 +113,18 @@ internal sealed class SessionBorrower(ServedWorld world, SimClock clock, ulong s
         long value = world.NextValue();
         var bytes = new byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
-        _asked.Add(++_tag, new Operation
-        {
-            Client = 1_000 + _incarnations, Key = node, Kind = VersionedModel.Write, Input = value, Input2 = -1, Called = world.NextOrder(),
-        });
+        _asked.Add(
+            ++_tag,
+            new Operation
+            {
+                Client = 1_000 + _incarnations,
+                Key = node,
+                Kind = VersionedModel.Write,
+                Input = value,
+                Input2 = -1,
+                Called = world.NextOrder(),
+            }
+        );
         client.SetData(Encoding.UTF8.GetBytes("/r" + node.ToString(CultureInfo.InvariantCulture)), bytes, -1, _tag);
     }
 
@@ -102,15 +132,27 @@ internal sealed class SessionBorrower(ServedWorld world, SimClock clock, ulong s
     {
         long number = world.NextValue();
         world.Once.Asked(number, _owner);
-        if (world.Trace.Verbose) Log($"asks for number {number}");
-        _asked.Add(++_tag, new Operation { Client = _owner, Key = number, Kind = 0, Called = 0 });
+        if (world.Trace.Verbose)
+            Log($"asks for number {number}");
+        _asked.Add(
+            ++_tag,
+            new Operation
+            {
+                Client = _owner,
+                Key = number,
+                Kind = 0,
+                Called = 0,
+            }
+        );
         client.Create(SimClient.NameOf(number), default, 2, _tag);
     }
 
     private void TakeWrite(Operation operation, in ClientReply reply, bool unknown)
     {
-        if (!unknown && !reply.Ok) return; // refused before it was ordered, so it had no effect
-        if (reply.Ok) (operation.Output, operation.Output2, operation.Returned) = (1, reply.Stat.Version, world.NextOrder());
+        if (!unknown && !reply.Ok)
+            return; // refused before it was ordered, so it had no effect
+        if (reply.Ok)
+            (operation.Output, operation.Output2, operation.Returned) = (1, reply.Stat.Version, world.NextOrder());
         world.Record(operation);
     }
 }

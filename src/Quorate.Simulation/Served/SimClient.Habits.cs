@@ -26,21 +26,25 @@ internal sealed partial class SimClient
     {
         _checker.Expired();
         _watches.Forget();
-        if (!expired) return; // pending requests fail individually with ConnectionLoss
+        if (!expired)
+            return; // pending requests fail individually with ConnectionLoss
         Array.Clear(_arming);
         Array.Clear(_lockArming);
     }
 
     private void WatchAgain()
     {
-        if (_behavior != ClientLibraryBehavior.Kazoo || _finalNode >= 0) return;
+        if (_behavior != ClientLibraryBehavior.Kazoo || _finalNode >= 0)
+            return;
         for (int node = 0; node < ServedPlan.Registers; node++)
         {
-            if (!_watched[node] || _arming[node] || _checker.IsArmed(node)) continue;
+            if (!_watched[node] || _arming[node] || _checker.IsArmed(node))
+                continue;
             int register = node;
             _arming[node] = true;
-            Ask(RequestPurpose.Read, node, NewOperation(node, VersionedModel.Read, 1, 0),
-                tag => _client.GetData(Path(register), true, tag));
+            Ask(RequestPurpose.Read, node, NewOperation(node, VersionedModel.Read, 1, 0), tag =>
+                _client.GetData(Path(register), true, tag)
+            );
         }
     }
 
@@ -55,20 +59,35 @@ internal sealed partial class SimClient
     private void TakeFound(in ClientReply reply)
     {
         _finding = false;
-        if (!reply.Ok) return; // retried on the next connection
+        if (!reply.Ok)
+            return; // retried on the next connection
         var found = new HashSet<long>();
-        foreach (string name in reply.Names()) found.Add(long.Parse(name.AsSpan(2, name.IndexOf('.', StringComparison.Ordinal) - 2), CultureInfo.InvariantCulture));
+        foreach (string name in reply.Names())
+            found.Add(long.Parse(name.AsSpan(2, name.IndexOf('.', StringComparison.Ordinal) - 2), CultureInfo.InvariantCulture));
         long[] lost = [.. _lost];
         _lost.Clear();
         foreach (long number in lost)
         {
-            if (found.Contains(number)) _world.Once.Acknowledged(number, _world.NextOrder());
+            if (found.Contains(number))
+                _world.Once.Acknowledged(number, _world.NextOrder());
             else
             {
                 _world.Once.AskedAgain(number);
-                if (_world.Trace.Verbose) Log($"asks for number {number} again");
+                if (_world.Trace.Verbose)
+                    Log($"asks for number {number} again");
                 string name = NameOf(number);
-                Ask(RequestPurpose.Number, 0, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => _client.Create(name, default, 2, tag));
+                Ask(
+                    RequestPurpose.Number,
+                    0,
+                    new Operation
+                    {
+                        Client = Number,
+                        Key = number,
+                        Kind = 0,
+                        Called = 0,
+                    },
+                    tag => _client.Create(name, default, 2, tag)
+                );
             }
         }
     }
@@ -86,13 +105,18 @@ internal sealed partial class SimClient
     private void TakeLookAtLock(int number, Operation operation, in ClientReply reply, bool unknown)
     {
         bool watched = operation.Input == 1;
-        if (watched) _lockArming[number] = false;
-        if (unknown || reply.Error is not (ErrorCode.Ok or ErrorCode.NoNode)) return;
+        if (watched)
+            _lockArming[number] = false;
+        if (unknown || reply.Error is not (ErrorCode.Ok or ErrorCode.NoNode))
+            return;
         string path = LockPath(number);
         var stat = reply.Ok ? reply.Stat : default;
         _watches.Shown(path, reply.Ok, stat);
-        if (watched) _watches.Armed(path, reply.Ok, reply.Zxid);
-        if (reply.Ok) _world.Ephemerals.SawOwner(path, Number, stat.EphemeralOwner, operation.Called);
-        else _world.Ephemerals.SawNone(path, Number, operation.Called, _world.NextOrder());
+        if (watched)
+            _watches.Armed(path, reply.Ok, reply.Zxid);
+        if (reply.Ok)
+            _world.Ephemerals.SawOwner(path, Number, stat.EphemeralOwner, operation.Called);
+        else
+            _world.Ephemerals.SawNone(path, Number, operation.Called, _world.NextOrder());
     }
 }

@@ -28,9 +28,11 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     // Less than half of the shortest session timeout (sessions.md §6.2).
     private const long ServeMicros = 400_000;
-    private const long HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
+    private const long HandOverMicros = 2_000_000,
+        CloseMicros = 1_000_000;
     public const int LongestTimeoutMillis = 20_000;
-    private const int PeerPort = 7101, ClientPort = 2181;
+    private const int PeerPort = 7101,
+        ClientPort = 2181;
     private readonly IMemberWorld _world;
     private readonly SimSeed _seed;
     private Member? _member;
@@ -38,9 +40,11 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     private readonly HashSet<Partition> _watched = []; // includes those of earlier processes
     private readonly List<(int Partition, Exception Thrown)> _broken = []; // in this turn
     private bool _observed;
-    private long _retiringUntil, _closingUntil;
+    private long _retiringUntil,
+        _closingUntil;
 
-    public SimMember(IMemberWorld world, int number, SimClock clock, SimDisk disk, ulong seed) : base(world.Schedule, number, clock, disk)
+    public SimMember(IMemberWorld world, int number, SimClock clock, SimDisk disk, ulong seed)
+        : base(world.Schedule, number, clock, disk)
     {
         _world = world;
         _seed = new SimSeed(seed);
@@ -80,8 +84,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public PartitionStateMachine Machine => (PartitionStateMachine)Member.Sessions.Machine;
 
     /// <summary>The row store that typed clients use, or null if this member does not hold their partition.</summary>
-    public RowStore? Space => _world.Partition == 0 ? Machine.Store
-        : ((PartitionStateMachine?)Member.Groups?.Find(_world.Partition)?.Sessions.Machine)?.Store;
+    public RowStore? Space =>
+        _world.Partition == 0 ? Machine.Store : ((PartitionStateMachine?)Member.Groups?.Find(_world.Partition)?.Sessions.Machine)?.Store;
 
     public override MemberStore? Store => _member?.Store;
     public override IProtocolCore? Core => _member?.Host?.Core;
@@ -105,14 +109,21 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public override void Note(int level, string text) => _world.OnLogged(this, level, text);
 
     public IStateMachine CreateMachine() =>
-        new PartitionStateMachine(new TreeOptions { IsByzantine = _world.Keys is not null }, views: CatalogedViews.Instance,
-            limits: SpaceLimits);
+        new PartitionStateMachine(
+            new TreeOptions { IsByzantine = _world.Keys is not null },
+            views: CatalogedViews.Instance,
+            limits: SpaceLimits
+        );
 
     /// <summary>Gets or sets a value indicating whether it announces the rules of 0.2.0 at its next start.</summary>
     public bool AnnouncesRules { get; set; } = true;
 
-    ulong IFrontendFactory.Features => MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels
-        | (AnnouncesRules ? MemberFeatures.AllRules : 0) | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
+    ulong IFrontendFactory.Features =>
+        MemberFeatures.Typed
+        | MemberFeatures.Groups
+        | MemberFeatures.Labels
+        | (AnnouncesRules ? MemberFeatures.AllRules : 0)
+        | (_world.WatchesPeers ? MemberFeatures.Messages : 0);
 
     ICatalog? IFrontendFactory.CatalogOf(IStateMachine machine) => new CatalogView(((PartitionStateMachine)machine).Store);
 
@@ -124,11 +135,20 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         Gossip?.Invoke(new MemberGossipHost(member, catalog)) ?? new GossipGroups(member, catalog);
 
     IFrontend IFrontendFactory.CreatePartitionFrontend(
-        IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys)
+        IStateMachine machine,
+        ISessions sessions,
+        Member member,
+        int partition,
+        KeyShare keys
+    )
     {
         var space = ((PartitionStateMachine)machine).Store;
-        var frontend = new TypedFrontend(space, sessions, _shares!,
-            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys });
+        var frontend = new TypedFrontend(
+            space,
+            sessions,
+            _shares!,
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys }
+        );
         space.Watcher = new RowWitness(frontend, _world, partition);
         return frontend;
     }
@@ -136,16 +156,32 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (PartitionStateMachine)machine;
-        var frontend = new ZooKeeperFrontend(both.Tree, sessions,
-            new FrontendOptions { TickTimeMillis = 500, MinSessionTimeoutMillis = 1_400, MaxSessionTimeoutMillis = _world.LongestTimeoutMillis(this),
-            MaxRequestBytes = 16 * 1024, HandshakeMillis = 3_000, ClientAddress = ClientAddress, Memory = Memory }, this);
+        var frontend = new ZooKeeperFrontend(
+            both.Tree,
+            sessions,
+            new FrontendOptions
+            {
+                TickTimeMillis = 500,
+                MinSessionTimeoutMillis = 1_400,
+                MaxSessionTimeoutMillis = _world.LongestTimeoutMillis(this),
+                MaxRequestBytes = 16 * 1024,
+                HandshakeMillis = 3_000,
+                ClientAddress = ClientAddress,
+                Memory = Memory,
+            },
+            this
+        );
         var typed = new TypedFrontend(both.Store, sessions, frontend.Shares, new ClusterView(member, this));
         both.Store.Watcher = new RowWitness(typed, _world, 0);
         _shares = frontend.Shares;
-        return new ClientPort(frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
+        return new ClientPort(
+            frontend,
+            sessions,
+            (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (BackupWire.Magic.ToArray(), new BackupFrontend(member, typed.Gate, frontend.Shares)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares))
+        );
     }
 
     /// <summary>Checks that all members have the same entry and the same state at each index.</summary>
@@ -155,10 +191,12 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         ulong term = _world.Protocol == "multi-paxos" ? 0 : entry.Term;
         _world.Digests.Applied(entry.Index, term, _world.Protocol == "pbft" ? 0 : entry.Checksum, Number);
         _world.Digests.At(entry.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
-        if (_world.Partition == 0) _world.OnApplied(this, entry.Index);
+        if (_world.Partition == 0)
+            _world.OnApplied(this, entry.Index);
     }
 
-    public void OnInstalled(in SnapshotIdentity snapshot) => _world.Digests.At(snapshot.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
+    public void OnInstalled(in SnapshotIdentity snapshot) =>
+        _world.Digests.At(snapshot.Index, StateSnapshots.DigestOf(Member.Sessions), Number);
 
     /// <summary>Forwards the member's row changes to the simulation.</summary>
     private sealed class RowWitness(IRowWatcher watcher, IMemberWorld world, int partition) : IRowWatcher
@@ -173,7 +211,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     /// <summary>Stops gracefully, as <c>MemberTurn</c> does on SIGTERM: it hands over leadership, disconnects, flushes and exits.</summary>
     public void Retire()
     {
-        if (_retiringUntil != 0) return;
+        if (_retiringUntil != 0)
+            return;
         Note(1, "is told to stop");
         _retiringUntil = Now.Micros + HandOverMicros;
         Member.Retire();
@@ -182,7 +221,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     protected override void Boot()
     {
-        if (!Network.Powered) Network.PowerOn();
+        if (!Network.Powered)
+            Network.PowerOn();
         var member = new Member(Options(), Disk, Network, _seed, this, this);
         member.Start(Now);
         SeeBroken();
@@ -199,8 +239,10 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     protected override void Forget(bool silent)
     {
         (_member, IsWorking) = (null, false);
-        if (silent) Network.PowerCut();
-        else Network.Kill();
+        if (silent)
+            Network.PowerCut();
+        else
+            Network.Kill();
     }
 
     /// <summary>Gets a value indicating whether the member is working. It stays set if the member has thrown an exception.</summary>
@@ -235,16 +277,19 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         ObservePartitions();
         SeeBroken();
         _world.OnTurn(this);
-        if (_retiringUntil != 0) wake = Math.Min(wake, _closingUntil != 0 ? _closingUntil : Math.Min(_retiringUntil, now.Micros + 10_000));
+        if (_retiringUntil != 0)
+            wake = Math.Min(wake, _closingUntil != 0 ? _closingUntil : Math.Min(_retiringUntil, now.Micros + 10_000));
         WakeAt(Math.Max(_world.Schedule.NowMicros + 10, Clock.WorldOf(wake)));
         WatchDisk();
     }
 
     private void ObservePartitions()
     {
-        if (_member!.Groups is not { } groups) return;
+        if (_member!.Groups is not { } groups)
+            return;
         foreach (var partition in groups.All)
-            if (_watched.Add(partition)) partition.Host!.Observe(new PartitionWitness(this, _world, partition));
+            if (_watched.Add(partition))
+                partition.Host!.Observe(new PartitionWitness(this, _world, partition));
     }
 
     /// <summary>Reports partition failures to the simulation. In production, such a failure stops only its partition.</summary>
@@ -252,13 +297,16 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     {
         var broken = _broken.ToArray();
         _broken.Clear();
-        foreach (var (partition, thrown) in broken) _world.OnBroken(this, partition, thrown);
+        foreach (var (partition, thrown) in broken)
+            _world.OnBroken(this, partition, thrown);
     }
 
     private bool HasStopped(Instant now)
     {
-        if (_closingUntil != 0) return _member!.Closed || now.Micros >= _closingUntil;
-        if (!_member!.Retired && now.Micros < _retiringUntil) return false;
+        if (_closingUntil != 0)
+            return _member!.Closed || now.Micros >= _closingUntil;
+        if (!_member!.Retired && now.Micros < _retiringUntil)
+            return false;
         _closingUntil = now.Micros + CloseMicros;
         _member.BeginClose();
         WakeAfter(1);
@@ -266,46 +314,58 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     }
 
     /// <summary>PBFT needs larger entries, because a new-view record holds a quorum's messages about a whole window.</summary>
-    public StorageOptions Storage => new()
-    {
-        DataDirectory = "/data",
-        Level = _world.Level,
-        Self = new ReplicaId((byte)Number),
-        SegmentBytes = (_world.Keys is null ? 1 : 2) * SegmentBytes,
-        MaxEntryBytes = _world.Keys is null ? EntryBytes : 64 * 1024,
-        SnapshotDueBytes = _world.SnapshotBytes,
-        RecentBytes = _world.RecentBytes,
-        Prepared = _world.Keys is not null,
-        MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum,
-        IsSoleVoter = Runtime.Membership.Membership.IsAlone,
-    };
-
-    private AgreementOptions Agreement => new()
-    {
-        ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = EntryBytes, TrailingBytes = _world.TrailingBytes, CheckpointEvery = 8,
-        SnapshotBytes = _world.SnapshotBytes, Election = _world.Election, Rules = _world.Keys?.Group?.Rules ?? new(),
-    };
-
-    private MemberOptions Options() => new()
-    {
-        Self = new ReplicaId((byte)Number),
-        Group = _world.Keys?.Group, Signatures = _world.Keys?.SignaturesOf(this),
-        Members = _world.ListedFor(this),
-        PeerAddress = _world.ListedFor(this) is [{ Address.Length: 0 }] ? null : PeerAddress,
-        ClientAddress = ClientAddress,
-        ClusterName = "world",
-        CheckInvariants = true,
-        Memory = Memory,
-        Storage = Storage,
-        Agreement = Agreement,
-        Release = _world.WatchesPeers ? "sim" : "",
-        Protocol = GroupProtocol.Find(_world.Protocol, Agreement)!,
-        Quorums = _world.Quorums,
-        Peers = FrameFilter is null ? null : new PeerTap(Network, FrameFilter),
-        Sessions = FrameLimits with
+    public StorageOptions Storage =>
+        new()
         {
-            ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes + 1024,
-            MaxTimeoutMillis = LongestTimeoutMillis, EndSlice = EndSlice,
-        },
-    };
+            DataDirectory = "/data",
+            Level = _world.Level,
+            Self = new ReplicaId((byte)Number),
+            SegmentBytes = (_world.Keys is null ? 1 : 2) * SegmentBytes,
+            MaxEntryBytes = _world.Keys is null ? EntryBytes : 64 * 1024,
+            SnapshotDueBytes = _world.SnapshotBytes,
+            RecentBytes = _world.RecentBytes,
+            Prepared = _world.Keys is not null,
+            MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum,
+            IsSoleVoter = Runtime.Membership.Membership.IsAlone,
+        };
+
+    private AgreementOptions Agreement =>
+        new()
+        {
+            ServeWithoutLeaderMicros = ServeMicros,
+            MaxEntryBytes = EntryBytes,
+            TrailingBytes = _world.TrailingBytes,
+            CheckpointEvery = 8,
+            SnapshotBytes = _world.SnapshotBytes,
+            Election = _world.Election,
+            Rules = _world.Keys?.Group?.Rules ?? new(),
+        };
+
+    private MemberOptions Options() =>
+        new()
+        {
+            Self = new ReplicaId((byte)Number),
+            Group = _world.Keys?.Group,
+            Signatures = _world.Keys?.SignaturesOf(this),
+            Members = _world.ListedFor(this),
+            PeerAddress = _world.ListedFor(this) is [{ Address.Length: 0 }] ? null : PeerAddress,
+            ClientAddress = ClientAddress,
+            ClusterName = "world",
+            CheckInvariants = true,
+            Memory = Memory,
+            Storage = Storage,
+            Agreement = Agreement,
+            Release = _world.WatchesPeers ? "sim" : "",
+            Protocol = GroupProtocol.Find(_world.Protocol, Agreement)!,
+            Quorums = _world.Quorums,
+            Peers = FrameFilter is null ? null : new PeerTap(Network, FrameFilter),
+            Sessions = FrameLimits with
+            {
+                ServeWithoutLeaderMicros = ServeMicros,
+                MaxEntryBytes = EntryBytes,
+                StreamWindowBytes = EntryBytes + 1024,
+                MaxTimeoutMillis = LongestTimeoutMillis,
+                EndSlice = EndSlice,
+            },
+        };
 }

@@ -16,7 +16,14 @@ internal sealed class FaultTarget(IReadOnlyList<string> scripted)
     public int At(char kind, int drawn, Func<int, bool> exists)
     {
         int number = drawn;
-        if (_hit.Count < scripted.Count && scripted[_hit.Count] is { Length: > 1 } word && word[0] == kind && int.TryParse(word.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int said) && exists(said)) number = said;
+        if (
+            _hit.Count < scripted.Count
+            && scripted[_hit.Count] is { Length: > 1 } word
+            && word[0] == kind
+            && int.TryParse(word.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int said)
+            && exists(said)
+        )
+            number = said;
         _hit.Add(string.Create(CultureInfo.InvariantCulture, $"{kind}{number}"));
         return number;
     }
@@ -33,11 +40,13 @@ internal sealed class FaultTarget(IReadOnlyList<string> scripted)
             sides = 0;
             string[] left = word.Split('|')[0].Trim('{', '}').Split(' ', StringSplitOptions.RemoveEmptyEntries);
             for (int place = first; place < first + places; place++)
-                if (left.Contains(nameOf(place))) sides |= 1UL << (place % 64);
+                if (left.Contains(nameOf(place)))
+                    sides |= 1UL << (place % 64);
         }
         _hit.Add("{" + Names(1) + "|" + Names(0) + "}");
         return sides;
 
-        string Names(ulong side) => string.Join(' ', Enumerable.Range(first, places).Where(p => ((sides >> (p % 64)) & 1) == side).Select(nameOf));
+        string Names(ulong side) =>
+            string.Join(' ', Enumerable.Range(first, places).Where(p => ((sides >> (p % 64)) & 1) == side).Select(nameOf));
     }
 }

@@ -15,13 +15,15 @@ internal sealed class Shrinker
 {
     private readonly ulong _seed;
     private readonly SimOptions _options;
-    private readonly string _promise, _kind;
+    private readonly string _promise,
+        _kind;
     private readonly Func<bool> _enough;
     private readonly Action<WorldSize, int>? _progress;
     private WorldScript _script = new() { Faults = [] };
     private SimOutcome _outcome;
     private long _faultMicros;
-    private int _tries, _salts;
+    private int _tries,
+        _salts;
 
     private Shrinker(SimOutcome broken, SimOptions options, int tries, Func<bool> enough, Action<WorldSize, int>? progress)
     {
@@ -39,7 +41,13 @@ internal sealed class Shrinker
     /// <param name="tries">The maximum number of simulations to run.</param>
     /// <param name="enough">Returns true to stop with the smallest run so far.</param>
     /// <param name="progress">Called after each reduction, with the number of simulations so far.</param>
-    public static ShrinkResult? Shrink(SimOutcome broken, SimOptions options, int tries, Func<bool> enough, Action<WorldSize, int>? progress = null)
+    public static ShrinkResult? Shrink(
+        SimOutcome broken,
+        SimOptions options,
+        int tries,
+        Func<bool> enough,
+        Action<WorldSize, int>? progress = null
+    )
     {
         var shrinker = new Shrinker(broken, options, tries, enough, progress);
         return shrinker.MakeExplicit() ? shrinker.Run() : null;
@@ -68,8 +76,7 @@ internal sealed class Shrinker
             CalmTheNetwork();
             MakeItShorter();
             _salts = 3; // the first pass has removed everything that needs no other salt
-        }
-        while (!_enough() && (Size != size || _tries < 60));
+        } while (!_enough() && (Size != size || _tries < 60));
         bool whole = !_enough();
         return new ShrinkResult(ToScenario(), _outcome, before, Size, _tries, whole);
     }
@@ -80,20 +87,26 @@ internal sealed class Shrinker
         DeltaDebugger.Min([.. _script.Faults], rest => Shows(_script with { Faults = rest }, _faultMicros), _enough);
 
     private void LeaveOutClients() =>
-        DeltaDebugger.Min([.. _script.Clients!.Keys], rest => rest.Count > 0 && Shows(_script with { Clients = Only(rest) }, _faultMicros), _enough);
+        DeltaDebugger.Min(
+            [.. _script.Clients!.Keys],
+            rest => rest.Count > 0 && Shows(_script with { Clients = Only(rest) }, _faultMicros),
+            _enough
+        );
 
     private void LeaveOutTurns()
     {
         var all = new List<(int Client, int Turn)>();
         foreach (var (client, turns) in _script.Clients!)
-            foreach (int turn in turns) all.Add((client, turn));
+        foreach (int turn in turns)
+            all.Add((client, turn));
         all.Sort((a, b) => a.Turn != b.Turn ? a.Turn.CompareTo(b.Turn) : a.Client.CompareTo(b.Client));
         DeltaDebugger.Min(all, rest => Shows(_script with { Clients = Of(rest) }, _faultMicros), _enough);
     }
 
     private void CalmTheNetwork()
     {
-        if (!_script.CalmNetwork && !_enough()) Shows(_script with { CalmNetwork = true }, _faultMicros);
+        if (!_script.CalmNetwork && !_enough())
+            Shows(_script with { CalmNetwork = true }, _faultMicros);
     }
 
     // Moves the faults closer together, or else starts the healing right after the last one.
@@ -101,15 +114,19 @@ internal sealed class Shrinker
     {
         foreach (double by in (double[])[0.25, 0.5, 0.75])
         {
-            if (_enough()) return;
+            if (_enough())
+                return;
             var closer = _script.Faults.Select(f => f with { Micros = (long)(f.Micros * by) }).ToList();
-            if (Shows(_script with { Faults = closer }, Milli((long)(_faultMicros * by)))) return;
+            if (Shows(_script with { Faults = closer }, Milli((long)(_faultMicros * by))))
+                return;
         }
         foreach (long rest in (long[])[1_000, 50_000, 300_000])
         {
             long end = Milli((_script.Faults.Count == 0 ? 0 : _script.Faults[^1].Micros) + rest);
-            if (_enough() || end >= _faultMicros) return;
-            if (Shows(_script, end)) return;
+            if (_enough() || end >= _faultMicros)
+                return;
+            if (Shows(_script, end))
+                return;
         }
     }
 
@@ -118,7 +135,8 @@ internal sealed class Shrinker
     private SortedDictionary<int, SortedSet<int>> Only(List<int> clients)
     {
         var kept = new SortedDictionary<int, SortedSet<int>>();
-        foreach (int client in clients) kept.Add(client, _script.Clients![client]);
+        foreach (int client in clients)
+            kept.Add(client, _script.Clients![client]);
         return kept;
     }
 
@@ -126,8 +144,10 @@ internal sealed class Shrinker
     private SortedDictionary<int, SortedSet<int>> Of(List<(int Client, int Turn)> turns)
     {
         var kept = new SortedDictionary<int, SortedSet<int>>();
-        foreach (var (client, _) in _script.Clients!) kept.Add(client, []);
-        foreach (var (client, turn) in turns) kept[client].Add(turn);
+        foreach (var (client, _) in _script.Clients!)
+            kept.Add(client, []);
+        foreach (var (client, turn) in turns)
+            kept[client].Add(turn);
         return kept;
     }
 
@@ -139,7 +159,8 @@ internal sealed class Shrinker
             _tries++;
             var salted = script with { Salt = script.Salt + salt };
             var outcome = SimRun.Run(_seed, _options with { FaultMicros = faultMicros, Script = salted });
-            if (outcome.Broken != _promise || KindOf(outcome) != _kind) continue;
+            if (outcome.Broken != _promise || KindOf(outcome) != _kind)
+                continue;
             (_script, _faultMicros, _outcome) = (Tidy(salted, outcome), faultMicros, outcome);
             _progress?.Invoke(Size, _tries);
             return true;
@@ -148,12 +169,17 @@ internal sealed class Shrinker
     }
 
     // Removes the faults after the violation.
-    private static WorldScript Tidy(WorldScript script, SimOutcome outcome) => script with { Faults = [.. script.Faults.Where(f => f.Micros <= outcome.SimulatedMicros)] };
+    private static WorldScript Tidy(WorldScript script, SimOutcome outcome) =>
+        script with
+        {
+            Faults = [.. script.Faults.Where(f => f.Micros <= outcome.SimulatedMicros)],
+        };
 
     // All exceptions are reported as NothingThrows, so their types distinguish them.
     private static string KindOf(SimOutcome outcome)
     {
-        if (outcome.Broken != "NothingThrows") return "";
+        if (outcome.Broken != "NothingThrows")
+            return "";
         int end = outcome.Detail.AsSpan().IndexOfAny(':', '\n');
         return end < 0 ? outcome.Detail : outcome.Detail[..end];
     }

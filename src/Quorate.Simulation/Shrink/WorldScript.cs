@@ -40,7 +40,8 @@ internal sealed class WorldRecord
 
     public void Turn(int client, int turn)
     {
-        if (!_clients.TryGetValue(client, out var turns)) _clients.Add(client, turns = []);
+        if (!_clients.TryGetValue(client, out var turns))
+            _clients.Add(client, turns = []);
         turns.Add(turn);
     }
 

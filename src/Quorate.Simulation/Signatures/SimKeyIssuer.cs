@@ -17,7 +17,8 @@ internal sealed class SimKeyIssuer(ulong seed)
     public PublicKey New()
     {
         byte[] point = new byte[PublicKey.Bytes];
-        for (int i = 0; i < point.Length; i += 8) BitConverter.TryWriteBytes(point.AsSpan(i), _random.Next());
+        for (int i = 0; i < point.Length; i += 8)
+            BitConverter.TryWriteBytes(point.AsSpan(i), _random.Next());
         var key = PublicKey.Of(point);
         _secrets.Add(key.Number, _random.Next());
         return key;
@@ -33,5 +34,6 @@ internal sealed class SimKeyIssuer(ulong seed)
         return signature;
     }
 
-    public bool Holds(in PublicKey key, in SignatureClaim claim) => !key.IsNone && _secrets.ContainsKey(key.Number) && claim.Signature.Span.SequenceEqual(Sign(key, claim.Signed));
+    public bool Holds(in PublicKey key, in SignatureClaim claim) =>
+        !key.IsNone && _secrets.ContainsKey(key.Number) && claim.Signature.Span.SequenceEqual(Sign(key, claim.Signed));
 }

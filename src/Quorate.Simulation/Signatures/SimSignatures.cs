@@ -44,7 +44,8 @@ internal sealed class SimSignatures : ISignatures, IKeys
     public bool TryComplete(out SignatureWork work)
     {
         work = null!;
-        if (!_works.TryPeek(out var first)) return false;
+        if (!_works.TryPeek(out var first))
+            return false;
         if (first.Due > _schedule.NowMicros)
         {
             _wakeup.SetEarlier(first.Due);
@@ -57,7 +58,10 @@ internal sealed class SimSignatures : ISignatures, IKeys
 
     ReadOnlyMemory<byte> IKeys.Sign(in Digest signed) => _issuer.Sign(_own, signed);
 
-    bool IKeys.Verify(in SignatureClaim claim) => _known.TryGetValue(claim.By.Directory, out var known) && (claim.By.Id.IsNone || claim.By.Id == known.Id) && _issuer.Holds(known.Key, claim);
+    bool IKeys.Verify(in SignatureClaim claim) =>
+        _known.TryGetValue(claim.By.Directory, out var known)
+        && (claim.By.Id.IsNone || claim.By.Id == known.Id)
+        && _issuer.Holds(known.Key, claim);
 
     bool IKeys.Verify(in SignatureClaim claim, in PublicKey key) => _issuer.Holds(key, claim);
 }

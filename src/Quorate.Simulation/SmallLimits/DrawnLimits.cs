@@ -23,7 +23,8 @@ internal enum LimitKinds
 /// <summary>Small limits for one simulation, so that ordinary seeds reach what takes hours in production.</summary>
 internal sealed class DrawnLimits
 {
-    private const int MaxMembers = 7, Kibibyte = 1024;
+    private const int MaxMembers = 7,
+        Kibibyte = 1024;
     private readonly long[] _budgets = new long[MaxMembers];
 
     private DrawnLimits(WorldKind world, ulong seed)
@@ -41,7 +42,8 @@ internal sealed class DrawnLimits
 
         // The data of all other clients must fit, and the partitions of groups have many more of them.
         long min = (world is WorldKind.Groups or WorldKind.Keys ? 1024 : 256) * Kibibyte;
-        for (int i = 0; i < _budgets.Length; i++) _budgets[i] = prng.Between(min, min * 3 / 2);
+        for (int i = 0; i < _budgets.Length; i++)
+            _budgets[i] = prng.Between(min, min * 3 / 2);
     }
 
     public RowStoreLimits Space { get; }

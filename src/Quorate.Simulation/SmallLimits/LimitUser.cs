@@ -17,7 +17,8 @@ namespace Quorate.Simulation.SmallLimits;
 /// </summary>
 internal sealed class LimitUser
 {
-    private const int LargeValueBytes = 8_000, WritesAtOnce = 4;
+    private const int LargeValueBytes = 8_000,
+        WritesAtOnce = 4;
     private static readonly byte[] s_lock = "limits"u8.ToArray();
 
     private readonly ServedWorld _world;
@@ -40,8 +41,14 @@ internal sealed class LimitUser
         };
         _map = new LimitedMap(_caller, _partition, limits);
         _outcomes = new LimitedOutcomes(_caller, limits);
-        _required = LimitKinds.RowBudget | LimitKinds.PageBytes | LimitKinds.EntryBytes | LimitKinds.Memory | LimitKinds.OutcomeMillis
-            | LimitKinds.AbortsPerSession | (_partition == 0 ? LimitKinds.None : LimitKinds.FinishBytes);
+        _required =
+            LimitKinds.RowBudget
+            | LimitKinds.PageBytes
+            | LimitKinds.EntryBytes
+            | LimitKinds.Memory
+            | LimitKinds.OutcomeMillis
+            | LimitKinds.AbortsPerSession
+            | (_partition == 0 ? LimitKinds.None : LimitKinds.FinishBytes);
         _caller.Run(Rounds());
     }
 
@@ -58,7 +65,8 @@ internal sealed class LimitUser
     {
         while (_world.Loaded || (_limits.Reached & _required) != _required)
         {
-            foreach (var step in Round()) yield return step;
+            foreach (var step in Round())
+                yield return step;
             yield return _caller.Pause(_world.Loaded ? _prng.Between(300_000, 2_000_000) : 50_000);
         }
     }
@@ -80,7 +88,8 @@ internal sealed class LimitUser
         foreach (var (activity, steps) in phases)
         {
             _caller.Log(LogEvent.ClientWork, 1, _activity = activity);
-            foreach (var step in steps) yield return step;
+            foreach (var step in steps)
+                yield return step;
         }
     }
 
@@ -89,16 +98,20 @@ internal sealed class LimitUser
     {
         List<CallResult> results = [];
         int maxChanges = _limits.Space.RowBudget / 10;
-        foreach (var step in _map.Write(1, maxChanges + 1, 0, results)) yield return step;
+        foreach (var step in _map.Write(1, maxChanges + 1, 0, results))
+            yield return step;
         ExpectRefusal(results[^1], "too many rows", LimitKinds.RowBudget);
-        foreach (var step in _map.Write(1, 1, SimMember.MaxEntryBytes, results)) yield return step;
+        foreach (var step in _map.Write(1, 1, SimMember.MaxEntryBytes, results))
+            yield return step;
         ExpectRefusal(results[^1], "a command may have", LimitKinds.EntryBytes);
-        foreach (var step in _map.Write(WritesAtOnce, maxChanges / WritesAtOnce, 0, results)) yield return step;
+        foreach (var step in _map.Write(WritesAtOnce, maxChanges / WritesAtOnce, 0, results))
+            yield return step;
     }
 
     private void ExpectRefusal(CallResult result, string reason, LimitKinds limit)
     {
-        if (result.Reason.Contains(reason, StringComparison.Ordinal)) _limits.Reach(limit);
+        if (result.Reason.Contains(reason, StringComparison.Ordinal))
+            _limits.Reach(limit);
         else if (result.Code is not (null or AnswerCode.NoRoom))
             throw new BreachException("AnswersFit", $"a request beyond the limit {limit} is answered {result}");
     }
@@ -106,10 +119,12 @@ internal sealed class LimitUser
     /// <summary>Prepares and decides a transaction, which is finished only when the memory is full. The root prepares none.</summary>
     private IEnumerable<Step> DecideSpread(List<TransactionId> decided)
     {
-        if (_partition == 0) yield break;
+        if (_partition == 0)
+            yield break;
         var begun = _outcomes.Begin();
         yield return begun.IsOver;
-        if (!begun.IsDone) yield break;
+        if (!begun.IsDone)
+            yield break;
         var (id, rows) = (_outcomes.NewId(begun), _map.NewRows(8, 50));
         var prepared = _caller.Do(_partition, TransactionOperation.Prepare, w =>
         {
@@ -118,11 +133,13 @@ internal sealed class LimitUser
             MapChange.WriteParts(w, LimitedMap.Name, rows);
         });
         yield return prepared.IsOver;
-        if (!prepared.IsDone) yield break;
+        if (!prepared.IsDone)
+            yield break;
         var decision = _outcomes.Decide(id, keepsOutcome: false, _partition);
         yield return decision.IsOver;
         _map.Record(rows, decision);
-        if (decision.IsDone) decided.Add(id);
+        if (decision.IsDone)
+            decided.Add(id);
     }
 
     private IEnumerable<Step> Fill()
@@ -130,12 +147,14 @@ internal sealed class LimitUser
         List<CallResult> results = [];
         while (!results.Exists(static result => result.Code == AnswerCode.NoRoom))
         {
-            foreach (var step in _map.Write(WritesAtOnce, 1, LargeValueBytes, results)) yield return step;
+            foreach (var step in _map.Write(WritesAtOnce, 1, LargeValueBytes, results))
+                yield return step;
             long stored = (long)results.Count(static result => result.IsDone) * LargeValueBytes;
             if (stored > 2 * _limits.LargestBudget)
                 throw new BreachException("BudgetIsEnforced", $"{stored} bytes were accepted with budgets up to {_limits.LargestBudget}");
         }
-        if (results.Exists(IsRefusedForMemory)) _limits.Reach(LimitKinds.Memory);
+        if (results.Exists(IsRefusedForMemory))
+            _limits.Reach(LimitKinds.Memory);
     }
 
     private IEnumerable<Step> WorkWhileFull(List<TransactionId> decided)
@@ -151,16 +170,21 @@ internal sealed class LimitUser
             yield return finished.IsOver;
             if (finished.Code is AnswerCode.NoRoom or AnswerCode.Invalid)
                 throw new BreachException("AcceptedWorkFinishes", $"finishing transaction {id} is answered {finished}");
-            if (finished.Code == AnswerCode.No && session == _caller.CoreOf(_partition).SessionId) _limits.Reach(LimitKinds.FinishBytes);
+            if (finished.Code == AnswerCode.No && session == _caller.CoreOf(_partition).SessionId)
+                _limits.Reach(LimitKinds.FinishBytes);
         }
         var grant = _caller.TryLock(_partition, s_lock);
         yield return grant.IsOver;
-        if (IsRefusedForMemory(grant) && !_wasExhausted) throw new BreachException("ReserveServesLocks", $"a lock is answered {grant}");
-        if (_world.Loaded) yield return _caller.Pause(_prng.Below(500_000)); // lets faults and other clients meet full members
-        if (!grant.IsDone) yield break;
+        if (IsRefusedForMemory(grant) && !_wasExhausted)
+            throw new BreachException("ReserveServesLocks", $"a lock is answered {grant}");
+        if (_world.Loaded)
+            yield return _caller.Pause(_prng.Below(500_000)); // lets faults and other clients meet full members
+        if (!grant.IsDone)
+            yield break;
         var release = _caller.Unlock(_partition, s_lock, grant);
         yield return release.IsOver;
-        if (release.Code == AnswerCode.NoRoom) throw new BreachException("ReserveServesLocks", $"a release is answered {release}");
+        if (release.Code == AnswerCode.NoRoom)
+            throw new BreachException("ReserveServesLocks", $"a release is answered {release}");
     }
 
     private IEnumerable<Step> AwaitRecovery()
@@ -168,8 +192,10 @@ internal sealed class LimitUser
         List<CallResult> results = [];
         while (true)
         {
-            foreach (var step in _map.Write(1, 1, LargeValueBytes, results)) yield return step;
-            if (results[^1].IsDone) yield break;
+            foreach (var step in _map.Write(1, 1, LargeValueBytes, results))
+                yield return step;
+            if (results[^1].IsDone)
+                yield break;
             yield return _caller.Pause(50_000);
         }
     }

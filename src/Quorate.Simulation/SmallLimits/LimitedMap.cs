@@ -28,8 +28,10 @@ internal sealed class LimitedMap(ScriptedCaller caller, int partition, DrawnLimi
     public void Record(MapChange[] rows, CallResult result)
     {
         var keys = rows.Select(static row => BinaryPrimitives.ReadInt64BigEndian(row.Key));
-        if (result.IsDone) _acknowledged.UnionWith(keys);
-        else if (result.Code is null) _unknown.UnionWith(keys);
+        if (result.IsDone)
+            _acknowledged.UnionWith(keys);
+        else if (result.Code is null)
+            _unknown.UnionWith(keys);
     }
 
     /// <summary>Sends requests at once, each of which writes new rows, and adds their results to a list.</summary>
@@ -38,7 +40,8 @@ internal sealed class LimitedMap(ScriptedCaller caller, int partition, DrawnLimi
         var batches = Enumerable.Range(0, requests).Select(_ => NewRows(rowsEach, valueBytes)).ToList();
         var sent = batches.ConvertAll(rows => caller.Change(partition, Name, rows));
         yield return ScriptedCaller.All(sent);
-        for (int i = 0; i < requests; i++) Record(batches[i], sent[i]);
+        for (int i = 0; i < requests; i++)
+            Record(batches[i], sent[i]);
         results.AddRange(sent);
     }
 
@@ -46,7 +49,7 @@ internal sealed class LimitedMap(ScriptedCaller caller, int partition, DrawnLimi
     public IEnumerable<Step> Check()
     {
         List<long> listed = [];
-        for (bool hasMore = true; hasMore;)
+        for (bool hasMore = true; hasMore; )
         {
             var page = caller.Read(partition, Name, DataOperation.Read, w =>
             {
@@ -57,8 +60,10 @@ internal sealed class LimitedMap(ScriptedCaller caller, int partition, DrawnLimi
                 w.Int32(int.MaxValue);
             });
             yield return page.IsOver;
-            if (page.IsDone) hasMore = ReadPage(page.Rest, listed);
-            else if (page.Code is not (null or AnswerCode.Locked)) throw new BreachException("AnswersFit", $"a page is answered {page}");
+            if (page.IsDone)
+                hasMore = ReadPage(page.Rest, listed);
+            else if (page.Code is not (null or AnswerCode.Locked))
+                throw new BreachException("AnswersFit", $"a page is answered {page}");
         }
         if (listed.Find(key => !_acknowledged.Contains(key) && !_unknown.Contains(key)) is > 0 and var extra)
             throw new BreachException("RefusedHasNoEffect", $"key {extra} is listed, although it was refused or deleted");
@@ -76,7 +81,8 @@ internal sealed class LimitedMap(ScriptedCaller caller, int partition, DrawnLimi
             yield return result.IsOver;
             if (result.Code is not (null or AnswerCode.Done or AnswerCode.Locked))
                 throw new BreachException("DeletesContinue", $"deleting a range is answered {result}");
-            if (result.IsDone && new ByteReader(result.Rest).Int64() == 0) break;
+            if (result.IsDone && new ByteReader(result.Rest).Int64() == 0)
+                break;
         }
         _acknowledged.Clear();
     }
@@ -94,7 +100,8 @@ internal sealed class LimitedMap(ScriptedCaller caller, int partition, DrawnLimi
         bool hasMore = r.Bool();
         if (count > 1 && page.Length > limits.Space.PageBytes)
             throw new BreachException("PagesAreComplete", $"a page of {count} rows has {page.Length} bytes");
-        if (hasMore && page.Length > limits.Space.PageBytes / 2) limits.Reach(LimitKinds.PageBytes);
+        if (hasMore && page.Length > limits.Space.PageBytes / 2)
+            limits.Reach(LimitKinds.PageBytes);
         return hasMore;
     }
 }

@@ -16,13 +16,14 @@ internal sealed class LimitedOutcomes(ScriptedCaller caller, DrawnLimits limits)
     public TransactionId NewId(CallResult begun) => new(new ByteReader(begun.Rest).Int64(), ++_lastNumber);
 
     public CallResult Decide(TransactionId id, bool keepsOutcome, params int[] partitions) => caller.Do(0, TransactionOperation.Decide, w =>
-    {
-        id.Write(w);
-        w.Bool(keepsOutcome);
-        w.Int32(partitions.Length);
-        foreach (int partition in partitions) w.Int32(partition);
-        w.Int32(0); // no part in the root
-    });
+        {
+            id.Write(w);
+            w.Bool(keepsOutcome);
+            w.Int32(partitions.Length);
+            foreach (int partition in partitions)
+                w.Int32(partition);
+            w.Int32(0); // no part in the root
+        });
 
     public IEnumerable<Step> Exceed() => OutliveOutcome().Concat(ExceedAborts());
 
@@ -30,17 +31,20 @@ internal sealed class LimitedOutcomes(ScriptedCaller caller, DrawnLimits limits)
     {
         var begun = Begin();
         yield return begun.IsOver;
-        if (!begun.IsDone) yield break;
+        if (!begun.IsDone)
+            yield break;
         var id = NewId(begun);
         var answer = Decide(id, keepsOutcome: true);
         yield return answer.IsOver;
-        if (!answer.IsDone) yield break;
+        if (!answer.IsDone)
+            yield break;
         while (answer.Code != AnswerCode.No)
         {
             yield return caller.Pause(limits.Space.OutcomeMillis * 1_000 / 4);
             yield return (answer = Ask(id)).IsOver;
         }
-        if (!new ByteReader(answer.Rest).Bool()) throw new BreachException("OneOutcome", $"{id} was committed and is reported as aborted");
+        if (!new ByteReader(answer.Rest).Bool())
+            throw new BreachException("OneOutcome", $"{id} was committed and is reported as aborted");
         limits.Reach(LimitKinds.OutcomeMillis);
     }
 
@@ -48,7 +52,8 @@ internal sealed class LimitedOutcomes(ScriptedCaller caller, DrawnLimits limits)
     {
         var begun = Begin();
         yield return begun.IsOver;
-        if (!begun.IsDone) yield break;
+        if (!begun.IsDone)
+            yield break;
         long session = caller.CoreOf(0).SessionId;
         var ids = Enumerable.Range(0, limits.Space.AbortsPerSession + 1).Select(_ => NewId(begun)).ToList();
         var aborts = ids.ConvertAll(Ask);
@@ -57,12 +62,13 @@ internal sealed class LimitedOutcomes(ScriptedCaller caller, DrawnLimits limits)
         yield return ScriptedCaller.All([aborted, unused]);
         if (aborted.IsDone && aborts[0].Code == AnswerCode.No)
             throw new BreachException("OneOutcome", $"{ids[0]} is decided after its abort");
-        if (unused.Code == AnswerCode.No && session == caller.CoreOf(0).SessionId) limits.Reach(LimitKinds.AbortsPerSession);
+        if (unused.Code == AnswerCode.No && session == caller.CoreOf(0).SessionId)
+            limits.Reach(LimitKinds.AbortsPerSession);
     }
 
     private CallResult Ask(TransactionId id) => caller.Do(0, TransactionOperation.Ask, w =>
-    {
-        id.Write(w);
-        w.Int64(0); // the lowest version: a missing outcome counts as forgotten once the root has dropped any
-    });
+        {
+            id.Write(w);
+            w.Int64(0); // the lowest version: a missing outcome counts as forgotten once the root has dropped any
+        });
 }

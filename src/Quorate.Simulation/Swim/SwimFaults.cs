@@ -22,7 +22,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         Every(8, FaultKind.Kill, Crash);
         Every(8, FaultKind.MembershipChange, Leave);
         Every(3, FaultKind.ClientVanishes, Change);
-        if (world.Plan.FaultProfile == SwimFaultProfile.Calm) return;
+        if (world.Plan.FaultProfile == SwimFaultProfile.Calm)
+            return;
         network.Loss = world.Plan.Loss;
         network.Refuses = _prng.Chance(0.4);
         Every(6, FaultKind.Pause, Pause);
@@ -44,7 +45,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
             node.LateMicros = 0;
             node.Awake();
         }
-        if (world.Nodes.Take(world.SeedCount).Any(static n => n is { IsUp: true, IsLeaving: false })) return;
+        if (world.Nodes.Take(world.SeedCount).Any(static n => n is { IsUp: true, IsLeaving: false }))
+            return;
         world.Nodes[0].End(); // peers find each other only through a seed
         world.Nodes[0].Begin();
     }
@@ -52,13 +54,16 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     /// <summary>Schedules a recurring fault. Each kind is enabled for two seeds in three.</summary>
     private void Every(int seconds, FaultKind kind, Func<bool> strike)
     {
-        if (!_prng.Chance(0.67)) return;
+        if (!_prng.Chance(0.67))
+            return;
         void Again() => world.Schedule.After(_prng.Below(2 * seconds * Second), () =>
-        {
-            if (Healed) return;
-            if (strike()) Tally.Struck(kind, 1 << (int)FaultPhase.Load);
-            Again();
-        });
+            {
+                if (Healed)
+                    return;
+                if (strike())
+                    Tally.Struck(kind, 1 << (int)FaultPhase.Load);
+                Again();
+            });
         Again();
     }
 
@@ -70,31 +75,38 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     private bool Crash()
     {
         var node = Any();
-        if (!node.IsUp || world.CountUp() < 2) return false;
+        if (!node.IsUp || world.CountUp() < 2)
+            return false;
         node.End();
-        if (world.Plan.FaultProfile == SwimFaultProfile.Calm) world.ExpectEndKnown(node);
-        if (_prng.Chance(0.5)) ComeBack(node);
+        if (world.Plan.FaultProfile == SwimFaultProfile.Calm)
+            world.ExpectEndKnown(node);
+        if (_prng.Chance(0.5))
+            ComeBack(node);
         return true;
     }
 
     private void ComeBack(SwimNode node) => Later(_prng.Below(15 * Second), () =>
-    {
-        if (!node.IsUp) node.Begin();
-    });
+        {
+            if (!node.IsUp)
+                node.Begin();
+        });
 
     private bool Leave()
     {
         var node = Any();
-        if (!node.IsUp || world.CountUp() < 3) return false;
+        if (!node.IsUp || world.CountUp() < 3)
+            return false;
         node.Leave();
-        if (_prng.Chance(0.5)) Later(6 * Second, () => ComeBack(node));
+        if (_prng.Chance(0.5))
+            Later(6 * Second, () => ComeBack(node));
         return true;
     }
 
     private bool Change()
     {
         var node = Any();
-        if (!node.IsUp) return false;
+        if (!node.IsUp)
+            return false;
         var now = node.Core.State.Own.Properties!;
         node.Change(_prng.Chance(0.3) ? now with { Labels = "zone=" + _prng.Below(1000) } : now with { Load = (byte)_prng.Below(256) });
         return false; // not counted as a fault
@@ -103,7 +115,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     private bool Pause()
     {
         var node = Any();
-        if (!node.IsUp || node.IsAsleep) return false;
+        if (!node.IsUp || node.IsAsleep)
+            return false;
         node.Sleep();
         Later(_prng.Between(Second / 5, 10 * Second), node.Awake);
         return true;
@@ -113,7 +126,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     {
         var side = new List<int>();
         foreach (var node in world.Nodes)
-            if (_prng.Chance(0.5)) side.Add(node.Number);
+            if (_prng.Chance(0.5))
+                side.Add(node.Number);
         network.SetApart(side);
         Later(_prng.Between(Second, 20 * Second), () => network.SetApart([]));
         return true;
@@ -130,7 +144,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     /// <summary>Simulates CPU starvation: the peer's timers fire, but it receives every message late.</summary>
     private bool Hinder(SwimNode node)
     {
-        if (!node.IsUp || node.LateMicros > 0) return false;
+        if (!node.IsUp || node.LateMicros > 0)
+            return false;
         node.LateMicros = _prng.Between(Second, 3 * Second);
         Later(5 * Second, () => node.LateMicros = 0);
         return true;
@@ -141,11 +156,14 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     {
         foreach (var node in world.Nodes)
         {
-            if (node.Number % 6 != 0) continue;
+            if (node.Number % 6 != 0)
+                continue;
             void Again()
             {
-                if (Healed) return;
-                if (Hinder(node)) Tally.Struck(FaultKind.SlowLink, 1 << (int)FaultPhase.Load);
+                if (Healed)
+                    return;
+                if (Hinder(node))
+                    Tally.Struck(FaultKind.SlowLink, 1 << (int)FaultPhase.Load);
                 Later(20 * Second, Again);
             }
             Later(_prng.Below(15 * Second), Again);
@@ -157,11 +175,13 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
         var stays = Any();
         foreach (var node in world.Nodes)
         {
-            if (node == stays || !node.IsUp) continue;
+            if (node == stays || !node.IsUp)
+                continue;
             node.End();
             Later(_prng.Below(2 * Second), () =>
             {
-                if (!node.IsUp) node.Begin();
+                if (!node.IsUp)
+                    node.Begin();
             });
         }
         return true;
@@ -170,7 +190,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     private bool RestartFromBackup()
     {
         var node = Any();
-        if (!node.IsUp) return false;
+        if (!node.IsUp)
+            return false;
         node.End();
         node.Restore((uint)_prng.Between(1, 4));
         ComeBack(node);
@@ -181,7 +202,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     private bool GiveAddressAway()
     {
         var (gone, heir) = (Any(), Any());
-        if (gone.IsUp || !heir.IsUp) return false;
+        if (gone.IsUp || !heir.IsUp)
+            return false;
         network.Misdirect(gone.Number, heir.Number);
         return true;
     }
@@ -190,7 +212,8 @@ internal sealed class SwimFaults(SwimWorld world, SwimNetwork network, ulong see
     private bool Forge()
     {
         var (accused, receiver) = (Any(), Any());
-        if (!accused.IsUp || !receiver.IsUp || receiver == accused) return false;
+        if (!accused.IsUp || !receiver.IsUp || receiver == accused)
+            return false;
         var incarnation = new Incarnation(accused.Core.Incarnation.Start, uint.MaxValue);
         var bytes = new ByteWriter();
         var rumor = new Rumor(accused.Id, PeerState.Suspect, incarnation, receiver.Id);

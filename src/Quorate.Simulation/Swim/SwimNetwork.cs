@@ -31,8 +31,10 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
 
     public void Silence(int from, int to, bool silent)
     {
-        if (silent) _silent.Add((from, to));
-        else _silent.Remove((from, to));
+        if (silent)
+            _silent.Add((from, to));
+        else
+            _silent.Remove((from, to));
     }
 
     /// <summary>Delivers messages for one peer to another, as if its address had been reassigned.</summary>
@@ -56,11 +58,14 @@ internal sealed class SwimNetwork(Schedule schedule, ulong seed, long delayMicro
         SwimCodec.Encode(message, _bytes);
         Bytes += _bytes.Length + FrameBytes;
         long drawn = timeline?.Sent(message.From.ToString(), message.To.ToString(), schedule.NowMicros, message.GetType().Name) ?? 0;
-        if (!IsOpen(from.Number, to)) return !Refuses;
-        if (_prng.Chance(Loss)) return true;
+        if (!IsOpen(from.Number, to))
+            return !Refuses;
+        if (_prng.Chance(Loss))
+            return true;
         byte[] copy = _bytes.Written.ToArray();
         var target = nodeAt(_misdirected.GetValueOrDefault(to, to));
-        if (Refuses && !target.IsUp) return false;
+        if (Refuses && !target.IsUp)
+            return false;
         schedule.After(_prng.Between(100, 100 + delayMicros), () =>
         {
             timeline?.Arrived(drawn, schedule.NowMicros);

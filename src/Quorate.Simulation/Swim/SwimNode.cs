@@ -61,7 +61,8 @@ internal sealed class SwimNode
 
     public void End()
     {
-        if (_ended) return;
+        if (_ended)
+            return;
         _ended = true;
         EndedAt = _world.Schedule.NowMicros;
         _alarm.Clear();
@@ -74,20 +75,26 @@ internal sealed class SwimNode
 
     public void Awake()
     {
-        if (!IsAsleep) return;
+        if (!IsAsleep)
+            return;
         IsAsleep = false;
-        if (_ended) return;
+        if (_ended)
+            return;
 
         // After a pause, either timers or messages may come first.
-        if (_prng.Chance(0.5)) Ring();
-        foreach (byte[] bytes in _waiting.ToArray()) Take(bytes);
+        if (_prng.Chance(0.5))
+            Ring();
+        foreach (byte[] bytes in _waiting.ToArray())
+            Take(bytes);
         _waiting.Clear();
-        if (IsUp) Ring();
+        if (IsUp)
+            Ring();
     }
 
     public void Leave()
     {
-        if (!IsUp || IsAsleep || IsLeaving) return;
+        if (!IsUp || IsAsleep || IsLeaving)
+            return;
         _world.Log(this, "leaves");
         Core.Leave(Now, _out);
         Settle();
@@ -95,21 +102,26 @@ internal sealed class SwimNode
 
     public void Change(PeerProperties properties)
     {
-        if (!IsUp || IsAsleep) return;
+        if (!IsUp || IsAsleep)
+            return;
         Core.Change(Now, properties, _out);
         Settle();
     }
 
     public void Arrive(byte[] bytes)
     {
-        if (_ended) return;
-        if (LateMicros == 0) Take(bytes);
-        else _world.Schedule.After(_prng.Below(LateMicros), () => Take(bytes));
+        if (_ended)
+            return;
+        if (LateMicros == 0)
+            Take(bytes);
+        else
+            _world.Schedule.After(_prng.Below(LateMicros), () => Take(bytes));
     }
 
     private void Take(byte[] bytes)
     {
-        if (_ended) return;
+        if (_ended)
+            return;
         if (IsAsleep)
         {
             _waiting.Add(bytes);
@@ -125,7 +137,8 @@ internal sealed class SwimNode
 
     private void Ring()
     {
-        if (_ended || IsAsleep) return;
+        if (_ended || IsAsleep)
+            return;
         Core.Wake(Now, _out);
         Settle();
     }
@@ -138,10 +151,13 @@ internal sealed class SwimNode
         for (int i = 0; i < _out.Messages.Count; i++)
         {
             var message = _out.Messages[i];
-            if (!_world.Transmit(this, message)) Core.Unsent(Now, message.To, _out); // which may send more
+            if (!_world.Transmit(this, message))
+                Core.Unsent(Now, message.To, _out); // which may send more
         }
         _out.Clear();
-        if (Core.HasLeft) End();
-        else _alarm.Set(_clock.WorldOf(Core.NextWake));
+        if (Core.HasLeft)
+            End();
+        else
+            _alarm.Set(_clock.WorldOf(Core.NextWake));
     }
 }

@@ -21,7 +21,8 @@ internal sealed class SwimOracle(SwimWorld world)
         foreach (var e in step.Events)
         {
             Events++;
-            if (world.IsVerbose) world.Log(node, $"{e.Id} is {e.State} at {e.Incarnation}");
+            if (world.IsVerbose)
+                world.Log(node, $"{e.Id} is {e.State} at {e.Incarnation}");
             world.Trace.Add(world.Schedule.NowMicros, (byte)e.State, node.Number, (long)e.Id.Value);
             var about = world.NodeOf(e.Id);
             if (!_highest.TryGetValue(e.Id, out var highest) || e.Incarnation > highest)
@@ -30,20 +31,25 @@ internal sealed class SwimOracle(SwimWorld world)
                 throw new BreachException("OneWordOnce", $"{node.Id} lists properties that {e.Id} did not announce at {e.Incarnation}");
             if (e.State == PeerState.Alive && !about.IsUp && IsForgotten(about))
                 throw new BreachException("EndsAreRemembered", $"{node.Id} considers {e.Id} alive again, although that peer is down");
-            if (e.State == PeerState.Dead && about.IsUp && !about.IsAsleep) CheckDeath(node, about, e);
+            if (e.State == PeerState.Dead && about.IsUp && !about.IsAsleep)
+                CheckDeath(node, about, e);
         }
-        if (!world.IsVerbose) return;
-        foreach (var note in step.Diagnostics) world.Log(node, $"{note.Kind}: {note.About} {note.Incarnation}");
+        if (!world.IsVerbose)
+            return;
+        foreach (var note in step.Diagnostics)
+            world.Log(node, $"{note.Kind}: {note.About} {note.Incarnation}");
     }
 
     /// <summary>Rule 11: only a rumor, which stems from an expired suspicion, may declare a peer dead. A table sync must not.</summary>
     public void CheckIndirectReport(SwimNode node, SwimMessage message, SwimOutbox step)
     {
-        if (message is not (SyncDigest or SyncRows)) return;
+        if (message is not (SyncDigest or SyncRows))
+            return;
         foreach (var e in step.Events)
         {
             bool hasRumor = false;
-            foreach (var r in message.Rumors) hasRumor |= r.Id == e.Id && r.State == PeerState.Dead;
+            foreach (var r in message.Rumors)
+                hasRumor |= r.Id == e.Id && r.State == PeerState.Dead;
             if (e.State == PeerState.Dead && !hasRumor)
                 throw new BreachException("HearsayKillsNobody", $"{node.Id} declared {e.Id} dead because of a table sync");
         }
@@ -55,8 +61,10 @@ internal sealed class SwimOracle(SwimWorld world)
 
     private void CheckDeath(SwimNode node, SwimNode about, in PeerEvent e)
     {
-        if (e.Incarnation.Start < about.Core.Incarnation.Start) return; // refers to an earlier start
-        if (about.LateMicros == 0) FalseDeaths++;
+        if (e.Incarnation.Start < about.Core.Incarnation.Start)
+            return; // refers to an earlier start
+        if (about.LateMicros == 0)
+            FalseDeaths++;
         if (world.Plan.FaultProfile == SwimFaultProfile.Calm)
             throw new BreachException("RefutedInTime", $"{node.Id} declared the healthy peer {e.Id} dead at {e.Incarnation}"); // M4
     }
@@ -67,7 +75,8 @@ internal sealed class SwimOracle(SwimWorld world)
         if (_announced.TryGetValue((node.Id, incarnation), out var announced) && announced != properties && !node.IsRestored)
             throw new BreachException("OneWordOnce", $"{node.Id} announced two different sets of properties at {incarnation}");
         _announced[(node.Id, incarnation)] = properties;
-        if (!_highest.TryGetValue(node.Id, out var highest) || incarnation > highest) _highest[node.Id] = incarnation;
+        if (!_highest.TryGetValue(node.Id, out var highest) || incarnation > highest)
+            _highest[node.Id] = incarnation;
     }
 
     /// <summary>
@@ -77,12 +86,15 @@ internal sealed class SwimOracle(SwimWorld world)
     {
         foreach (var node in world.Nodes)
         {
-            if (!node.IsUp) continue;
+            if (!node.IsUp)
+                continue;
             foreach (var other in world.Nodes)
             {
                 var row = node.Core.State.Find(other.Id);
-                if (!other.IsUp && row is { IsLive: true }) return $"{node.Id} lists the stopped peer {other.Id} as {row.State}";
-                if (!other.IsUp) continue;
+                if (!other.IsUp && row is { IsLive: true })
+                    return $"{node.Id} lists the stopped peer {other.Id} as {row.State}";
+                if (!other.IsUp)
+                    continue;
                 if (row is not { State: PeerState.Alive })
                     return $"{node.Id} lists the live peer {other.Id} as {row?.State.ToString() ?? "unknown"}";
                 if (row.Incarnation != other.Core.Incarnation)
@@ -95,7 +107,8 @@ internal sealed class SwimOracle(SwimWorld world)
     public bool AllKnowEndOf(SwimNode gone)
     {
         foreach (var node in world.Nodes)
-            if (node.IsUp && node.Core.State.Find(gone.Id) is { IsLive: true }) return false;
+            if (node.IsUp && node.Core.State.Find(gone.Id) is { IsLive: true })
+                return false;
         return true;
     }
 }

@@ -20,15 +20,23 @@ internal sealed class SwimPlan
 {
     public SwimPlan(ref Prng prng)
     {
-        FaultProfile = prng.Below(8) switch { < 3 => SwimFaultProfile.Calm, 3 => SwimFaultProfile.Starved, _ => SwimFaultProfile.Storm };
-        Peers = (int)(prng.Below(64) switch
+        FaultProfile = prng.Below(8) switch
         {
-            < 20 => prng.Between(2, 5),
-            < 60 => prng.Between(5, 16),
-            < 63 => prng.Between(16, 50),
-            _ => prng.Between(50, 201),
-        });
-        if (FaultProfile == SwimFaultProfile.Starved) Peers = (int)prng.Between(12, 25);
+            < 3 => SwimFaultProfile.Calm,
+            3 => SwimFaultProfile.Starved,
+            _ => SwimFaultProfile.Storm,
+        };
+        Peers = (int)(
+            prng.Below(64) switch
+            {
+                < 20 => prng.Between(2, 5),
+                < 60 => prng.Between(5, 16),
+                < 63 => prng.Between(16, 50),
+                _ => prng.Between(50, 201),
+            }
+        );
+        if (FaultProfile == SwimFaultProfile.Starved)
+            Peers = (int)prng.Between(12, 25);
         Loss = FaultProfile == SwimFaultProfile.Storm && prng.Chance(0.6) ? prng.Below(30) / 100.0 : 0;
         DelayMicros = prng.Between(200, 10_000);
     }

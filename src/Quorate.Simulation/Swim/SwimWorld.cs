@@ -38,7 +38,8 @@ internal sealed class SwimWorld
             var node = new SwimNode(this, i, id, clock, prng.Next());
             Nodes.Add(node);
             _byId.Add(id, node);
-            if (i <= SeedCount) Seeds.Add(id);
+            if (i <= SeedCount)
+                Seeds.Add(id);
         }
         _starts = prng;
     }
@@ -77,7 +78,8 @@ internal sealed class SwimWorld
         Form();
         _faults.Arrange();
         RunFor(_options.FaultMicros * Slower);
-        if (Plan.FaultProfile == SwimFaultProfile.Starved) CheckStarved();
+        if (Plan.FaultProfile == SwimFaultProfile.Starved)
+            CheckStarved();
         _faults.Heal();
         Agree("AllKnowWhoIsThere", 45 * Second);
     }
@@ -85,7 +87,8 @@ internal sealed class SwimWorld
     /// <summary>Starts all peers within a second and waits until they have found each other.</summary>
     public void Form()
     {
-        foreach (var node in Nodes) Schedule.At(_starts.Below(Second), node.Begin);
+        foreach (var node in Nodes)
+            Schedule.At(_starts.Below(Second), node.Begin);
         RunFor(Second);
         Agree("AllFindEachOther", 30 * Second);
     }
@@ -98,7 +101,8 @@ internal sealed class SwimWorld
         long began = Schedule.NowMicros;
         while (Oracle.Disagreement() is { } what)
         {
-            if (Schedule.NowMicros - began > within) throw new BreachException(promise, what);
+            if (Schedule.NowMicros - began > within)
+                throw new BreachException(promise, what);
             RunFor(Second / 10);
         }
         return Schedule.NowMicros - began;
@@ -126,7 +130,9 @@ internal sealed class SwimWorld
     private void CheckStarved()
     {
         if (Oracle.FalseDeaths > Plan.Peers)
-            throw new BreachException("HealthyStayAlive",
-                $"healthy peers were declared dead {Oracle.FalseDeaths} times among {Plan.Peers} peers");
+            throw new BreachException(
+                "HealthyStayAlive",
+                $"healthy peers were declared dead {Oracle.FalseDeaths} times among {Plan.Peers} peers"
+            );
     }
 }

@@ -21,7 +21,8 @@ internal sealed class Alarm(Schedule schedule, Action ring) : ScheduledEvent
     /// <summary>Sets the timer unless it already fires by then.</summary>
     public void SetEarlier(long micros)
     {
-        if (micros < At) Set(micros);
+        if (micros < At)
+            Set(micros);
     }
 
     public void Clear() => At = Instant.Never;
@@ -40,8 +41,10 @@ internal sealed class Alarm(Schedule schedule, Action ring) : ScheduledEvent
 
     private void Reschedule()
     {
-        if (At == Instant.Never || (_count > 0 && _scheduled[_count - 1] <= At)) return;
-        if (_count == _scheduled.Length) Array.Resize(ref _scheduled, _count * 2);
+        if (At == Instant.Never || (_count > 0 && _scheduled[_count - 1] <= At))
+            return;
+        if (_count == _scheduled.Length)
+            Array.Resize(ref _scheduled, _count * 2);
         _scheduled[_count++] = At;
         schedule.At(At, this, 0);
     }

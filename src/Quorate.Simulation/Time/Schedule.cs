@@ -16,12 +16,14 @@ internal abstract class ScheduledEvent
 /// </summary>
 internal sealed class Schedule
 {
-    private const int RingMicros = 1024, Words = RingMicros / 64;
+    private const int RingMicros = 1024,
+        Words = RingMicros / 64;
 
-    private Event[] _events = new Event[256];                   // unused slots form a free list, which ends at 0
-    private int _free, _used = 1;
+    private Event[] _events = new Event[256]; // unused slots form a free list, which ends at 0
+    private int _free,
+        _used = 1;
     private readonly (int First, int Last)[] _ring = new (int, int)[RingMicros];
-    private readonly ulong[] _taken = new ulong[Words];         // a bit for each microsecond that has a list
+    private readonly ulong[] _taken = new ulong[Words]; // a bit for each microsecond that has a list
     private readonly PriorityQueue<int, (long Micros, long Order)> _far = new();
     private long _farOrder;
 
@@ -41,16 +43,21 @@ internal sealed class Schedule
     public void At(long micros, ScheduledEvent what, long detail)
     {
         int number = _free;
-        if (number != 0) _free = _events[number].Next;
+        if (number != 0)
+            _free = _events[number].Next;
         else
         {
             number = _used++;
-            if (number == _events.Length) Array.Resize(ref _events, number * 2);
+            if (number == _events.Length)
+                Array.Resize(ref _events, number * 2);
         }
         _events[number] = new Event { What = what, Detail = detail };
-        if (micros < NowMicros) micros = NowMicros;
-        if (micros - NowMicros < RingMicros) PutInRing(micros, number);
-        else _far.Enqueue(number, (micros, _farOrder++));
+        if (micros < NowMicros)
+            micros = NowMicros;
+        if (micros - NowMicros < RingMicros)
+            PutInRing(micros, number);
+        else
+            _far.Enqueue(number, (micros, _farOrder++));
     }
 
     /// <summary>Runs all events up to a time, and moves the clock there.</summary>
@@ -65,7 +72,8 @@ internal sealed class Schedule
     public bool Step(long until)
     {
         long next = NextInRing();
-        if (next == Instant.Never && _far.TryPeek(out _, out var far)) next = far.Micros;
+        if (next == Instant.Never && _far.TryPeek(out _, out var far))
+            next = far.Micros;
         if (next > until)
         {
             MoveTo(Math.Max(NowMicros, until));
@@ -76,7 +84,8 @@ internal sealed class Schedule
         int number = list.First;
         ref var e = ref _events[number];
         var (what, detail) = (e.What!, e.Detail);
-        if (e.Next == 0) _taken[(next & (RingMicros - 1)) >> 6] &= ~(1UL << (int)next);
+        if (e.Next == 0)
+            _taken[(next & (RingMicros - 1)) >> 6] &= ~(1UL << (int)next);
         list.First = e.Next;
         e.What = null;
         e.Next = _free;
@@ -89,7 +98,8 @@ internal sealed class Schedule
     private void MoveTo(long micros)
     {
         NowMicros = micros;
-        while (_far.TryPeek(out _, out var far) && far.Micros - micros < RingMicros) PutInRing(far.Micros, _far.Dequeue());
+        while (_far.TryPeek(out _, out var far) && far.Micros - micros < RingMicros)
+            PutInRing(far.Micros, _far.Dequeue());
     }
 
     private void PutInRing(long micros, int number)
@@ -102,21 +112,25 @@ internal sealed class Schedule
             _taken[at >> 6] |= bit;
             list.First = number;
         }
-        else _events[list.Last].Next = number;
+        else
+            _events[list.Last].Next = number;
         list.Last = number;
     }
 
     // Searches the ring once, starting now. The bits before the current position belong to its far end.
     private long NextInRing()
     {
-        int at = (int)NowMicros & (RingMicros - 1), word = at >> 6;
+        int at = (int)NowMicros & (RingMicros - 1),
+            word = at >> 6;
         ulong bits = _taken[word] >> at;
-        if (bits != 0) return NowMicros + BitOperations.TrailingZeroCount(bits);
+        if (bits != 0)
+            return NowMicros + BitOperations.TrailingZeroCount(bits);
         long micros = NowMicros - (at & 63);
         for (int i = 1; i <= Words; i++)
         {
             bits = _taken[(word + i) & (Words - 1)];
-            if (bits != 0) return micros + i * 64 + BitOperations.TrailingZeroCount(bits);
+            if (bits != 0)
+                return micros + i * 64 + BitOperations.TrailingZeroCount(bits);
         }
         return Instant.Never;
     }

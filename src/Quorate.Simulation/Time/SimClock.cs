@@ -7,7 +7,9 @@ namespace Quorate.Simulation.Time;
 internal sealed class SimClock(long offsetMicros, int driftPerMillion, long wallMillis)
 {
     private const long Million = 1_000_000;
-    private long _offset = offsetMicros, _askedFor, _shown;
+    private long _offset = offsetMicros,
+        _askedFor,
+        _shown;
 
     /// <summary>The wall clock minus true time.</summary>
     public long WallOffsetMillis { get; set; } = wallMillis;
@@ -22,21 +24,26 @@ internal sealed class SimClock(long offsetMicros, int driftPerMillion, long wall
     /// <summary>Returns the first true time at which this clock shows at least <paramref name="localMicros"/>.</summary>
     public long WorldOf(long localMicros)
     {
-        if (localMicros == Instant.Never) return Instant.Never;
+        if (localMicros == Instant.Never)
+            return Instant.Never;
         long elapsed = localMicros - _offset;
-        if (elapsed <= 0) return 0;
+        if (elapsed <= 0)
+            return 0;
         long rate = Million + DriftPerMillion; // the division is split to avoid overflow; the result is the same
         long world = elapsed / rate * Million + elapsed % rate * Million / rate;
-        while (Local(world) < localMicros) world++;
+        while (Local(world) < localMicros)
+            world++;
         return world;
     }
 
     // Caches the last result, because the same moment is converted several times.
     private long Local(long worldMicros)
     {
-        if (worldMicros != _askedFor) (_askedFor, _shown) = (worldMicros, Drifted(worldMicros));
+        if (worldMicros != _askedFor)
+            (_askedFor, _shown) = (worldMicros, Drifted(worldMicros));
         return _offset + _shown;
     }
 
-    private long Drifted(long worldMicros) => worldMicros + worldMicros / Million * DriftPerMillion + worldMicros % Million * DriftPerMillion / Million;
+    private long Drifted(long worldMicros) =>
+        worldMicros + worldMicros / Million * DriftPerMillion + worldMicros % Million * DriftPerMillion / Million;
 }

@@ -14,8 +14,11 @@ internal sealed class DataChecker
     private readonly SortedDictionary<long, SimDataOperation> _writes = [];
     private readonly long[] _removals = new long[DataRows.Entries];
     private readonly List<SimDataOperation>[] _removing =
-        [.. Enumerable.Range(0, DataRows.Plain).Select(static _ => new List<SimDataOperation>())];
-    private readonly long[] _marked = new long[DataRows.Guarded], _newestMark = new long[DataRows.Guarded];
+    [
+        .. Enumerable.Range(0, DataRows.Plain).Select(static _ => new List<SimDataOperation>()),
+    ];
+    private readonly long[] _marked = new long[DataRows.Guarded],
+        _newestMark = new long[DataRows.Guarded];
 
     public RowHistory Rows { get; } = new();
     public DataStats Stats { get; } = new();
@@ -24,17 +27,22 @@ internal sealed class DataChecker
     public void Asked(SimDataOperation asked)
     {
         _asked.Add(asked);
-        if (asked is { IsRead: false, Value: 0 } && DataRows.IsPlain(asked.Row)) _removing[asked.Row].Add(asked);
-        if (!asked.IsRead && asked.Value != 0 && !DataRows.IsCounter(asked.Row)) _writes.Add(asked.Value, asked);
+        if (asked is { IsRead: false, Value: 0 } && DataRows.IsPlain(asked.Row))
+            _removing[asked.Row].Add(asked);
+        if (!asked.IsRead && asked.Value != 0 && !DataRows.IsCounter(asked.Row))
+            _writes.Add(asked.Value, asked);
     }
 
     /// <summary>Records a change that a member has applied. A value of 0 means that the row was removed.</summary>
     public void Applied(int row, long version, long value, long micros)
     {
         var before = Rows.Last(row);
-        if (!Rows.Add(row, new RowState(version, value)) || DataRows.IsCounter(row)) return;
-        if (value == 0) Gone(row, before, micros);
-        else Written(row, version, value);
+        if (!Rows.Add(row, new RowState(version, value)) || DataRows.IsCounter(row))
+            return;
+        if (value == 0)
+            Gone(row, before, micros);
+        else
+            Written(row, version, value);
     }
 
     /// <summary>Records that a client has sent a fence mark for this grant.</summary>
@@ -56,7 +64,8 @@ internal sealed class DataChecker
     /// <summary>Checks a successful fenced request against the mark that was acknowledged when it was sent.</summary>
     public void OnDone(int line, long token, long mark, bool writes)
     {
-        if (writes) Stats.FencedWrites++;
+        if (writes)
+            Stats.FencedWrites++;
         if (token < mark)
             throw new BreachException("Fencing", $"a request succeeded with token 0x{token:x} of lock {line} after 0x{mark:x} was marked");
     }
@@ -65,10 +74,13 @@ internal sealed class DataChecker
     public void OnWritten(SimDataOperation asked, long version)
     {
         Stats.Writes++;
-        if (DataRows.IsCounter(asked.Row)) Stats.Additions++;
+        if (DataRows.IsCounter(asked.Row))
+            Stats.Additions++;
         else if (version > 0 && Rows.At(asked.Row, version) != new RowState(version, asked.Value))
-            throw new BreachException("AnswersFit",
-                $"{asked} is done at 0x{version:x}, where row {asked.Row} is {Rows.At(asked.Row, version)}");
+            throw new BreachException(
+                "AnswersFit",
+                $"{asked} is done at 0x{version:x}, where row {asked.Row} is {Rows.At(asked.Row, version)}"
+            );
         else if (asked is { Value: not 0, Version: 0 })
             throw new BreachException("NothingAcknowledgedLost", $"{asked} was acknowledged but had no effect");
     }
@@ -78,8 +90,10 @@ internal sealed class DataChecker
     {
         var stood = Rows.At(asked.Row, zxid);
         if (stood.Value != asked.Seen || (stood.Value != 0 && stood.Version != version))
-            throw new BreachException("AnswersFit",
-                $"{asked} returned {asked.Seen} with version 0x{version:x}, but at 0x{zxid:x} the row was {stood}");
+            throw new BreachException(
+                "AnswersFit",
+                $"{asked} returned {asked.Seen} with version 0x{version:x}, but at 0x{zxid:x} the row was {stood}"
+            );
     }
 
     /// <summary>Checks the histories of all rows at the end of the run.</summary>
@@ -88,8 +102,10 @@ internal sealed class DataChecker
         for (int row = 0; row < DataRows.All; row++)
         {
             var history = _asked.FindAll(a => a.Row == row && a.Outcome != DataOutcome.Never);
-            if (DataRows.IsCounter(row)) CheckCounter(row, history);
-            else if (!DataRows.IsExpiring(row)) CheckEntry(row, history);
+            if (DataRows.IsCounter(row))
+                CheckCounter(row, history);
+            else if (!DataRows.IsExpiring(row))
+                CheckEntry(row, history);
         }
     }
 
@@ -129,23 +145,38 @@ internal sealed class DataChecker
         // Allows for clock drift and rounding to milliseconds.
         bool hasLived = write.TtlMillis > 0 && micros - write.Micros >= (write.TtlMillis - 1) * 999;
         if (!hasLived && !(write.IsOwned && !write.IsSessionAlive()))
-            throw new BreachException("NothingAcknowledgedLost", $"{write} is gone at {micros}: " +
-                $"its time to live is {write.TtlMillis} ms, and its session is {(write.IsOwned ? "alive" : "not its owner")}");
+            throw new BreachException(
+                "NothingAcknowledgedLost",
+                $"{write} is gone at {micros}: "
+                    + $"its time to live is {write.TtlMillis} ms, and its session is {(write.IsOwned ? "alive" : "not its owner")}"
+            );
     }
 
     private void CheckCounter(int row, List<SimDataOperation> history)
     {
-        long done = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Done }), end = Rows.Last(row).Value;
+        long done = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Done }),
+            end = Rows.Last(row).Value;
         long open = history.Count(static a => a is { IsRead: false, Outcome: DataOutcome.Open });
         if (end < done || end > done + open)
-            throw new BreachException("ExactlyOnce",
-                $"counter {row} is {end}, but {done} additions were acknowledged and {open} are unknown");
-        var operations = history.FindAll(static a => !a.IsRead || a.Outcome == DataOutcome.Done).ConvertAll(static a => new Operation
-        {
-            Client = a.Client, Key = a.Row, Kind = a.IsRead ? VersionedModel.Read : VersionedModel.Write, Input2 = -1,
-            Called = a.Called, Returned = a.Returned, Output = a.IsRead ? 0 : 1, Output2 = a.Seen,
-        });
-        if (!VersionedRegisters.IsLinearizableCounter(operations)) Break(row, operations);
+            throw new BreachException(
+                "ExactlyOnce",
+                $"counter {row} is {end}, but {done} additions were acknowledged and {open} are unknown"
+            );
+        var operations = history
+            .FindAll(static a => !a.IsRead || a.Outcome == DataOutcome.Done)
+            .ConvertAll(static a => new Operation
+            {
+                Client = a.Client,
+                Key = a.Row,
+                Kind = a.IsRead ? VersionedModel.Read : VersionedModel.Write,
+                Input2 = -1,
+                Called = a.Called,
+                Returned = a.Returned,
+                Output = a.IsRead ? 0 : 1,
+                Output2 = a.Seen,
+            });
+        if (!VersionedRegisters.IsLinearizableCounter(operations))
+            Break(row, operations);
     }
 
     private void CheckEntry(int row, List<SimDataOperation> history)
@@ -154,13 +185,18 @@ internal sealed class DataChecker
         var relevant = history.FindAll(static a => a is not { IsRead: false, Outcome: DataOutcome.Open, Value: not 0, Version: 0 });
         var operations = relevant.ConvertAll(static a => a.ToOperation());
         var result = Linearizability.Check(new OrderedEntryModel(Rows.ValuesOf(row)), operations, out _);
-        if (result != LinearizabilityResult.Linearizable) result = Linearizability.Check(new EntryModel(), operations, out _);
-        if (result == LinearizabilityResult.Undecided) Stats.Undecided++;
-        if (result == LinearizabilityResult.Broken) Break(row, operations);
+        if (result != LinearizabilityResult.Linearizable)
+            result = Linearizability.Check(new EntryModel(), operations, out _);
+        if (result == LinearizabilityResult.Undecided)
+            Stats.Undecided++;
+        if (result == LinearizabilityResult.Broken)
+            Break(row, operations);
         long removed = history.Count(static a => a is { IsRead: false, Value: 0, Outcome: DataOutcome.Done });
         if (_removals[row] < removed)
-            throw new BreachException("ExactlyOnce",
-                $"row {row} was removed {_removals[row]} times, but {removed} removals were acknowledged");
+            throw new BreachException(
+                "ExactlyOnce",
+                $"row {row} was removed {_removals[row]} times, but {removed} removals were acknowledged"
+            );
     }
 
     private static void Break(int row, List<Operation> operations) =>

@@ -42,9 +42,11 @@ internal static class DataRows
     /// <summary>Returns the number of a row, or -1 if it is not one of these rows.</summary>
     public static int Find(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
-        if (kind == PrimitiveKind.Map) return key.Length == 1 && name.SequenceEqual(Map) ? key[0] : -1;
+        if (kind == PrimitiveKind.Map)
+            return key.Length == 1 && name.SequenceEqual(Map) ? key[0] : -1;
         for (int i = 0; kind == PrimitiveKind.Counter && i < Counters; i++)
-            if (name.SequenceEqual(s_counters[i])) return Entries + i;
+            if (name.SequenceEqual(s_counters[i]))
+                return Entries + i;
         return -1;
     }
 

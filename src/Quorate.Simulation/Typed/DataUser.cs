@@ -12,55 +12,76 @@ namespace Quorate.Simulation.Typed;
 /// </summary>
 internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed) : ITypedUser
 {
-    private const int FinalAdditions = DataRows.Counters, FinalWrites = FinalAdditions + DataRows.Plain, FinalSteps = FinalWrites
-        + DataRows.All;
+    private const int FinalAdditions = DataRows.Counters,
+        FinalWrites = FinalAdditions + DataRows.Plain,
+        FinalSteps = FinalWrites + DataRows.All;
     private readonly (long Value, long Version)[] _known = new (long, long)[DataRows.Entries];
     private readonly long[] _markedTokens = new long[DataRows.Guarded];
     private Prng _prng = new(seed);
-    private bool _waits, _finishing;
+    private bool _waits,
+        _finishing;
     private int _nextFinal;
 
     public long ActsAt { get; private set; }
     public bool Done => _finishing && !_waits && _nextFinal >= FinalSteps;
 
-    public override string ToString() => Done ? "done" : _waits ? "waits for data" : "thinks of data";
+    public override string ToString() =>
+        Done ? "done"
+        : _waits ? "waits for data"
+        : "thinks of data";
 
     /// <summary>Returns the fence of an operation.</summary>
     public static FenceMark MarkFor(IMemberWorld world, SimDataOperation asked)
     {
-        if (asked.Token == 0) return default;
+        if (asked.Token == 0)
+            return default;
         byte[] name = SimLockRequest.BytesOf(DataRows.LockOf(asked.Row));
-        if (world.Partition != 0) name = [.. Encoding.UTF8.GetBytes(Groups.GroupsUnderTest.Checked), FenceName.Separator, .. name];
-        return new() { Kind = PrimitiveKind.Lock, Name = name, Token = asked.Token };
+        if (world.Partition != 0)
+            name = [.. Encoding.UTF8.GetBytes(Groups.GroupsUnderTest.Checked), FenceName.Separator, .. name];
+        return new()
+        {
+            Kind = PrimitiveKind.Lock,
+            Name = name,
+            Token = asked.Token,
+        };
     }
 
     public void Act(Instant now)
     {
-        if (now.Micros < ActsAt) return;
+        if (now.Micros < ActsAt)
+            return;
         ActsAt = Instant.Never;
-        if (_waits || Done) return;
-        if (_finishing) SendFinalRequest();
-        else if (world.Loaded) SendRandomRequest();
-        else Think();
+        if (_waits || Done)
+            return;
+        if (_finishing)
+            SendFinalRequest();
+        else if (world.Loaded)
+            SendRandomRequest();
+        else
+            Think();
     }
 
     public void Finish()
     {
         _finishing = true;
-        if (!_waits) ActsAt = client.Now.Micros;
+        if (!_waits)
+            ActsAt = client.Now.Micros;
     }
 
     public void Verify()
     {
-        if (!Done) throw new BreachException("SeesEnough", $"a user of client {client.Number} has not seen all rows at the end: {this}");
+        if (!Done)
+            throw new BreachException("SeesEnough", $"a user of client {client.Number} has not seen all rows at the end: {this}");
     }
 
     /// <summary>Called when an operation has completed or failed.</summary>
     public void Over(bool done, SimDataOperation asked, long version)
     {
         _waits = false;
-        if (done && !DataRows.IsCounter(asked.Row) && version > 0) _known[asked.Row] = (asked.IsRead ? asked.Seen : asked.Value, version);
-        if (_finishing && done && asked.IsFinal) _nextFinal++;
+        if (done && !DataRows.IsCounter(asked.Row) && version > 0)
+            _known[asked.Row] = (asked.IsRead ? asked.Seen : asked.Value, version);
+        if (_finishing && done && asked.IsFinal)
+            _nextFinal++;
         Think();
     }
 
@@ -73,7 +94,8 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
             _markedTokens[DataRows.LockOf(under.Row)] = under.Token;
             DoGuarded(under);
         }
-        else Think();
+        else
+            Think();
     }
 
     private void Think() =>
@@ -81,15 +103,19 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
 
     private void SendFinalRequest()
     {
-        if (_nextFinal < FinalAdditions) Do(New(DataRows.Entries + _nextFinal, 1));
-        else if (_nextFinal < FinalWrites) Do(New(_nextFinal - FinalAdditions, world.NextValue()));
-        else Look(_nextFinal - FinalWrites, isLinearizable: true);
+        if (_nextFinal < FinalAdditions)
+            Do(New(DataRows.Entries + _nextFinal, 1));
+        else if (_nextFinal < FinalWrites)
+            Do(New(_nextFinal - FinalAdditions, world.NextValue()));
+        else
+            Look(_nextFinal - FinalWrites, isLinearizable: true);
     }
 
     private void SendRandomRequest()
     {
         Think();
-        if (client.Draw() is not { } own) return;
+        if (client.Draw() is not { } own)
+            return;
         _prng = own;
         int row = (int)_prng.Below(DataRows.Plain);
         switch (_prng.Below(20))
@@ -139,24 +165,30 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
     {
         int line = (int)_prng.Below(DataRows.Guarded);
         var tokens = world.Holders.TokensOf(line);
-        if (tokens.Count == 0) return;
+        if (tokens.Count == 0)
+            return;
         long token = tokens[^(1 + (int)_prng.Below(Math.Min(tokens.Count, _prng.Chance(0.6) ? 1 : 4)))];
         int row = DataRows.Plain + DataRows.Expiring + line;
         bool reads = _prng.Chance(0.25);
         var asked = New(row, reads ? 0 : world.NextValue(), token: token, isRead: reads);
-        if (_markedTokens[line] == token) DoGuarded(asked);
-        else Send(new SimFenceRequest(world, this, asked));
+        if (_markedTokens[line] == token)
+            DoGuarded(asked);
+        else
+            Send(new SimFenceRequest(world, this, asked));
     }
 
     private void DoGuarded(SimDataOperation asked)
     {
-        if (asked.IsRead) Ask(asked, isLinearizable: true);
-        else Do(asked);
+        if (asked.IsRead)
+            Ask(asked, isLinearizable: true);
+        else
+            Do(asked);
     }
 
     private void Do(params SimDataOperation[] asked)
     {
-        foreach (var one in asked) world.Data.Asked(one);
+        foreach (var one in asked)
+            world.Data.Asked(one);
         Send(new SimChangeRequest(world, client, this, asked));
     }
 
@@ -164,11 +196,13 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
 
     private void Ask(SimDataOperation asked, bool isLinearizable)
     {
-        if (isLinearizable) world.Data.Asked(asked);
+        if (isLinearizable)
+            world.Data.Asked(asked);
         _waits = true;
         ActsAt = Instant.Never;
         client.Core.Queries.Submit(
-            new SimReadRequest(world, client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely });
+            new SimReadRequest(world, client, this, asked, isLinearizable) { WaitsIndefinitely = WaitsIndefinitely }
+        );
     }
 
     private void Send(Command command)
@@ -181,11 +215,29 @@ internal sealed class DataUser(ServedWorld world, TypedClient client, ulong seed
 
     private bool WaitsIndefinitely => _finishing || _prng.Chance(0.5);
 
-    private SimDataOperation New(int row, long value, long expected = EntryModel.Whatever, long expectedVersion = 0, bool isOwned = false,
-        long ttlMillis = 0, long token = 0, bool isRead = false) => new()
-    {
-        Client = client.Number, Row = row, Value = value, Expected = expected, ExpectedVersion = expectedVersion, IsOwned = isOwned,
-        TtlMillis = ttlMillis, Token = token, IsRead = isRead, IsFinal = _finishing, Called = world.NextOrder(),
-        Micros = world.Schedule.NowMicros,
-    };
+    private SimDataOperation New(
+        int row,
+        long value,
+        long expected = EntryModel.Whatever,
+        long expectedVersion = 0,
+        bool isOwned = false,
+        long ttlMillis = 0,
+        long token = 0,
+        bool isRead = false
+    ) =>
+        new()
+        {
+            Client = client.Number,
+            Row = row,
+            Value = value,
+            Expected = expected,
+            ExpectedVersion = expectedVersion,
+            IsOwned = isOwned,
+            TtlMillis = ttlMillis,
+            Token = token,
+            IsRead = isRead,
+            IsFinal = _finishing,
+            Called = world.NextOrder(),
+            Micros = world.Schedule.NowMicros,
+        };
 }

@@ -22,13 +22,15 @@ internal sealed class HolderChecker
     public void Granted(int line, Holding holding)
     {
         ThrowIfHeldByAnother(line, holding.Entry, $"{holding} was granted");
-        if (!_tokens.TryGetValue(line, out var tokens)) _tokens.Add(line, tokens = []);
+        if (!_tokens.TryGetValue(line, out var tokens))
+            _tokens.Add(line, tokens = []);
         if (tokens.Count > 0 && holding.Token <= tokens[^1])
             throw new BreachException("FencingGrows", $"{holding} holds lock {line}, whose last holder had token 0x{tokens[^1]:x}");
         tokens.Add(holding.Token);
         HoldingsOf(line).Add(holding);
         Grants++;
-        if (_lastClient.TryGetValue(line, out int last) && last != holding.Client) HandOvers++;
+        if (_lastClient.TryGetValue(line, out int last) && last != holding.Client)
+            HandOvers++;
         _lastClient[line] = holding.Client;
     }
 
@@ -49,7 +51,8 @@ internal sealed class HolderChecker
 
     private List<Holding> HoldingsOf(int line)
     {
-        if (!_holdings.TryGetValue(line, out var holdings)) _holdings.Add(line, holdings = []);
+        if (!_holdings.TryGetValue(line, out var holdings))
+            _holdings.Add(line, holdings = []);
         return holdings;
     }
 }

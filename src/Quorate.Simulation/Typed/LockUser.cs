@@ -20,38 +20,47 @@ internal sealed class LockUser(ServedWorld world, TypedClient client, ulong seed
 
     public void Act(Instant now)
     {
-        if (now.Micros < ActsAt) return;
+        if (now.Micros < ActsAt)
+            return;
         ActsAt = Instant.Never;
-        if (_wanted is not null) Release();
+        if (_wanted is not null)
+            Release();
         else if (_nextFinal >= 0 && !Done)
         {
             Want(_nextFinal, Instant.Never, _prng.Below(2_000));
-            if (_prng.Chance(0.2)) ActsAt = now.Micros + _prng.Below(10_000); // sometimes cancels and retries
+            if (_prng.Chance(0.2))
+                ActsAt = now.Micros + _prng.Below(10_000); // sometimes cancels and retries
         }
-        else if (world.Loaded) Ask(now);
-        else Think();
+        else if (world.Loaded)
+            Ask(now);
+        else
+            Think();
     }
 
     /// <summary>Switches to acquiring each lock once more, without a timeout.</summary>
     public void Finish()
     {
         _nextFinal = 0;
-        if (_wanted is null or { IsHeld: true }) ActsAt = client.Now.Micros;
+        if (_wanted is null or { IsHeld: true })
+            ActsAt = client.Now.Micros;
     }
 
     public void Vanish() => _wanted?.Vanish();
 
     public void Granted(SimLockRequest wanted)
     {
-        if (wanted != _wanted) return;
+        if (wanted != _wanted)
+            return;
         ActsAt = client.Now.Micros + (_nextFinal < 0 ? wanted.HoldMicros : Math.Min(wanted.HoldMicros, 10_000)); // many wait at the end
-        if (_nextFinal >= 0) _nextFinal++;
+        if (_nextFinal >= 0)
+            _nextFinal++;
     }
 
     /// <summary>Called when a request has failed or its lock was lost.</summary>
     public void Over(SimLockRequest wanted)
     {
-        if (wanted != _wanted) return;
+        if (wanted != _wanted)
+            return;
         _wanted = null;
         Think();
     }
@@ -70,7 +79,8 @@ internal sealed class LockUser(ServedWorld world, TypedClient client, ulong seed
     private void Ask(Instant now)
     {
         Think();
-        if (client.Draw() is not { } own) return;
+        if (client.Draw() is not { } own)
+            return;
         _prng = own;
         int line = (int)_prng.Below(ServedPlan.Locks);
         long hold = _nextFinal < 0 && _prng.Chance(0.2) ? _prng.Below(world.Plan.LongestRest) : _prng.Below(60_000);
@@ -101,7 +111,9 @@ internal sealed class LockUser(ServedWorld world, TypedClient client, ulong seed
         ActsAt = Instant.Never;
         _wanted = new SimLockRequest(world, client, this, line)
         {
-            WaitDeadline = until, HoldMicros = hold, WaitsIndefinitely = _nextFinal >= 0 || _prng.Chance(0.5),
+            WaitDeadline = until,
+            HoldMicros = hold,
+            WaitsIndefinitely = _nextFinal >= 0 || _prng.Chance(0.5),
         };
         client.Enter(_wanted);
     }

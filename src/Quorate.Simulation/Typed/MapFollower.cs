@@ -13,7 +13,8 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
 {
     private Prng _prng = new(seed);
     private Following? _follow;
-    private bool _isPaused, _finishing;
+    private bool _isPaused,
+        _finishing;
 
     public long ActsAt { get; private set; }
     public bool Done => _finishing && _follow is { IsWhole: true } follow && follow.Difference(long.MaxValue) is null;
@@ -22,16 +23,19 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
 
     public void Act(Instant now)
     {
-        if (now.Micros < ActsAt) return;
+        if (now.Micros < ActsAt)
+            return;
         ActsAt = _finishing ? Instant.Never : now.Micros + _prng.Below(2_000_000);
-        if (_follow is not null && !_finishing && _prng.Chance(0.4)) Stop(_follow);
+        if (_follow is not null && !_finishing && _prng.Chance(0.4))
+            Stop(_follow);
         if (_follow is null)
         {
             _isPaused = false;
             _follow = new Following(this, client.Core.Zxid) { WaitsIndefinitely = _finishing || _prng.Chance(0.7) };
             client.Core.Follows.Begin(_follow);
         }
-        else if (_isPaused || (!_finishing && _prng.Chance(0.3))) Turn(_follow);
+        else if (_isPaused || (!_finishing && _prng.Chance(0.3)))
+            Turn(_follow);
     }
 
     public void Finish()
@@ -50,9 +54,11 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
     public void Saw(int row, long version)
     {
         if (_follow is { IsConfirmed: true, NextKeyToList: null, HasBegun: true } follow && !_isPaused && follow.VersionOf(row) < version)
-            throw new BreachException("FollowersSeeStates",
-                $"client {client.Number} is shown row {row} at 0x{version:x}, " +
-                $"and its follower was told of 0x{follow.VersionOf(row):x} only");
+            throw new BreachException(
+                "FollowersSeeStates",
+                $"client {client.Number} is shown row {row} at 0x{version:x}, "
+                    + $"and its follower was told of 0x{follow.VersionOf(row):x} only"
+            );
     }
 
     private void Stop(Follow follow)
@@ -64,8 +70,10 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
     private void Turn(Follow follow)
     {
         _isPaused = !_isPaused;
-        if (_isPaused) client.Core.Follows.Pause(follow);
-        else client.Core.Follows.Resume(follow);
+        if (_isPaused)
+            client.Core.Follows.Pause(follow);
+        else
+            client.Core.Follows.Resume(follow);
     }
 
     /// <summary>One subscription and the state built from it.</summary>
@@ -98,8 +106,10 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
             IsWhole = false;
             int row = DataRows.Find(Kind, Name, key);
             if (version <= _rows[row].Version || (HasBegun && version < _last))
-                throw new BreachException("FollowersSeeStates",
-                    $"client {user.Number} received row {row} at 0x{version:x} after {_rows[row]} and version 0x{_last:x}");
+                throw new BreachException(
+                    "FollowersSeeStates",
+                    $"client {user.Number} received row {row} at 0x{version:x} after {_rows[row]} and version 0x{_last:x}"
+                );
             _rows[row] = new RowState(version, isThere ? DataRows.Number(value) : 0);
             _last = Math.Max(_last, version);
         }
@@ -109,8 +119,10 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
             _world.Data.Stats.Wholes++;
             IsWhole = true;
             if (version < _last || version < seen || Difference(version) is not null)
-                throw new BreachException("FollowersSeeStates",
-                    $"client {user.Number} is told all up to 0x{version:x}, after 0x{_last:x} and 0x{seen:x}: {Difference(version)}");
+                throw new BreachException(
+                    "FollowersSeeStates",
+                    $"client {user.Number} is told all up to 0x{version:x}, after 0x{_last:x} and 0x{seen:x}: {Difference(version)}"
+                );
             _last = version;
         }
 
@@ -119,7 +131,8 @@ internal sealed class MapFollower(ServedWorld world, TypedClient client, ulong s
 
         protected internal override void OnUnavailable(string reason)
         {
-            if (user.IsClosed) return;
+            if (user.IsClosed)
+                return;
             _world.Stats.Unavailable++;
             user.BeginAgain();
         }

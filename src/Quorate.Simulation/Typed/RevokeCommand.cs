@@ -11,18 +11,20 @@ internal sealed class RevokeCommand(string name, long token, Action<AnswerCode> 
 {
     private bool _isOver;
 
-    public RevokeCommand(long session, Action<AnswerCode> answered) : this(new SessionId(session, 0).ToString(), 0, answered)
-    {
-    }
+    public RevokeCommand(long session, Action<AnswerCode> answered)
+        : this(new SessionId(session, 0).ToString(), 0, answered) { }
 
     internal override bool IsWanted => !_isOver;
 
     internal override void Write(ByteWriter into)
     {
-        if (token != 0) new HolderFilter(QuoratePrimitiveKind.Lock, name, token, 0).Write(into);
+        if (token != 0)
+            new HolderFilter(QuoratePrimitiveKind.Lock, name, token, 0).Write(into);
     }
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => answered(code);
+
     protected internal override void OnUnavailable(string reason) => _isOver = true;
+
     protected internal override void OnOutcomeUnknown(string reason) => _isOver = true;
 }

@@ -18,14 +18,16 @@ internal sealed class RowHistory
     {
         var states = _rows[row];
         int i = states.Count - 1;
-        while (states[i].Version > version) i--;
+        while (states[i].Version > version)
+            i--;
         return states[i];
     }
 
     /// <summary>Adds a state. Returns false if another member has already reported it.</summary>
     public bool Add(int row, in RowState state)
     {
-        if (state.Version <= Last(row).Version) return false;
+        if (state.Version <= Last(row).Version)
+            return false;
         _rows[row].Add(state);
         return true;
     }

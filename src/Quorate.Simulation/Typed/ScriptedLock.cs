@@ -20,7 +20,8 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 
     public void Forget()
     {
-        if (_holding is not null) client.World.Holders.Over(client.World.WaitQueueNumber(name), _holding);
+        if (_holding is not null)
+            client.World.Holders.Over(client.World.WaitQueueNumber(name), _holding);
         _holding = null;
     }
 
@@ -42,8 +43,7 @@ internal sealed class ScriptedLock(ScriptedTypedClient client, string name)
 
     protected internal override void OnLeft() => client.Print($"left {name}");
 
-    protected internal override void OnUnavailable(string reason) =>
-        client.Print($"lock {name}: nobody answers");
+    protected internal override void OnUnavailable(string reason) => client.Print($"lock {name}: nobody answers");
 }
 
 /// <summary>A script's query for the holder of a lock.</summary>

@@ -22,7 +22,12 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
     {
         _world = world;
         Name = name;
-        var settings = new ClientSettings { Servers = servers, Name = name, SessionTimeoutMillis = timeoutMillis };
+        var settings = new ClientSettings
+        {
+            Servers = servers,
+            Name = name,
+            SessionTimeoutMillis = timeoutMillis,
+        };
         Core = new ClientCore(Network, settings, this);
         WakeSoon();
     }
@@ -30,7 +35,8 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
     public string Name { get; }
     public ClientCore Core { get; }
     public int Machine => Network.Number;
-    public bool Waits => !_gone
+    public bool Waits =>
+        !_gone
         && (_asking > 0 || _locks.Values.Any(static l => l.State is WaiterState.Joining or WaiterState.Waiting or WaiterState.Leaving));
     public bool IsConnected => Core.IsServed;
     public List<long> Sessions { get; } = [];
@@ -57,37 +63,46 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
         {
             case "lock" or "try":
                 string name = tokens.Next("a lock");
-                long until = verb == "try" ? 0 : tokens.Take("within") ? OwnMicros + tokens.Micros() : Instant.Never;
+                long until =
+                    verb == "try" ? 0
+                    : tokens.Take("within") ? OwnMicros + tokens.Micros()
+                    : Instant.Never;
                 Enter(name, until);
-                if (waits) Await(() => _locks[name].State is WaiterState.Joining or WaiterState.Waiting, $"waits for {name}");
+                if (waits)
+                    Await(() => _locks[name].State is WaiterState.Joining or WaiterState.Waiting, $"waits for {name}");
                 break;
             case "unlock":
                 var held = LockOf(tokens.Next("a lock"));
                 held.Release();
                 WakeSoon();
-                if (waits) Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.WaitQueue}");
+                if (waits)
+                    Await(() => held.State == WaiterState.Leaving, $"waits for an answer: unlock {held.WaitQueue}");
                 break;
             case "who":
                 _asking++;
                 Core.Queries.Submit(new ScriptedQuery(this, tokens.Next("a lock")));
                 WakeSoon();
-                if (waits) Await(() => _asking > 0, "waits for an answer");
+                if (waits)
+                    Await(() => _asking > 0, "waits for an answer");
                 break;
             case "revoke":
                 string other = tokens.Next("a client");
                 _asking++;
                 Core.Commands.Submit(new RevokeCommand(_world.ClientOf(other).Sessions[0], code => Answered($"revoke {other}: {code}")));
                 WakeSoon();
-                if (waits) Await(() => _asking > 0, "waits for an answer");
+                if (waits)
+                    Await(() => _asking > 0, "waits for an answer");
                 break;
             case "close":
-                foreach (var mine in _locks.Values) mine.Forget();
+                foreach (var mine in _locks.Values)
+                    mine.Forget();
                 Core.Close();
                 WakeSoon();
                 _world.Run(100_000);
                 break;
             case "vanish":
-                foreach (var mine in _locks.Values) mine.Forget();
+                foreach (var mine in _locks.Values)
+                    mine.Forget();
                 Network.PowerCut();
                 _gone = true;
                 break;
@@ -103,15 +118,17 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
         {
             case "connected":
                 string? to = tokens.Take("to") ? tokens.Next("a member") : null;
-                return () => IsConnected && (to is null || _world.NameAt(Core.Server) == to)
-            ? null : $"{Name} is {(IsConnected ? "" : "not ")}served by {_world.NameAt(Core.Server)}";
+                return () =>
+                    IsConnected && (to is null || _world.NameAt(Core.Server) == to)
+                        ? null
+                        : $"{Name} is {(IsConnected ? "" : "not ")}served by {_world.NameAt(Core.Server)}";
             case "holds":
                 string held = tokens.Next("a lock");
                 return () => _locks.TryGetValue(held, out var l) && l.IsHeld ? null : $"{Name} does not hold {held}";
             case "waits":
                 string wanted = tokens.Next("a lock");
-                return () => _locks.TryGetValue(wanted, out var l) && l.State == WaiterState.Waiting
-            ? null : $"{Name} does not wait for {wanted}";
+                return () =>
+                    _locks.TryGetValue(wanted, out var l) && l.State == WaiterState.Waiting ? null : $"{Name} does not wait for {wanted}";
             case "answered":
                 return () => Waits ? $"{Name} waits for an answer" : null;
             case "told":
@@ -142,12 +159,18 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
         if (kind == LogEvent.ClientConnected)
         {
             bool same = Sessions.Count > 0 && Sessions[^1] == Core.SessionId;
-            string session = Sessions.Count == 0 ? "" : same ? ", same session" : ", new session";
-        _world.Print($"{Name} connected to {_world.NameAt(Core.Server)}{session}");
-            if (!same) Sessions.Add(Core.SessionId);
+            string session =
+                Sessions.Count == 0 ? ""
+                : same ? ", same session"
+                : ", new session";
+            _world.Print($"{Name} connected to {_world.NameAt(Core.Server)}{session}");
+            if (!same)
+                Sessions.Add(Core.SessionId);
         }
-        else if (kind == LogEvent.ClientDisconnected) _world.Print($"{Name} lost its connection to {_world.NameAt(Core.Server)}");
-        else if (kind == LogEvent.ClientLost) _world.Print($"{Name}'s session is lost");
+        else if (kind == LogEvent.ClientDisconnected)
+            _world.Print($"{Name} lost its connection to {_world.NameAt(Core.Server)}");
+        else if (kind == LogEvent.ClientLost)
+            _world.Print($"{Name}'s session is lost");
     }
 
     private void Enter(string name, long until)
@@ -166,14 +189,18 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
     private void Await(Func<bool> waits, string what)
     {
         long deadline = Micros + AnswerTimeout;
-        while (waits() && Micros < deadline) _world.Run(1_000);
-        if (waits()) _world.Print($"{Name} {what}");
-        else _world.Settles();
+        while (waits() && Micros < deadline)
+            _world.Run(1_000);
+        if (waits())
+            _world.Print($"{Name} {what}");
+        else
+            _world.Settles();
     }
 
     protected override void Begin(Instant now)
     {
-        if (!_gone) Core.BeginTurn(now);
+        if (!_gone)
+            Core.BeginTurn(now);
     }
 
     protected override long Poll(Instant now) => _gone ? Instant.Never : Core.Poll(now);

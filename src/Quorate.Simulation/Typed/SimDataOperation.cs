@@ -57,12 +57,23 @@ internal sealed class SimDataOperation
     public long Version { get; set; }
 
     public override string ToString() =>
-        $"client {Client}'s {(IsRead ? "read" : $"write of {Value}")} at row {Row}, " +
-        $"asked at {Micros}{(Token == 0 ? "" : $" under 0x{Token:x}")}";
+        $"client {Client}'s {(IsRead ? "read" : $"write of {Value}")} at row {Row}, "
+        + $"asked at {Micros}{(Token == 0 ? "" : $" under 0x{Token:x}")}";
 
-    public Operation ToOperation() => new()
-    {
-        Client = Client, Key = Row, Called = Called, Returned = Returned, Kind = IsRead ? EntryModel.Read : EntryModel.Write,
-        Input = Value, Input2 = Expected, Output = IsRead ? Seen : Outcome == DataOutcome.Done ? 1 : 0, Output2 = Seen,
-    };
+    public Operation ToOperation() =>
+        new()
+        {
+            Client = Client,
+            Key = Row,
+            Called = Called,
+            Returned = Returned,
+            Kind = IsRead ? EntryModel.Read : EntryModel.Write,
+            Input = Value,
+            Input2 = Expected,
+            Output =
+                IsRead ? Seen
+                : Outcome == DataOutcome.Done ? 1
+                : 0,
+            Output2 = Seen,
+        };
 }

@@ -44,8 +44,10 @@ internal sealed class SimLockRequest(ServedWorld world, TypedClient client, Lock
         client.TraceLine($"is not given lock {line}: {end} {reason}");
         if (end == WaitFailure.Invalid)
             throw new BreachException("AnswersFit", $"the request of client {client.Number} for lock {line} was refused: {reason}");
-        if (end == WaitFailure.Taken && WaitDeadline == 0) world.WaitQueues.OnTaken(line, _asked, world.Schedule.NowMicros);
-        if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed) world.WaitQueues.Refused(Entry);
+        if (end == WaitFailure.Taken && WaitDeadline == 0)
+            world.WaitQueues.OnTaken(line, _asked, world.Schedule.NowMicros);
+        if (State == WaiterState.Out && JoinNumber != 0 && end != WaitFailure.Closed)
+            world.WaitQueues.Refused(Entry);
         user.Over(this);
     }
 
@@ -67,14 +69,16 @@ internal sealed class SimLockRequest(ServedWorld world, TypedClient client, Lock
     /// <summary>Checks a release that a member has confirmed, as opposed to one caused by a lost session.</summary>
     protected internal override void OnLeft()
     {
-        if (client.Core.LostAt != Instant.Never) world.WaitQueues.OnLeft(line, Entry);
+        if (client.Core.LostAt != Instant.Never)
+            world.WaitQueues.OnLeft(line, Entry);
     }
 
     private SimWaiterId Entry => new(client.Core.SessionId, JoinNumber);
 
     private void Forget()
     {
-        if (_holding is not null) world.Holders.Over(line, _holding);
+        if (_holding is not null)
+            world.Holders.Over(line, _holding);
         _holding = null;
     }
 }
@@ -91,7 +95,8 @@ internal sealed class HolderQuery(ServedWorld world, int line)
             throw new BreachException("AnswersFit", $"the query for the holder of lock {line} was answered {code}: {rest.Text()}");
         int count = rest.Int32();
         var entry = count == 0 ? default : WaiterEntry.Read(ref rest);
-        if (!rest.Ok || count > 1) throw new BreachException("AnswersFit", $"{count} holders of lock {line}");
+        if (!rest.Ok || count > 1)
+            throw new BreachException("AnswersFit", $"{count} holders of lock {line}");
         world.Stats.Looks++;
         world.WaitQueues.OnHolder(line, count == 0 ? null : new SimWaiterId(entry.Session, entry.Number), _asked, world.Schedule.NowMicros);
     }

@@ -20,31 +20,46 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
     private readonly List<Waiter> _waiters = [];
     private Prng _draws;
     private int _turn;
-    private bool _gone, _finishing, _closed;
+    private bool _gone,
+        _finishing,
+        _closed;
     private string _lastServer = "";
 
-    public TypedClient(ServedWorld world, int number, SimClock clock, ulong seed) : base(world.Fabric, clock)
+    public TypedClient(ServedWorld world, int number, SimClock clock, ulong seed)
+        : base(world.Fabric, clock)
     {
         _world = world;
         Number = number;
         _draws = new Prng(seed);
-        Core = new ClientCore(Network, new ClientSettings
-        {
-            Servers = world.ClientAddresses, Name = "c" + Number, SessionTimeoutMillis = world.Plan.SessionMillis, Seed = seed,
-            Partition = world.Partition, Presence = world.WatchesPeers ? new Presence(seed | 1UL << 63, "sim") : null,
-        }, this);
+        Core = new ClientCore(
+            Network,
+            new ClientSettings
+            {
+                Servers = world.ClientAddresses,
+                Name = "c" + Number,
+                SessionTimeoutMillis = world.Plan.SessionMillis,
+                Seed = seed,
+                Partition = world.Partition,
+                Presence = world.WatchesPeers ? new Presence(seed | 1UL << 63, "sim") : null,
+            },
+            this
+        );
         if (world.Kind == WorldKind.Queues)
         {
             AddWorkers();
             return;
         }
-        for (int i = 1 + (int)_draws.Below(3); i > 0; i--) _users.Add(new LockUser(world, this, _draws.Next()));
+        for (int i = 1 + (int)_draws.Below(3); i > 0; i--)
+            _users.Add(new LockUser(world, this, _draws.Next()));
         var data = new Prng(seed ^ 0xDA7A);
-        for (int i = 1 + (int)data.Below(2); i > 0; i--) _users.Add(new DataUser(world, this, data.Next()));
+        for (int i = 1 + (int)data.Below(2); i > 0; i--)
+            _users.Add(new DataUser(world, this, data.Next()));
         _users.Add(new SharedLockUser(world, this, seed ^ 0x5EAD));
         _users.Add(_follower = new MapFollower(world, this, data.Next()));
-        if (world.Kind == WorldKind.Revocations) _users.Add(new LockBreaker(world, this, seed ^ 0xB2EA));
-        if (world.WatchesPeers) _users.Add(new MessageUser(world, this, seed ^ 0x3E55));
+        if (world.Kind == WorldKind.Revocations)
+            _users.Add(new LockBreaker(world, this, seed ^ 0xB2EA));
+        if (world.WatchesPeers)
+            _users.Add(new MessageUser(world, this, seed ^ 0x3E55));
     }
 
     public int Number { get; }
@@ -60,35 +75,43 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
     public void Finish()
     {
         _finishing = true;
-        foreach (var user in _users) user.Finish();
+        foreach (var user in _users)
+            user.Finish();
         WakeSoon();
     }
 
     public void Vanish()
     {
         _gone = true;
-        foreach (var user in _users) user.Vanish();
-        if (_draws.Chance(0.5)) Network.Kill();
-        else Network.PowerCut();
+        foreach (var user in _users)
+            user.Vanish();
+        if (_draws.Chance(0.5))
+            Network.Kill();
+        else
+            Network.PowerCut();
     }
 
     public bool Sleep(long micros)
     {
-        if (_gone || Done || !Core.IsServed) return false;
+        if (_gone || Done || !Core.IsServed)
+            return false;
         PausedUntil = _world.Schedule.NowMicros + micros;
         return true;
     }
 
     public void Verify()
     {
-        if (_gone) return;
+        if (_gone)
+            return;
         _world.WaitQueues.CheckLeft(Number, Core.SessionId);
-        foreach (var user in _users) user.Verify();
+        foreach (var user in _users)
+            user.Verify();
     }
 
     public void CloseSession()
     {
-        if (_gone) return;
+        if (_gone)
+            return;
         _closed = true;
         Core.Close();
         WakeSoon();
@@ -97,7 +120,8 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
     /// <summary>Checks that a closed client has stopped. Returns the minimum number of grants that it must have received.</summary>
     public int CheckOver()
     {
-        if (_closed && !Core.IsStopped) throw new BreachException("Progress", $"client {Number} was closed but has not stopped");
+        if (_closed && !Core.IsStopped)
+            throw new BreachException("Progress", $"client {Number} was closed but has not stopped");
         return _gone ? 0 : _users.Count(static u => u is LockUser) * ServedPlan.Locks;
     }
 
@@ -143,18 +167,22 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
 
     public void TraceLine(string what)
     {
-        if (_world.Trace.Verbose) _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
+        if (_world.Trace.Verbose)
+            _world.Trace.Line(_world.Schedule.NowMicros, "c" + Number, what);
     }
 
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
         TraceLine(text);
         _world.Trace.Add(_world.Schedule.NowMicros, 8, Number, (long)kind);
-        if (kind == LogEvent.ClientLost) _world.Stats.Losses++;
-        if (kind != LogEvent.ClientConnected) return;
+        if (kind == LogEvent.ClientLost)
+            _world.Stats.Losses++;
+        if (kind != LogEvent.ClientConnected)
+            return;
         Connections++;
         _world.Stats.Connections++;
-        if (_lastServer.Length > 0 && _lastServer != Core.Server) _world.Stats.Moves++;
+        if (_lastServer.Length > 0 && _lastServer != Core.Server)
+            _world.Stats.Moves++;
         _lastServer = Core.Server;
     }
 
@@ -170,15 +198,19 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
 
     protected override void Begin(Instant now)
     {
-        if (!_gone) Core.BeginTurn(now);
+        if (!_gone)
+            Core.BeginTurn(now);
     }
 
     protected override long Poll(Instant now)
     {
-        if (_gone) return Instant.Never;
-        foreach (var user in _users) user.Act(now);
+        if (_gone)
+            return Instant.Never;
+        foreach (var user in _users)
+            user.Act(now);
         long wake = Core.Poll(now);
-        foreach (var user in _users) wake = Math.Min(wake, user.ActsAt);
+        foreach (var user in _users)
+            wake = Math.Min(wake, user.ActsAt);
         return wake;
     }
 }

@@ -34,12 +34,14 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     /// <summary>Checks all waiters at a position, unless another member has already reported it.</summary>
     public void Applied(long index, long micros, List<SimWaiterRow> rows, List<int> busy)
     {
-        if (index <= Index) return;
+        if (index <= Index)
+            return;
         Index = index;
         var seen = new SortedDictionary<int, List<SimWaiterRow>>();
         foreach (var row in rows)
         {
-            if (!seen.TryGetValue(row.WaitQueue, out var entries)) seen.Add(row.WaitQueue, entries = []);
+            if (!seen.TryGetValue(row.WaitQueue, out var entries))
+                seen.Add(row.WaitQueue, entries = []);
             entries.Add(row);
             _ = WaitQueueOf(row.WaitQueue);
         }
@@ -54,7 +56,8 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     public void Busy(int line, long micros)
     {
         var spans = WaitQueueOf(line).Spans;
-        if (!spans[^1].IsEmpty) return;
+        if (!spans[^1].IsEmpty)
+            return;
         spans.Add(spans[^1] with { Micros = micros, IsEmpty = false });
         spans.Add(spans[^2] with { Micros = micros });
     }
@@ -72,42 +75,48 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
     public void OnLeft(int line, SimWaiterId entry)
     {
         if (WaitQueueOf(line).Present.ContainsKey(entry))
-            throw new BreachException("AnswersFit",
-                $"the release of {entry} was acknowledged, but it is still in the queue of lock {line}");
+            throw new BreachException(
+                "AnswersFit",
+                $"the release of {entry} was acknowledged, but it is still in the queue of lock {line}"
+            );
     }
 
     /// <summary>Checks an answer that the lock is taken.</summary>
     public void OnTaken(int line, long asked, long answered)
     {
         if (Between(line, asked, answered).TrueForAll(static s => s.IsEmpty))
-            throw new BreachException("AnswersFit", $"lock {line} was free all the time from {asked} to {answered}, " +
-                "and a client is told that it is taken");
+            throw new BreachException(
+                "AnswersFit",
+                $"lock {line} was free all the time from {asked} to {answered}, " + "and a client is told that it is taken"
+            );
     }
 
     /// <summary>Checks an answer that names the holder of a lock, or none.</summary>
     public void OnHolder(int line, SimWaiterId? entry, long asked, long answered)
     {
         if (!Between(line, asked, answered).Exists(s => s.Holder == (entry ?? default)))
-            throw new BreachException("AnswersFit", $"a client that asked at {asked} is told at {answered} that " +
-                $"{(entry is null ? "nobody" : entry)} holds lock {line}, which was never so");
+            throw new BreachException(
+                "AnswersFit",
+                $"a client that asked at {asked} is told at {answered} that "
+                    + $"{(entry is null ? "nobody" : entry)} holds lock {line}, which was never so"
+            );
     }
 
     /// <summary>Checks at the end that a client that released everything has no waiter in any queue.</summary>
     public void CheckLeft(int client, long session)
     {
         foreach (var (number, history) in _waitQueues)
-            foreach (var entry in history.Present.Keys)
-                if (entry.Session == session)
-                    throw new BreachException("ExactlyOnce",
-                        $"client {client} has released lock {number}, but {entry} is still in its queue");
+        foreach (var entry in history.Present.Keys)
+            if (entry.Session == session)
+                throw new BreachException("ExactlyOnce", $"client {client} has released lock {number}, but {entry} is still in its queue");
     }
 
     /// <summary>Checks that all queues are empty after all sessions have ended.</summary>
     public void CheckEmpty()
     {
         foreach (var (number, history) in _waitQueues)
-            foreach (var entry in history.Present.Keys)
-                throw new BreachException("SessionsEnd", $"{entry} is still in the queue of lock {number} after all sessions have ended");
+        foreach (var entry in history.Present.Keys)
+            throw new BreachException("SessionsEnd", $"{entry} is still in the queue of lock {number} after all sessions have ended");
     }
 
     private void Compare(int number, QueueHistory history, long micros, List<SimWaiterRow> rows, bool isEmpty)
@@ -121,29 +130,41 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
                 throw new BreachException("ExactlyOnce", $"the join of {row.Entry} was refused, but it is in the queue of lock {number}");
             long before = history.Present.GetValueOrDefault(row.Entry);
             if (before != 0 && row.Token != before)
-                throw new BreachException("FencingGrows",
-                    $"the token of {row.Entry} for lock {number} was 0x{before:x} and is 0x{row.Token:x}");
-            if (row.Token == 0) continue;
-            if (holder != default) throw new BreachException("OneHolder", $"lock {number} is granted to {holder} and to {row.Entry}");
+                throw new BreachException(
+                    "FencingGrows",
+                    $"the token of {row.Entry} for lock {number} was 0x{before:x} and is 0x{row.Token:x}"
+                );
+            if (row.Token == 0)
+                continue;
+            if (holder != default)
+                throw new BreachException("OneHolder", $"lock {number} is granted to {holder} and to {row.Entry}");
             holder = row.Entry;
-            if (before == 0) Admit(number, history, row);
+            if (before == 0)
+                Admit(number, history, row);
         }
         foreach (var entry in history.Present.Keys)
-            if (!rows.Exists(r => r.Entry == entry)) history.Left.Add(entry);
+            if (!rows.Exists(r => r.Entry == entry))
+                history.Left.Add(entry);
         history.Present.Clear();
-        foreach (var row in rows) history.Present.Add(row.Entry, row.Token);
+        foreach (var row in rows)
+            history.Present.Add(row.Entry, row.Token);
         var span = new Span(micros, holder, isEmpty);
-        if (history.Spans[^1] with { Micros = micros } != span) history.Spans.Add(span);
+        if (history.Spans[^1] with { Micros = micros } != span)
+            history.Spans.Add(span);
     }
 
     private void Admit(int number, QueueHistory history, in SimWaiterRow row)
     {
         if (row.Token != row.Version)
-            throw new BreachException("FencingGrows",
-                $"{row.Entry} is granted lock {number} at 0x{row.Version:x} with token 0x{row.Token:x}");
+            throw new BreachException(
+                "FencingGrows",
+                $"{row.Entry} is granted lock {number} at 0x{row.Version:x} with token 0x{row.Token:x}"
+            );
         if (row.Token <= history.HighestToken)
-            throw new BreachException("FencingGrows", $"{row.Entry} is granted lock {number} with token 0x{row.Token:x}, " +
-                $"and 0x{history.HighestToken:x} was given before");
+            throw new BreachException(
+                "FencingGrows",
+                $"{row.Entry} is granted lock {number} with token 0x{row.Token:x}, " + $"and 0x{history.HighestToken:x} was given before"
+            );
         history.HighestToken = row.Token;
         Grants++;
         holders.Admit(number, row.Entry);
@@ -155,13 +176,15 @@ internal sealed class WaitQueueChecker(HolderChecker holders)
         var spans = WaitQueueOf(line).Spans;
         var found = new List<Span>();
         for (int i = 0; i < spans.Count && spans[i].Micros <= to; i++)
-            if (i + 1 == spans.Count || spans[i + 1].Micros >= from) found.Add(spans[i]);
+            if (i + 1 == spans.Count || spans[i + 1].Micros >= from)
+                found.Add(spans[i]);
         return found;
     }
 
     private QueueHistory WaitQueueOf(int number)
     {
-        if (!_waitQueues.TryGetValue(number, out var history)) _waitQueues.Add(number, history = new QueueHistory());
+        if (!_waitQueues.TryGetValue(number, out var history))
+            _waitQueues.Add(number, history = new QueueHistory());
         return history;
     }
 }

@@ -27,7 +27,8 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
-        if (_isOver) return; // the user has already given up
+        if (_isOver)
+            return; // the user has already given up
         switch (code)
         {
             case AnswerCode.Done:
@@ -37,7 +38,8 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
                     End(one, DataOutcome.Done);
                     world.Data.OnWritten(one, Version);
                 }
-                if (asked[0].Token != 0) world.Data.OnDone(DataRows.LockOf(asked[0].Row), asked[0].Token, _mark, writes: true);
+                if (asked[0].Token != 0)
+                    world.Data.OnDone(DataRows.LockOf(asked[0].Row), asked[0].Token, _mark, writes: true);
                 break;
             case AnswerCode.No:
                 rest.Int32();
@@ -55,7 +57,8 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
             case AnswerCode.NoRoom:
                 EndAll(DataOutcome.Never);
                 break;
-            default: throw new BreachException("AnswersFit", $"{asked[0]} is answered {code}: {rest.Text()}");
+            default:
+                throw new BreachException("AnswersFit", $"{asked[0]} is answered {code}: {rest.Text()}");
         }
         Over(code == AnswerCode.Done);
     }
@@ -73,19 +76,26 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
         Over(false);
     }
 
-    private static DataChange ChangeOf(SimDataOperation one) => new()
-    {
-        Action = DataRows.IsCounter(one.Row) ? DataAction.Add : one.Value == 0 ? DataAction.Remove : DataAction.Set,
-        Condition = one.Expected switch
+    private static DataChange ChangeOf(SimDataOperation one) =>
+        new()
         {
-            EntryModel.Whatever => DataCondition.Always,
-            EntryModel.Something => DataCondition.Exists,
-            0 => DataCondition.IsAbsent,
-            _ => DataCondition.HasVersion,
-        },
-        Version = one.ExpectedVersion, Key = DataRows.KeyOf(one.Row), Value = one.Value == 0 ? [] : DataRows.Bytes(one.Value),
-        TtlMillis = one.TtlMillis, IsOwned = one.IsOwned,
-    };
+            Action =
+                DataRows.IsCounter(one.Row) ? DataAction.Add
+                : one.Value == 0 ? DataAction.Remove
+                : DataAction.Set,
+            Condition = one.Expected switch
+            {
+                EntryModel.Whatever => DataCondition.Always,
+                EntryModel.Something => DataCondition.Exists,
+                0 => DataCondition.IsAbsent,
+                _ => DataCondition.HasVersion,
+            },
+            Version = one.ExpectedVersion,
+            Key = DataRows.KeyOf(one.Row),
+            Value = one.Value == 0 ? [] : DataRows.Bytes(one.Value),
+            TtlMillis = one.TtlMillis,
+            IsOwned = one.IsOwned,
+        };
 
     private void End(SimDataOperation one, DataOutcome outcome) => (one.Outcome, one.Returned) = (outcome, world.NextOrder());
 
@@ -93,7 +103,8 @@ internal sealed class SimChangeRequest(ServedWorld world, TypedClient client, Da
     {
         foreach (var one in asked)
         {
-            if (one.Version != 0) throw new BreachException("ExactlyOnce", $"{one} was refused but took effect at 0x{one.Version:x}");
+            if (one.Version != 0)
+                throw new BreachException("ExactlyOnce", $"{one} was refused but took effect at 0x{one.Version:x}");
             End(one, outcome);
         }
     }
@@ -123,9 +134,12 @@ internal sealed class SimFenceRequest(ServedWorld world, DataUser user, SimDataO
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
-        if (_isOver) return;
-        if (code == AnswerCode.Done) world.Data.Marked(_waitQueue, under.Token);
-        else if (code == AnswerCode.Fenced) world.Data.OnFenced(_waitQueue, under.Token);
+        if (_isOver)
+            return;
+        if (code == AnswerCode.Done)
+            world.Data.Marked(_waitQueue, under.Token);
+        else if (code == AnswerCode.Fenced)
+            world.Data.OnFenced(_waitQueue, under.Token);
         else if (code != AnswerCode.NoRoom && (code != AnswerCode.Locked || world.Partition == 0)) // Locked: the catalog is not known yet
             throw new BreachException("AnswersFit", $"a mark of {under} is answered {code}: {rest.Text()}");
         Over(code == AnswerCode.Done);
@@ -155,7 +169,8 @@ internal sealed class SimReadRequest : Query
         : base(DataRows.KindOf(asked.Row), DataRows.NameOf(asked.Row), (byte)DataOperation.Get)
     {
         (_world, _client, _user, _asked, IsLinearizable) = (world, client, user, asked, isLinearizable);
-        if (asked.Token != 0) _mark = world.Data.MarkOf(DataRows.LockOf(asked.Row));
+        if (asked.Token != 0)
+            _mark = world.Data.MarkOf(DataRows.LockOf(asked.Row));
     }
 
     protected internal override void Write(ByteWriter into)
@@ -178,13 +193,18 @@ internal sealed class SimReadRequest : Query
         if (code is not (AnswerCode.Done or AnswerCode.No))
             throw new BreachException("AnswersFit", $"{_asked} is answered {code}: {rest.Text()}");
         long version = 0;
-        if (code == AnswerCode.Done) (version, _asked.Seen) = (rest.Int64(), DataRows.Number(rest.Sized()));
+        if (code == AnswerCode.Done)
+            (version, _asked.Seen) = (rest.Int64(), DataRows.Number(rest.Sized()));
         _asked.Outcome = DataOutcome.Done;
         _world.Data.OnRead(_asked, _client.Core.Zxid, version);
-        if (code == AnswerCode.Done && !DataRows.IsCounter(_asked.Row)) _client.Saw(_asked.Row, version);
-        if (_asked.Token != 0) _world.Data.OnDone(line, _asked.Token, _mark, writes: false);
-        if (IsLinearizable) _world.Data.Stats.Reads++;
-        else _world.Data.Stats.SessionReads++;
+        if (code == AnswerCode.Done && !DataRows.IsCounter(_asked.Row))
+            _client.Saw(_asked.Row, version);
+        if (_asked.Token != 0)
+            _world.Data.OnDone(line, _asked.Token, _mark, writes: false);
+        if (IsLinearizable)
+            _world.Data.Stats.Reads++;
+        else
+            _world.Data.Stats.SessionReads++;
         _client.TraceLine($"{_asked} shows {_asked.Seen} of 0x{version:x}");
         _user.Over(true, _asked, version);
     }

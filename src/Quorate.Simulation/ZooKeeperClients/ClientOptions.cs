@@ -99,14 +99,26 @@ internal readonly ref struct ClientReply
     {
         var r = new JuteReader(Body);
         var names = new string[r.Count(4, out _)];
-        for (int i = 0; i < names.Length; i++) names[i] = System.Text.Encoding.UTF8.GetString(r.Buffer(out _));
+        for (int i = 0; i < names.Length; i++)
+            names[i] = System.Text.Encoding.UTF8.GetString(r.Buffer(out _));
         return names;
     }
 }
 
 /// <summary>A decoded ZooKeeper Stat.</summary>
 internal readonly record struct WireStat(
-    long Czxid, long Mzxid, long Ctime, long Mtime, int Version, int Cversion, int Aversion, long EphemeralOwner, int DataLength, int NumChildren, long Pzxid)
+    long Czxid,
+    long Mzxid,
+    long Ctime,
+    long Mtime,
+    int Version,
+    int Cversion,
+    int Aversion,
+    long EphemeralOwner,
+    int DataLength,
+    int NumChildren,
+    long Pzxid
+)
 {
     public const int Size = 68;
 

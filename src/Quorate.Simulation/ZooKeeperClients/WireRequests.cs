@@ -8,13 +8,21 @@ internal sealed record WireAcl(int Perms, string Scheme, string Id);
 /// <summary>Encodes the bodies of requests with more than two fields.</summary>
 internal static class WireRequests
 {
-    public static void Create(ByteWriter w, ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, IReadOnlyList<WireAcl> acls, int flags, long? ttl = null)
+    public static void Create(
+        ByteWriter w,
+        ReadOnlySpan<byte> path,
+        ReadOnlySpan<byte> data,
+        IReadOnlyList<WireAcl> acls,
+        int flags,
+        long? ttl = null
+    )
     {
         w.JuteBuffer(path);
         w.JuteBuffer(data);
         Acls(w, acls);
         w.JuteInt(flags);
-        if (ttl is { } millis) w.JuteLong(millis);
+        if (ttl is { } millis)
+            w.JuteLong(millis);
     }
 
     public static void Acls(ByteWriter w, IReadOnlyList<WireAcl> acls)

@@ -9,7 +9,8 @@ internal sealed partial class ZooKeeperClient
     /// <summary>A request that awaits its reply.</summary>
     private struct Waiting
     {
-        public int Xid, Op;
+        public int Xid,
+            Op;
         public bool Sent;
         public long Tag;
         public Watched Kind;
@@ -25,13 +26,22 @@ internal sealed partial class ZooKeeperClient
     /// <summary>The default ACL of a create, which grants all permissions to world:anyone.</summary>
     public static IReadOnlyList<WireAcl> OpenAcl { get; } = [new(31, "world", "anyone")];
 
-    public int Create(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, int flags = 0, long tag = 0, IReadOnlyList<WireAcl>? acls = null, int op = OpCode.Create, long ttl = -1)
+    public int Create(
+        ReadOnlySpan<byte> path,
+        ReadOnlySpan<byte> data,
+        int flags = 0,
+        long tag = 0,
+        IReadOnlyList<WireAcl>? acls = null,
+        int op = OpCode.Create,
+        long ttl = -1
+    )
     {
         WireRequests.Create(Body(), path, data, acls ?? OpenAcl, flags, op == OpCode.CreateTtl ? ttl : null);
         return Send(op, tag, _body.Written);
     }
 
-    public int Create(string path, ReadOnlySpan<byte> data, int flags = 0, long tag = 0) => Create(Encoding.UTF8.GetBytes(path), data, flags, tag);
+    public int Create(string path, ReadOnlySpan<byte> data, int flags = 0, long tag = 0) =>
+        Create(Encoding.UTF8.GetBytes(path), data, flags, tag);
 
     public int Delete(ReadOnlySpan<byte> path, int version = -1, long tag = 0)
     {
@@ -52,9 +62,11 @@ internal sealed partial class ZooKeeperClient
 
     public int Exists(ReadOnlySpan<byte> path, bool watch = false, long tag = 0) => Read(OpCode.Exists, path, watch, Watched.Exist, tag);
 
-    public int GetChildren(ReadOnlySpan<byte> path, bool watch = false, long tag = 0) => Read(OpCode.GetChildren, path, watch, Watched.Child, tag);
+    public int GetChildren(ReadOnlySpan<byte> path, bool watch = false, long tag = 0) =>
+        Read(OpCode.GetChildren, path, watch, Watched.Child, tag);
 
-    public int GetChildren2(ReadOnlySpan<byte> path, bool watch = false, long tag = 0) => Read(OpCode.GetChildren2, path, watch, Watched.Child, tag);
+    public int GetChildren2(ReadOnlySpan<byte> path, bool watch = false, long tag = 0) =>
+        Read(OpCode.GetChildren2, path, watch, Watched.Child, tag);
 
     public int Sync(ReadOnlySpan<byte> path, long tag = 0)
     {
@@ -74,7 +86,8 @@ internal sealed partial class ZooKeeperClient
     public void AddAuth(string scheme, ReadOnlySpan<byte> proof)
     {
         _auths.Add((scheme, proof.ToArray()));
-        if (_handshakeDone) SendAuth(scheme, proof);
+        if (_handshakeDone)
+            SendAuth(scheme, proof);
     }
 
     private int Read(int op, ReadOnlySpan<byte> path, bool watch, Watched kind, long tag)
@@ -95,14 +108,33 @@ internal sealed partial class ZooKeeperClient
         _xid = _xid == int.MaxValue ? 1 : _xid + 1;
         if (State == ClientState.Closed || (State == ClientState.Expired && !_options.NewSessionAfterExpiry))
         {
-            _listener.OnReply(this, new ClientReply { Op = op, Tag = tag, Error = ErrorCode.SessionExpired });
+            _listener.OnReply(
+                this,
+                new ClientReply
+                {
+                    Op = op,
+                    Tag = tag,
+                    Error = ErrorCode.SessionExpired,
+                }
+            );
             return _xid;
         }
         bool sent = _handshakeDone;
-        _pending.Enqueue(new Waiting { Xid = _xid, Op = op, Sent = sent, Tag = tag, Kind = kind, Path = path });
+        _pending.Enqueue(
+            new Waiting
+            {
+                Xid = _xid,
+                Op = op,
+                Sent = sent,
+                Tag = tag,
+                Kind = kind,
+                Path = path,
+            }
+        );
         var w = sent ? _connection!.Output : _held;
         Frame(w, _xid, op, body);
-        if (!sent) return _xid;
+        if (!sent)
+            return _xid;
         _lastSent = _now.Micros;
         _connection!.Flush();
         return _xid;
@@ -119,7 +151,8 @@ internal sealed partial class ZooKeeperClient
     /// <summary>Sends the requests that were made while disconnected.</summary>
     private void SendHeld()
     {
-        if (!_handshakeDone || _held.Length == 0) return;
+        if (!_handshakeDone || _held.Length == 0)
+            return;
         _connection!.Output.Bytes(_held.Written);
         _held.Release();
         for (int left = _pending.Count; left > 0; left--)
@@ -167,17 +200,31 @@ internal sealed partial class ZooKeeperClient
             _listener.OnEvent(this, type, path, zxid);
             return;
         }
-        if (zxid > 0) LastZxid = Math.Max(LastZxid, zxid);
-        if (xid is -2 or -4 or -8) return;
+        if (zxid > 0)
+            LastZxid = Math.Max(LastZxid, zxid);
+        if (xid is -2 or -4 or -8)
+            return;
         if (_pending.Count == 0 || _pending.Peek().Xid != xid || !_pending.Peek().Sent)
         {
             ProtocolError();
             return;
         }
         var waiting = _pending.Dequeue();
-        if (waiting.Kind != Watched.None) Keep(waiting.Kind, waiting.Path!, error);
-        _listener.OnReply(this, new ClientReply { Op = waiting.Op, Tag = waiting.Tag, Zxid = zxid, Error = error, Body = r.Rest });
-        if (waiting.Op != OpCode.CloseSession) return;
+        if (waiting.Kind != Watched.None)
+            Keep(waiting.Kind, waiting.Path!, error);
+        _listener.OnReply(
+            this,
+            new ClientReply
+            {
+                Op = waiting.Op,
+                Tag = waiting.Tag,
+                Zxid = zxid,
+                Error = error,
+                Body = r.Rest,
+            }
+        );
+        if (waiting.Op != OpCode.CloseSession)
+            return;
         Session = 0;
         Shut();
     }
@@ -189,18 +236,30 @@ internal sealed partial class ZooKeeperClient
         for (int left = _pending.Count; left > 0; left--)
         {
             var waiting = _pending.Dequeue();
-            if (waiting.Sent) lost.Add(waiting);
-            else _pending.Enqueue(waiting);
+            if (waiting.Sent)
+                lost.Add(waiting);
+            else
+                _pending.Enqueue(waiting);
         }
-        foreach (var waiting in lost) Fail(waiting, error);
+        foreach (var waiting in lost)
+            Fail(waiting, error);
     }
 
     private void FailAll(int error)
     {
         _held.Release();
-        for (int left = _pending.Count; left > 0; left--) Fail(_pending.Dequeue(), error);
+        for (int left = _pending.Count; left > 0; left--)
+            Fail(_pending.Dequeue(), error);
     }
 
     private void Fail(in Waiting waiting, int error) =>
-        _listener.OnReply(this, new ClientReply { Op = waiting.Op, Tag = waiting.Tag, Error = error });
+        _listener.OnReply(
+            this,
+            new ClientReply
+            {
+                Op = waiting.Op,
+                Tag = waiting.Tag,
+                Error = error,
+            }
+        );
 }

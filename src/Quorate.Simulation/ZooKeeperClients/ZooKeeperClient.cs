@@ -16,11 +16,15 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     private readonly IClientListener _listener;
     private readonly string[] _servers;
     private Prng _prng;
-    private int _next, _failures;
+    private int _next,
+        _failures;
     private Connection? _connection;
-    private bool _handshakeDone, _closing;
-    private long _giveUpAt = Instant.Never, _dialAt = Instant.Never;
-    private long _lastSent, _lastReceived;
+    private bool _handshakeDone,
+        _closing;
+    private long _giveUpAt = Instant.Never,
+        _dialAt = Instant.Never;
+    private long _lastSent,
+        _lastReceived;
     private byte[] _password = new byte[16];
     private Instant _now;
 
@@ -31,7 +35,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _listener = listener;
         _prng = new Prng(options.Seed);
         _servers = [.. options.Servers];
-        if (_servers.Length == 0) throw new ArgumentException("a client needs at least one server", nameof(options));
+        if (_servers.Length == 0)
+            throw new ArgumentException("a client needs at least one server", nameof(options));
         for (int i = _servers.Length - 1; i > 0 && !options.KeepOrder; i--)
         {
             int j = (int)_prng.Below(i + 1);
@@ -70,7 +75,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     {
         _now = now;
         Session = session;
-        if (password.Length == 16) _password = password.ToArray();
+        if (password.Length == 16)
+            _password = password.ToArray();
         Become(ClientState.Disconnected);
         _dialAt = now.Micros;
         Poll(now);
@@ -79,16 +85,20 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     /// <summary>Closes the session after all earlier requests are answered. The state then becomes Closed.</summary>
     public void Close()
     {
-        if (State is ClientState.Closed or ClientState.New || _closing) return;
+        if (State is ClientState.Closed or ClientState.New || _closing)
+            return;
         _closing = true;
-        if (_handshakeDone) Send(OpCode.CloseSession, 0, default);
-        else Shut();
+        if (_handshakeDone)
+            Send(OpCode.CloseSession, 0, default);
+        else
+            Shut();
     }
 
     /// <summary>Drops the connection as a network failure would. The session is resumed on the next server.</summary>
     public void Drop()
     {
-        if (_connection is not { } connection) return;
+        if (_connection is not { } connection)
+            return;
         connection.Abort();
         Lost();
     }
@@ -99,16 +109,24 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     public void Poll(Instant now)
     {
         _now = now;
-        if (_dialAt <= now.Micros && _connection is null && State is not (ClientState.Closed or ClientState.New)) Dial();
-        if (_connection is not null && !_handshakeDone && _giveUpAt <= now.Micros) Drop();
-        if (_handshakeDone && Silence * 3 >= TimeoutMicros * 2) Drop();
-        else if (_handshakeDone && now.Micros - _lastSent >= TimeoutMicros / 3) Ping();
-        NextWake = _handshakeDone ? Math.Min(_lastSent + TimeoutMicros / 3, _lastReceived + TimeoutMicros * 2 / 3) : _connection is not null ? _giveUpAt : _dialAt;
+        if (_dialAt <= now.Micros && _connection is null && State is not (ClientState.Closed or ClientState.New))
+            Dial();
+        if (_connection is not null && !_handshakeDone && _giveUpAt <= now.Micros)
+            Drop();
+        if (_handshakeDone && Silence * 3 >= TimeoutMicros * 2)
+            Drop();
+        else if (_handshakeDone && now.Micros - _lastSent >= TimeoutMicros / 3)
+            Ping();
+        NextWake =
+            _handshakeDone ? Math.Min(_lastSent + TimeoutMicros / 3, _lastReceived + TimeoutMicros * 2 / 3)
+            : _connection is not null ? _giveUpAt
+            : _dialAt;
     }
 
     public void OnConnected(Connection connection)
     {
-        if (_connection is not null && !ReferenceEquals(connection, _connection)) return;
+        if (_connection is not null && !ReferenceEquals(connection, _connection))
+            return;
         _connection = connection;
         var w = connection.Output;
         int frame = w.BeginFrame();
@@ -124,7 +142,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        if (!ReferenceEquals(connection, _connection)) return bytes.Length;
+        if (!ReferenceEquals(connection, _connection))
+            return bytes.Length;
         _lastReceived = _now.Micros;
         int used = 0;
         while (bytes.Length - used >= 4 && ReferenceEquals(connection, _connection))
@@ -135,18 +154,22 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
                 ProtocolError();
                 break;
             }
-            if (bytes.Length - used - 4 < length) break;
+            if (bytes.Length - used - 4 < length)
+                break;
             var frame = bytes.Slice(used + 4, length);
             used += 4 + length;
-            if (_handshakeDone) Receive(frame);
-            else ReceiveHandshake(frame);
+            if (_handshakeDone)
+                Receive(frame);
+            else
+                ReceiveHandshake(frame);
         }
         return ReferenceEquals(connection, _connection) ? used : bytes.Length;
     }
 
     public void OnClosed(Connection connection, string reason)
     {
-        if (_connection is not null && !ReferenceEquals(connection, _connection)) return;
+        if (_connection is not null && !ReferenceEquals(connection, _connection))
+            return;
         Lost();
     }
 
@@ -210,7 +233,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         }
         Become(ClientState.Expired);
         FailAll(ErrorCode.SessionExpired);
-        if (!_options.NewSessionAfterExpiry) return;
+        if (!_options.NewSessionAfterExpiry)
+            return;
         Become(ClientState.Disconnected);
         _failures = 0;
         _dialAt = NextWake = _now.Micros; // no pause, because a server has just answered
@@ -222,16 +246,20 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
         _connection = null;
         _handshakeDone = false;
         _giveUpAt = Instant.Never;
-        if (State is ClientState.Closed or ClientState.New) return;
-        if (wasConnected) Losses++;
-        if (!_options.KeepWatches) ForgetWatches();
+        if (State is ClientState.Closed or ClientState.New)
+            return;
+        if (wasConnected)
+            Losses++;
+        if (!_options.KeepWatches)
+            ForgetWatches();
         if (_closing)
         {
             Shut();
             return;
         }
         FailSent(ErrorCode.ConnectionLoss);
-        if (State == ClientState.Connected) Become(ClientState.Disconnected);
+        if (State == ClientState.Connected)
+            Become(ClientState.Disconnected);
         ScheduleReconnect();
     }
 
@@ -239,7 +267,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
     private void ScheduleReconnect()
     {
         int round = _failures++ / _servers.Length;
-        long pause = _failures % _servers.Length != 0 ? 0 : (long)_options.LongestPauseMillis * Instant.MicrosPerMilli >> Math.Max(0, 4 - round);
+        long pause =
+            _failures % _servers.Length != 0 ? 0 : (long)_options.LongestPauseMillis * Instant.MicrosPerMilli >> Math.Max(0, 4 - round);
         _dialAt = _now.Micros + (pause == 0 ? 0 : pause / 2 + _prng.Below(pause / 2 + 1));
         NextWake = _dialAt;
     }
@@ -262,7 +291,8 @@ internal sealed partial class ZooKeeperClient : IConnectionOwner
 
     private void Become(ClientState state)
     {
-        if (State == state) return;
+        if (State == state)
+            return;
         State = state;
         _listener.OnState(this, state);
     }

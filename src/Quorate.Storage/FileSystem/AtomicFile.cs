@@ -9,18 +9,27 @@ internal sealed class AtomicFile : IDisposable
     /// <summary>Ends the name of an incomplete file, which a killed process leaves behind.</summary>
     public const string TemporarySuffix = ".partial";
 
-    private readonly string _path, _temporary;
+    private readonly string _path,
+        _temporary;
 
     /// <param name="writeThrough">Whether to flush each write, so that no large flush stalls a journal on the same disk.</param>
     public AtomicFile(string path, bool writeThrough = false)
     {
         _path = Path.GetFullPath(path);
-        if (Directory.Exists(_path)) throw new IOException($"{_path} is a directory");
+        if (Directory.Exists(_path))
+            throw new IOException($"{_path} is a directory");
         _temporary = $"{_path}.{Guid.NewGuid():N}{TemporarySuffix}";
         // Without a buffer, closing the stream cannot fail on a full disk.
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (writeThrough) options.Options = FileOptions.WriteThrough;
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            BufferSize = 0,
+        };
+        if (writeThrough)
+            options.Options = FileOptions.WriteThrough;
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         Stream = new FileStream(_temporary, options);
     }
 
@@ -46,6 +55,7 @@ internal sealed class AtomicFile : IDisposable
     public void Dispose()
     {
         Stream.Dispose();
-        if (File.Exists(_temporary)) File.Delete(_temporary);
+        if (File.Exists(_temporary))
+            File.Delete(_temporary);
     }
 }

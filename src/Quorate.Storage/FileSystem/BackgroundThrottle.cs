@@ -20,10 +20,14 @@ internal enum BackgroundPace
 /// <param name="sleep">Blocks the calling thread for a number of milliseconds.</param>
 internal sealed class BackgroundThrottle(Action<int> sleep)
 {
-    private const int StepMillis = 5, RoutineBytesPerMilli = 48 * 1024, BackupBytesPerMilli = 16 * 1024, IdleSteps = 10;
+    private const int StepMillis = 5,
+        RoutineBytesPerMilli = 48 * 1024,
+        BackupBytesPerMilli = 16 * 1024,
+        IdleSteps = 10;
 
     private volatile BackgroundPace _pace;
-    private long _journalBytes, _seenBytes;
+    private long _journalBytes,
+        _seenBytes;
     private int _unchangedSteps;
 
     /// <summary>Reports the state of the member. The event loop calls it in each turn.</summary>
@@ -44,8 +48,10 @@ internal sealed class BackgroundThrottle(Action<int> sleep)
             long written = Volatile.Read(ref _journalBytes);
             _unchangedSteps = written == _seenBytes ? _unchangedSteps + 1 : 0;
             _seenBytes = written;
-            if (_unchangedSteps >= IdleSteps) return false;
-            if (written >= until || _pace == BackgroundPace.Urgent) break;
+            if (_unchangedSteps >= IdleSteps)
+                return false;
+            if (written >= until || _pace == BackgroundPace.Urgent)
+                break;
             sleep(StepMillis);
         }
         return steps > 0;

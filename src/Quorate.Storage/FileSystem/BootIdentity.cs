@@ -10,7 +10,8 @@ internal static unsafe partial class BootIdentity
     public static string Read()
     {
         const string file = "/proc/sys/kernel/random/boot_id";
-        if (File.Exists(file)) return File.ReadAllText(file).Trim();
+        if (File.Exists(file))
+            return File.ReadAllText(file).Trim();
         long minute = BootTime().Ticks / TimeSpan.TicksPerMinute * TimeSpan.TicksPerMinute;
         return new DateTime(minute, DateTimeKind.Utc).ToString("O", CultureInfo.InvariantCulture);
     }
@@ -22,7 +23,8 @@ internal static unsafe partial class BootIdentity
         {
             long* time = stackalloc long[2]; // struct timeval, which begins with the seconds
             nuint size = 2 * sizeof(long);
-            if (sysctlbyname("kern.boottime", time, &size, null, 0) == 0) return DateTime.UnixEpoch.AddSeconds(time[0]);
+            if (sysctlbyname("kern.boottime", time, &size, null, 0) == 0)
+                return DateTime.UnixEpoch.AddSeconds(time[0]);
         }
         return DateTime.UtcNow - TimeSpan.FromMilliseconds(OperatingSystem.IsWindows() ? GetTickCount64() : Environment.TickCount64);
     }

@@ -9,7 +9,11 @@ namespace Quorate.Storage.FileSystem;
 /// </summary>
 internal static partial class DurableSync
 {
-    private const int EBADF = 9, ENOTTY = 25, MacNotSupported = 45, MacFullSync = 51, MacCloseOnExec = 0x1000000;
+    private const int EBADF = 9,
+        ENOTTY = 25,
+        MacNotSupported = 45,
+        MacFullSync = 51,
+        MacCloseOnExec = 0x1000000;
 
     public static void File(FileStream file)
     {
@@ -19,20 +23,28 @@ internal static partial class DurableSync
 
     public static void File(SafeFileHandle file)
     {
-        if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(file);
-        else if (Sync(file) is not 0 and var error) throw new IOException("fsync: " + Marshal.GetPInvokeErrorMessage(error), error);
+        if (OperatingSystem.IsWindows())
+            RandomAccess.FlushToDisk(file);
+        else if (Sync(file) is not 0 and var error)
+            throw new IOException("fsync: " + Marshal.GetPInvokeErrorMessage(error), error);
     }
 
     /// <summary>Makes the names in a directory durable. Throws <see cref="DiskException"/>. Windows has no such call.</summary>
     public static void Directory(string directory)
     {
-        if (OperatingSystem.IsWindows()) return;
-        int closeOnExec = OperatingSystem.IsLinux() ? Libc.O_CLOEXEC : OperatingSystem.IsMacOS() ? MacCloseOnExec : 0;
+        if (OperatingSystem.IsWindows())
+            return;
+        int closeOnExec =
+            OperatingSystem.IsLinux() ? Libc.O_CLOEXEC
+            : OperatingSystem.IsMacOS() ? MacCloseOnExec
+            : 0;
         int descriptor = Libc.open(directory, Libc.O_RDONLY | closeOnExec, 0);
-        if (descriptor < 0) throw Libc.LastError(directory, "open");
+        if (descriptor < 0)
+            throw Libc.LastError(directory, "open");
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         // Some file systems cannot sync a directory, and say so with one of these errors. PostgreSQL ignores the same two.
-        if (Sync(handle) is not (0 or Libc.EINVAL or EBADF) and var error) throw Libc.Error(directory, "fsync", error);
+        if (Sync(handle) is not (0 or Libc.EINVAL or EBADF) and var error)
+            throw Libc.Error(directory, "fsync", error);
     }
 
     /// <summary>Returns 0 or the error. On macOS only F_FULLFSYNC reaches the medium; fsync serves where that is not supported.</summary>
@@ -40,8 +52,10 @@ internal static partial class DurableSync
     {
         if (OperatingSystem.IsMacOS())
         {
-            if (Libc.fcntl(file, MacFullSync, 0) != -1) return 0;
-            if (Marshal.GetLastPInvokeError() is not (MacNotSupported or ENOTTY or Libc.EINVAL) and var error) return error;
+            if (Libc.fcntl(file, MacFullSync, 0) != -1)
+                return 0;
+            if (Marshal.GetLastPInvokeError() is not (MacNotSupported or ENOTTY or Libc.EINVAL) and var error)
+                return error;
         }
         return fsync(file) == 0 ? 0 : Marshal.GetLastPInvokeError();
     }

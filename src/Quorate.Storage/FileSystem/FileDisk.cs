@@ -11,7 +11,9 @@ internal sealed class FileDisk : IDisk, IDisposable
     private readonly Queue<DiskWork> _done = new();
     private readonly object _gate = new();
     private readonly Action _wakeup;
-    private readonly WorkQueue _journal, _background, _reads;
+    private readonly WorkQueue _journal,
+        _background,
+        _reads;
     private readonly bool _linux;
     private WorkQueue? _unsynced;
 
@@ -58,14 +60,18 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public void Rename(string from, string to)
     {
-        if (!_linux) PortableFile.Guarded(from, () => File.Move(from, to, overwrite: true));
-        else if (Libc.rename(from, to) != 0) throw Libc.LastError(from, "rename");
+        if (!_linux)
+            PortableFile.Guarded(from, () => File.Move(from, to, overwrite: true));
+        else if (Libc.rename(from, to) != 0)
+            throw Libc.LastError(from, "rename");
     }
 
     public void Delete(string path)
     {
-        if (!_linux) PortableFile.Guarded(path, () => File.Delete(path));
-        else if (Libc.unlink(path) != 0) throw Libc.LastError(path, "unlink");
+        if (!_linux)
+            PortableFile.Guarded(path, () => File.Delete(path));
+        else if (Libc.unlink(path) != 0)
+            throw Libc.LastError(path, "unlink");
     }
 
     public void SyncDirectory(string directory) => DurableSync.Directory(directory);
@@ -73,13 +79,18 @@ internal sealed class FileDisk : IDisk, IDisposable
     public IDisposable Lock(string directory)
     {
         string path = Path.Join(directory, "lock");
-        if (!_linux) return LockPortable(path);
+        if (!_linux)
+            return LockPortable(path);
         int fd = Libc.open(path, Libc.O_RDWR | Libc.O_CREAT | Libc.O_CLOEXEC, (int)PrivateFiles.FileMode);
-        if (fd < 0) throw Libc.LastError(path, "open");
-        if (Libc.flock(fd, Libc.LOCK_EX | Libc.LOCK_NB) == 0) return new HeldLock(fd);
+        if (fd < 0)
+            throw Libc.LastError(path, "open");
+        if (Libc.flock(fd, Libc.LOCK_EX | Libc.LOCK_NB) == 0)
+            return new HeldLock(fd);
         int error = System.Runtime.InteropServices.Marshal.GetLastPInvokeError();
         _ = Libc.close(fd);
-        throw error == Libc.EAGAIN ? new DiskException(DiskFailure.Locked, $"{directory} is in use by another process") : Libc.Error(path, "flock", error);
+        throw error == Libc.EAGAIN
+            ? new DiskException(DiskFailure.Locked, $"{directory} is in use by another process")
+            : Libc.Error(path, "flock", error);
     }
 
     public void Submit(DiskQueue queue, DiskWork work)
@@ -87,14 +98,17 @@ internal sealed class FileDisk : IDisk, IDisposable
         if (queue is DiskQueue.Journal or DiskQueue.Unsynced)
         {
             var journal = queue == DiskQueue.Journal ? _journal : _unsynced ??= new WorkQueue("quorate-mapped", this, Finished);
-            if (!MaySyncHere || !journal.TryRunHere(work, FastSyncMicros)) journal.Add(work);
+            if (!MaySyncHere || !journal.TryRunHere(work, FastSyncMicros))
+                journal.Add(work);
         }
-        else (queue == DiskQueue.Reads ? _reads : _background).Add(work);
+        else
+            (queue == DiskQueue.Reads ? _reads : _background).Add(work);
     }
 
     public bool TryComplete(out DiskWork work)
     {
-        lock (_gate) return _done.TryDequeue(out work!);
+        lock (_gate)
+            return _done.TryDequeue(out work!);
     }
 
     /// <summary>Finishes the queued work, and stops the threads.</summary>
@@ -108,15 +122,18 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     private void Finished(DiskWork work)
     {
-        lock (_gate) _done.Enqueue(work);
+        lock (_gate)
+            _done.Enqueue(work);
         _wakeup();
     }
 
     private static string[] Names(string directory, Func<string, string[]> list)
     {
-        if (!Directory.Exists(directory)) return [];
+        if (!Directory.Exists(directory))
+            return [];
         var names = PortableFile.Guarded(directory, () => list(directory));
-        for (int i = 0; i < names.Length; i++) names[i] = Path.GetFileName(names[i]);
+        for (int i = 0; i < names.Length; i++)
+            names[i] = Path.GetFileName(names[i]);
         Array.Sort(names, StringComparer.Ordinal);
         return names;
     }
@@ -143,7 +160,8 @@ internal sealed class FileDisk : IDisk, IDisposable
 
         public void Dispose()
         {
-            if (_fd >= 0) _ = Libc.close(_fd);
+            if (_fd >= 0)
+                _ = Libc.close(_fd);
             _fd = -1;
         }
     }

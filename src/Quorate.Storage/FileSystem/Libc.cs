@@ -5,13 +5,29 @@ namespace Quorate.Storage.FileSystem;
 /// <summary>Linux calls that the framework lacks: fdatasync, reservation, direct reads, locks that vanish with the process.</summary>
 internal static unsafe partial class Libc
 {
-    public const int O_RDONLY = 0, O_RDWR = 2, O_CREAT = 0x40, O_CLOEXEC = 0x80000;
-    public const int EINTR = 4, ENOENT = 2, EACCES = 13, EPERM = 1, EROFS = 30, ENOSPC = 28;
-    public const int EDQUOT = 122, EAGAIN = 11, EINVAL = 22, EOPNOTSUPP = 95;
-    public const int LOCK_EX = 2, LOCK_NB = 4, POSIX_FADV_DONTNEED = 4, F_SETFL = 4;
+    public const int O_RDONLY = 0,
+        O_RDWR = 2,
+        O_CREAT = 0x40,
+        O_CLOEXEC = 0x80000;
+    public const int EINTR = 4,
+        ENOENT = 2,
+        EACCES = 13,
+        EPERM = 1,
+        EROFS = 30,
+        ENOSPC = 28;
+    public const int EDQUOT = 122,
+        EAGAIN = 11,
+        EINVAL = 22,
+        EOPNOTSUPP = 95;
+    public const int LOCK_EX = 2,
+        LOCK_NB = 4,
+        POSIX_FADV_DONTNEED = 4,
+        F_SETFL = 4;
 
     /// <summary>O_DIRECT has a different value on ARM.</summary>
-    public static readonly int O_DIRECT = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm ? 0x10000 : 0x4000;
+    public static readonly int O_DIRECT = RuntimeInformation.ProcessArchitecture is Architecture.Arm64 or Architecture.Arm
+        ? 0x10000
+        : 0x4000;
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int open(string path, int flags, int mode);
@@ -58,13 +74,16 @@ internal static unsafe partial class Libc
     public static partial int unlink(string path);
 
     public static DiskException Error(string path, string call, int error) =>
-        new(error switch
-        {
-            ENOSPC or EDQUOT => DiskFailure.Full,
-            ENOENT => DiskFailure.NotFound,
-            EACCES or EPERM or EROFS => DiskFailure.Denied,
-            _ => DiskFailure.Broken,
-        }, $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(error)}");
+        new(
+            error switch
+            {
+                ENOSPC or EDQUOT => DiskFailure.Full,
+                ENOENT => DiskFailure.NotFound,
+                EACCES or EPERM or EROFS => DiskFailure.Denied,
+                _ => DiskFailure.Broken,
+            },
+            $"{path}: {call}: {Marshal.GetPInvokeErrorMessage(error)}"
+        );
 
     public static DiskException LastError(string path, string call) => Error(path, call, Marshal.GetLastPInvokeError());
 }

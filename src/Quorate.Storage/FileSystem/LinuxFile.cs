@@ -22,7 +22,8 @@ internal sealed unsafe class LinuxFile : IDiskFile
     {
         _path = path;
         _fd = Libc.open(path, Libc.O_RDWR | Libc.O_CLOEXEC | (create ? Libc.O_CREAT : 0), (int)PrivateFiles.FileMode);
-        if (_fd < 0) throw Libc.LastError(path, "open");
+        if (_fd < 0)
+            throw Libc.LastError(path, "open");
     }
 
     public long Length
@@ -61,11 +62,13 @@ internal sealed unsafe class LinuxFile : IDiskFile
     {
         fixed (byte* p = bytes)
         {
-            for (int done = 0; done < bytes.Length;)
+            for (int done = 0; done < bytes.Length; )
             {
                 nint n = Libc.pwrite(_fd, p + done, Math.Min(bytes.Length - done, MaxWriteBytes), offset + done);
-                if (n > 0) done += (int)n;
-                else if (n < 0 && Marshal.GetLastPInvokeError() != Libc.EINTR) throw Libc.LastError(_path, "write");
+                if (n > 0)
+                    done += (int)n;
+                else if (n < 0 && Marshal.GetLastPInvokeError() != Libc.EINTR)
+                    throw Libc.LastError(_path, "write");
             }
         }
     }
@@ -73,7 +76,8 @@ internal sealed unsafe class LinuxFile : IDiskFile
     public void Sync()
     {
         // Not repeated on EINTR or anything else: a second sync that succeeds proves nothing (storage.md §2.5).
-        if (Libc.fdatasync(_fd) != 0) throw Libc.LastError(_path, "fdatasync");
+        if (Libc.fdatasync(_fd) != 0)
+            throw Libc.LastError(_path, "fdatasync");
     }
 
     public void Allocate(long length)
@@ -81,26 +85,32 @@ internal sealed unsafe class LinuxFile : IDiskFile
         int error;
         do error = Libc.posix_fallocate(_fd, 0, length);
         while (error == Libc.EINTR);
-        if (error == Libc.EOPNOTSUPP) AllocateByWriting(length);
-        else if (error != 0) throw Libc.Error(_path, "posix_fallocate", error);
+        if (error == Libc.EOPNOTSUPP)
+            AllocateByWriting(length);
+        else if (error != 0)
+            throw Libc.Error(_path, "posix_fallocate", error);
     }
 
     /// <summary>Extends the file with zeros. On a file system without fallocate glibc does this itself, but musl does not.</summary>
     internal void AllocateByWriting(long length)
     {
         byte[] zeros = new byte[64 * 1024];
-        for (long end = Length; end < length; end += zeros.Length) Write(end, zeros.AsSpan(0, (int)Math.Min(zeros.Length, length - end)));
+        for (long end = Length; end < length; end += zeros.Length)
+            Write(end, zeros.AsSpan(0, (int)Math.Min(zeros.Length, length - end)));
     }
 
     public void Truncate(long length)
     {
-        if (Libc.ftruncate(_fd, length) != 0) throw Libc.LastError(_path, "ftruncate");
+        if (Libc.ftruncate(_fd, length) != 0)
+            throw Libc.LastError(_path, "ftruncate");
     }
 
     public void Dispose()
     {
-        if (_directFd >= 0) _ = Libc.close(_directFd);
-        if (_fd >= 0) _ = Libc.close(_fd);
+        if (_directFd >= 0)
+            _ = Libc.close(_directFd);
+        if (_fd >= 0)
+            _ = Libc.close(_fd);
         _fd = _directFd = -1;
         NativeMemory.AlignedFree(_aligned);
         _aligned = null;
@@ -115,10 +125,14 @@ internal sealed unsafe class LinuxFile : IDiskFile
             while (done < into.Length)
             {
                 nint n = Libc.pread(fd, p + done, into.Length - done, offset + done);
-                if (n > 0) done += (int)n;
-                else if (n == 0) break;
-                else if (Marshal.GetLastPInvokeError() != Libc.EINTR) throw Libc.LastError(_path, "read");
-                if (fd == _directFd && done % Limits.BlockBytes != 0) break; // the end of the file
+                if (n > 0)
+                    done += (int)n;
+                else if (n == 0)
+                    break;
+                else if (Marshal.GetLastPInvokeError() != Libc.EINTR)
+                    throw Libc.LastError(_path, "read");
+                if (fd == _directFd && done % Limits.BlockBytes != 0)
+                    break; // the end of the file
             }
             return done;
         }
@@ -126,7 +140,8 @@ internal sealed unsafe class LinuxFile : IDiskFile
 
     private void EnsureAligned(int bytes)
     {
-        if (_alignedBytes >= bytes) return;
+        if (_alignedBytes >= bytes)
+            return;
         NativeMemory.AlignedFree(_aligned);
         _aligned = (byte*)NativeMemory.AlignedAlloc((nuint)bytes, Limits.BlockBytes);
         _alignedBytes = bytes;

@@ -9,6 +9,7 @@ internal static class Niceness
     public static void LowerPriority()
     {
         // Lowering the priority needs no privilege.
-        if (OperatingSystem.IsLinux()) _ = Libc.setpriority(0, 0, 5);
+        if (OperatingSystem.IsLinux())
+            _ = Libc.setpriority(0, 0, 5);
     }
 }

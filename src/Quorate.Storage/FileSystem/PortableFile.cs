@@ -14,8 +14,16 @@ internal sealed class PortableFile : IDiskFile
     {
         _path = path;
         bool isNew = create && !File.Exists(path);
-        _handle = Guarded(path, () => File.OpenHandle(path, create ? FileMode.OpenOrCreate : FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
-        if (isNew) Guarded(path, MakePrivate);
+        _handle = Guarded(path, () =>
+            File.OpenHandle(
+                path,
+                create ? FileMode.OpenOrCreate : FileMode.Open,
+                FileAccess.ReadWrite,
+                FileShare.ReadWrite | FileShare.Delete
+            )
+        );
+        if (isNew)
+            Guarded(path, MakePrivate);
     }
 
     public long Length => Guarded(_path, () => RandomAccess.GetLength(_handle));
@@ -28,7 +36,8 @@ internal sealed class PortableFile : IDiskFile
             while (done < into.Length)
             {
                 int n = RandomAccess.Read(_handle, into[done..], offset + done);
-                if (n == 0) break;
+                if (n == 0)
+                    break;
                 done += n;
             }
             return done;
@@ -58,7 +67,8 @@ internal sealed class PortableFile : IDiskFile
     /// <summary>Only sets the length. If the file system creates a sparse file, a later write may still run out of space.</summary>
     public void Allocate(long length)
     {
-        if (Length < length) Truncate(length);
+        if (Length < length)
+            Truncate(length);
     }
 
     public void Truncate(long length) => Guarded(_path, () => RandomAccess.SetLength(_handle, length));
@@ -67,22 +77,28 @@ internal sealed class PortableFile : IDiskFile
 
     private void MakePrivate()
     {
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(_handle, PrivateFiles.FileMode);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(_handle, PrivateFiles.FileMode);
     }
 
-    public static DiskException Error(string path, Exception e) => new(e switch
-    {
-        FileNotFoundException or DirectoryNotFoundException => DiskFailure.NotFound,
-        UnauthorizedAccessException => DiskFailure.Denied,
-        IOException io when (io.HResult & 0xffff) is 28 or 112 or 39 => DiskFailure.Full,
-        _ => DiskFailure.Broken,
-    }, $"{path}: {e.Message}", e);
+    public static DiskException Error(string path, Exception e) =>
+        new(
+            e switch
+            {
+                FileNotFoundException or DirectoryNotFoundException => DiskFailure.NotFound,
+                UnauthorizedAccessException => DiskFailure.Denied,
+                IOException io when (io.HResult & 0xffff) is 28 or 112 or 39 => DiskFailure.Full,
+                _ => DiskFailure.Broken,
+            },
+            $"{path}: {e.Message}",
+            e
+        );
 
     public static void Guarded(string path, Action action) => Guarded(path, () =>
-    {
-        action();
-        return true;
-    });
+        {
+            action();
+            return true;
+        });
 
     public static T Guarded<T>(string path, Func<T> action)
     {

@@ -15,15 +15,18 @@ internal static class PrivateFiles
             return;
         }
         // The framework applies the mode only to the last directory of a path.
-        if (Path.GetDirectoryName(Path.GetFullPath(directory)) is { } parent && !Path.Exists(parent)) CreateDirectory(parent);
+        if (Path.GetDirectoryName(Path.GetFullPath(directory)) is { } parent && !Path.Exists(parent))
+            CreateDirectory(parent);
         Directory.CreateDirectory(directory, FileMode | UnixFileMode.UserExecute);
     }
 
     /// <summary>Removes the permissions of other users from a directory, if it exists. Its group keeps its permissions.</summary>
     public static void CloseToOthers(string directory)
     {
-        if (OperatingSystem.IsWindows() || !Directory.Exists(directory)) return;
+        if (OperatingSystem.IsWindows() || !Directory.Exists(directory))
+            return;
         var mode = File.GetUnixFileMode(directory);
-        if ((mode & Others) != 0) File.SetUnixFileMode(directory, mode & ~Others);
+        if ((mode & Others) != 0)
+            File.SetUnixFileMode(directory, mode & ~Others);
     }
 }

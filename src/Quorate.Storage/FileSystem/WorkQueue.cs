@@ -41,7 +41,8 @@ internal sealed class WorkQueue : IDisposable
             isIdle = !_running && _works.Count == 0;
             _works.Enqueue(work);
         }
-        if (isIdle) _wake.Set();
+        if (isIdle)
+            _wake.Set();
     }
 
     /// <summary>
@@ -51,7 +52,8 @@ internal sealed class WorkQueue : IDisposable
     public bool TryRunHere(DiskWork work, double micros)
     {
         lock (_gate)
-            if (_running || _works.Count > 0 || _averageMicros > micros) return false;
+            if (_running || _works.Count > 0 || _averageMicros > micros)
+                return false;
         Run(work);
         return true;
     }
@@ -59,9 +61,11 @@ internal sealed class WorkQueue : IDisposable
     /// <summary>Finishes the queued work, and stops the thread.</summary>
     public void Dispose()
     {
-        lock (_gate) _stopped = true;
+        lock (_gate)
+            _stopped = true;
         _wake.Set(); // it is not disposed, because work may still be added; its handle has a finalizer
-        if (Thread.CurrentThread != _thread) _thread.Join();
+        if (Thread.CurrentThread != _thread)
+            _thread.Join();
     }
 
     private void Loop()
@@ -72,10 +76,13 @@ internal sealed class WorkQueue : IDisposable
             lock (_gate)
             {
                 _running = _works.TryDequeue(out work);
-                if (!_running && _stopped) return;
+                if (!_running && _stopped)
+                    return;
             }
-            if (work is null) _wake.WaitOne();
-            else Run(work);
+            if (work is null)
+                _wake.WaitOne();
+            else
+                Run(work);
         }
     }
 
@@ -99,7 +106,8 @@ internal sealed class WorkQueue : IDisposable
         double micros = Stopwatch.GetElapsedTime(began).TotalMicroseconds;
         Volatile.Write(ref _began, 0);
         Durations.Add((long)micros);
-        lock (_gate) _averageMicros = _averageMicros > 1e9 ? micros : _averageMicros + (micros - _averageMicros) / 8;
+        lock (_gate)
+            _averageMicros = _averageMicros > 1e9 ? micros : _averageMicros + (micros - _averageMicros) / 8;
         _done(work);
     }
 }

@@ -55,7 +55,8 @@ internal sealed class Batch
 
     /// <summary>Gets that maximum size after adding bytes to the region and the header.</summary>
     public int LengthWith(int regionBytes, int headerBytes) =>
-        BatchHeader.RoundUp(Math.Max(FrontHeaderBytes, RoundUp8(HeaderBound + headerBytes)) + RegionLength + regionBytes) + BatchHeader.RoundUp(HeaderBound + headerBytes);
+        BatchHeader.RoundUp(Math.Max(FrontHeaderBytes, RoundUp8(HeaderBound + headerBytes)) + RegionLength + regionBytes)
+        + BatchHeader.RoundUp(HeaderBound + headerBytes);
 
     public void Begin(ulong number, ulong needed)
     {
@@ -69,7 +70,8 @@ internal sealed class Batch
 
     public ref BatchOp Add(int partition, OpKind kind, int variableBytes = 0)
     {
-        if (OpCount == _ops.Length) Array.Resize(ref _ops, OpCount * 2);
+        if (OpCount == _ops.Length)
+            Array.Resize(ref _ops, OpCount * 2);
         _opBytes += OpBytes + variableBytes;
         ref var op = ref _ops[OpCount++];
         op.Partition = partition;
@@ -80,10 +82,12 @@ internal sealed class Batch
     /// <summary>Records that the partition's ticket becomes durable with this batch.</summary>
     public void Touch(PartitionLog log, Ticket ticket)
     {
-        if (log.TouchedBatch == Number) _touched[log.TouchedSlot].Ticket = ticket.Value > 0 ? ticket : _touched[log.TouchedSlot].Ticket;
+        if (log.TouchedBatch == Number)
+            _touched[log.TouchedSlot].Ticket = ticket.Value > 0 ? ticket : _touched[log.TouchedSlot].Ticket;
         else
         {
-            if (TouchedCount == _touched.Length) Array.Resize(ref _touched, TouchedCount * 2);
+            if (TouchedCount == _touched.Length)
+                Array.Resize(ref _touched, TouchedCount * 2);
             log.TouchedBatch = Number;
             log.TouchedSlot = TouchedCount;
             _touched[TouchedCount++] = (log, ticket);

@@ -62,7 +62,7 @@ internal sealed class BatchHeader
     {
         w.Clear();
         w.Bytes(key);
-        w.Int32(0);  // header length
+        w.Int32(0); // header length
         w.UInt32(0); // checksum
         w.UInt16(FormatNumber);
         w.UInt16((ushort)Flags);
@@ -75,7 +75,7 @@ internal sealed class BatchHeader
         w.UInt64(Previous);
         w.UInt32(PreviousChecksum);
         w.UInt64(Needed);
-        w.Int32(0);  // records
+        w.Int32(0); // records
     }
 
     /// <summary>Fills in the offset, lengths and checksum after the records have been written.</summary>
@@ -98,9 +98,15 @@ internal sealed class BatchHeader
     public static int Probe(ReadOnlySpan<byte> block, ReadOnlySpan<byte> key)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.KeyUnchecked) && block.Length >= FixedBytes && BinaryPrimitives.ReadInt32LittleEndian(block[16..]) is >= FixedBytes and < Limits.BlockBytes and var any) return any;
+        if (
+            Mutants.On(Mutant.KeyUnchecked)
+            && block.Length >= FixedBytes
+            && BinaryPrimitives.ReadInt32LittleEndian(block[16..]) is >= FixedBytes and < Limits.BlockBytes and var any
+        )
+            return any;
 #endif
-        if (block.Length < FixedBytes || !block[..KeyBytes].SequenceEqual(key)) return 0;
+        if (block.Length < FixedBytes || !block[..KeyBytes].SequenceEqual(key))
+            return 0;
         int length = BinaryPrimitives.ReadInt32LittleEndian(block[16..]);
         return length >= FixedBytes ? length : 0;
     }
@@ -112,7 +118,8 @@ internal sealed class BatchHeader
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], 0);
         uint actual = Crc32C.Of(bytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], stated);
-        if (stated != actual) return null;
+        if (stated != actual)
+            return null;
         var r = new ByteReader(bytes);
         r.Bytes(KeyBytes);
         var h = new BatchHeader { HeaderLength = r.Int32(), Checksum = r.UInt32() };
@@ -128,16 +135,28 @@ internal sealed class BatchHeader
         h.PreviousChecksum = r.UInt32();
         h.Needed = r.UInt64();
         if (format > FormatNumber)
-            throw new StorageRefusal($"the journal was written by a newer version (format {format}, this version reads up to "
-                + $"{FormatNumber}); upgrade this member");
-        if (h.Segment != segment || h.Length <= 0 || h.RegionOffset < h.HeaderLength || h.RegionLength < 0 || h.RegionOffset + h.RegionLength > h.BackOffset) return null;
-        if (blockOffset != h.Offset && blockOffset != h.Offset + h.BackOffset) return null;
+            throw new StorageRefusal(
+                $"the journal was written by a newer version (format {format}, this version reads up to "
+                    + $"{FormatNumber}); upgrade this member"
+            );
+        if (
+            h.Segment != segment
+            || h.Length <= 0
+            || h.RegionOffset < h.HeaderLength
+            || h.RegionLength < 0
+            || h.RegionOffset + h.RegionLength > h.BackOffset
+        )
+            return null;
+        if (blockOffset != h.Offset && blockOffset != h.Offset + h.BackOffset)
+            return null;
         h.Ops = new BatchOp[r.Count(6)];
         for (int i = 0; i < h.Ops.Length; i++)
         {
-            if (!BatchOp.TryRead(ref r, out h.Ops[i])) return null;
+            if (!BatchOp.TryRead(ref r, out h.Ops[i]))
+                return null;
             ref readonly var op = ref h.Ops[i];
-            if (op.HasBytes && (op.Offset < 0 || op.Length < 0 || op.Last < op.First || (long)op.Offset + op.Length > h.RegionLength)) return null;
+            if (op.HasBytes && (op.Offset < 0 || op.Length < 0 || op.Last < op.First || (long)op.Offset + op.Length > h.RegionLength))
+                return null;
         }
         return r.Ok && r.AtEnd ? h : null;
     }

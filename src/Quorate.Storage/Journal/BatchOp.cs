@@ -28,11 +28,13 @@ internal struct BatchOp
 {
     public int Partition;
     public OpKind Kind;
-    public bool Flag;                 // Switch: keeps the tail. Moved: a staged run. Cut: applies to the staged entries
-    public long First, Last;          // Cut: everything from First on. Configuration: First is its index. LogBegin: First is the index
+    public bool Flag; // Switch: keeps the tail. Moved: a staged run. Cut: applies to the staged entries
+    public long First,
+        Last; // Cut: everything from First on. Configuration: First is its index. LogBegin: First is the index
     public ulong Term;
-    public int Offset, Length;        // the run's bytes in the batch's region
-    public uint Checksum;             // CRC-32C of them
+    public int Offset,
+        Length; // the run's bytes in the batch's region
+    public uint Checksum; // CRC-32C of them
     public Promise Promise;
     public SnapshotIdentity Snapshot; // Switch; LogBegin and Facts: the snapshot at the start of the log
     public SnapshotIdentity Installed; // Facts: the last snapshot that a switch adopted
@@ -42,7 +44,13 @@ internal struct BatchOp
     public readonly bool HasBytes => Kind is OpKind.Append or OpKind.Put or OpKind.Stage or OpKind.Moved;
 
     public static BatchOp Of(int partition, ConfigurationAt at) =>
-        new() { Partition = partition, Kind = OpKind.Configuration, First = at.Index, Configuration = at.Configuration };
+        new()
+        {
+            Partition = partition,
+            Kind = OpKind.Configuration,
+            First = at.Index,
+            Configuration = at.Configuration,
+        };
 
     public readonly void Write(ByteWriter w)
     {
@@ -98,7 +106,12 @@ internal struct BatchOp
     /// <summary>Reads a record, or returns false if it is malformed.</summary>
     public static bool TryRead(ref ByteReader r, out BatchOp op)
     {
-        op = new BatchOp { Partition = r.Int32(), Kind = (OpKind)r.Byte(), Flag = r.Bool() };
+        op = new BatchOp
+        {
+            Partition = r.Int32(),
+            Kind = (OpKind)r.Byte(),
+            Flag = r.Bool(),
+        };
         switch (op.Kind)
         {
             case OpKind.Promise:
@@ -131,7 +144,8 @@ internal struct BatchOp
             case OpKind.Configuration:
                 op.First = r.Int64();
                 op.Configuration = ClusterConfiguration.Decode(r.Sized());
-                if (op.Configuration is null) r.Fail();
+                if (op.Configuration is null)
+                    r.Fail();
                 break;
             case OpKind.Facts:
                 op.Promise = ReadPromise(ref r);
@@ -142,7 +156,8 @@ internal struct BatchOp
                 break;
             case OpKind.Mark:
                 op.Mark = new DamagedEntry[r.Count(16)];
-                for (int i = 0; i < op.Mark.Length; i++) op.Mark[i] = new DamagedEntry(r.UInt64(), r.Int64());
+                for (int i = 0; i < op.Mark.Length; i++)
+                    op.Mark[i] = new DamagedEntry(r.UInt64(), r.Int64());
                 break;
             default:
                 r.Fail();

@@ -12,13 +12,13 @@ internal sealed class Chunk(int size)
 /// <summary>The location of a live batch, on disk and in memory.</summary>
 internal struct BatchLocation
 {
-    public Segment? Segment;      // null until it is sealed
-    public long RegionAt;         // of its region in the segment's file
+    public Segment? Segment; // null until it is sealed
+    public long RegionAt; // of its region in the segment's file
     public int RegionLength;
-    public int Live;              // the number of entries that a log still refers to
-    public Chunk? Chunk;          // its region in memory, while it is recent
+    public int Live; // the number of entries that a log still refers to
+    public Chunk? Chunk; // its region in memory, while it is recent
     public int ChunkAt;
-    public long Upto;             // bytes of journal up to its end, counted from the start of this run
+    public long Upto; // bytes of journal up to its end, counted from the start of this run
 }
 
 /// <summary>
@@ -28,7 +28,8 @@ internal struct BatchLocation
 internal sealed class BatchTable
 {
     private BatchLocation[] _locations = new BatchLocation[256];
-    private int _head, _count;
+    private int _head,
+        _count;
 
     public ulong First { get; private set; } = 1;
 
@@ -57,7 +58,8 @@ internal sealed class BatchTable
     {
         while (End <= number)
         {
-            if (_count == _locations.Length) Grow();
+            if (_count == _locations.Length)
+                Grow();
             _locations[(_head + _count) & (_locations.Length - 1)] = default;
             _count++;
         }
@@ -74,14 +76,16 @@ internal sealed class BatchTable
             _count--;
             First++;
         }
-        if (_count == 0 && First < limit) First = limit;
+        if (_count == 0 && First < limit)
+            First = limit;
         return Math.Min(First, limit);
     }
 
     private void Grow()
     {
         var grown = new BatchLocation[_locations.Length * 2];
-        for (int i = 0; i < _count; i++) grown[i] = _locations[(_head + i) & (_locations.Length - 1)];
+        for (int i = 0; i < _count; i++)
+            grown[i] = _locations[(_head + i) & (_locations.Length - 1)];
         _locations = grown;
         _head = 0;
     }

@@ -39,10 +39,12 @@ internal sealed class EntryFetch : IEntrySource
         _count = 0;
         for (long i = first; i <= last; i++)
         {
-            if (_count == _entries.Length) Array.Resize(ref _entries, Math.Max(64, _entries.Length * 2));
+            if (_count == _entries.Length)
+                Array.Resize(ref _entries, Math.Max(64, _entries.Length * 2));
             _entries[_count++] = Locate(i);
         }
-        if (_work.Pieces.Length == 0) return;
+        if (_work.Pieces.Length == 0)
+            return;
         IsReading = true;
         _log.Submit(_work);
     }
@@ -50,10 +52,26 @@ internal sealed class EntryFetch : IEntrySource
     public EntryRead Read(long index, out EntryView entry)
     {
         entry = default;
-        if (Covers(index) && _log.TryLocate(index, _staged, out var position, out ulong term) && _entries[index - _first] is var held && held.At >= 0 && held.Position == position)
+        if (
+            Covers(index)
+            && _log.TryLocate(index, _staged, out var position, out ulong term)
+            && _entries[index - _first] is var held
+            && held.At >= 0
+            && held.Position == position
+        )
         {
-            if (IsReading) return EntryRead.Later;
-            if (PartitionLog.TryView(_work.Bytes.AsSpan(held.At, EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged))), _log.Number, index, term, out entry)) return EntryRead.Here;
+            if (IsReading)
+                return EntryRead.Later;
+            if (
+                PartitionLog.TryView(
+                    _work.Bytes.AsSpan(held.At, EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged))),
+                    _log.Number,
+                    index,
+                    term,
+                    out entry
+                )
+            )
+                return EntryRead.Here;
             _log.LogDamagedEntry(index, position);
             return EntryRead.Gone;
         }
@@ -63,7 +81,8 @@ internal sealed class EntryFetch : IEntrySource
     /// <summary>Forgets the range if its buffer has grown beyond the specified size and is not being read into.</summary>
     public void Trim(int max)
     {
-        if (IsReading || _work.Bytes.Length <= max) return;
+        if (IsReading || _work.Bytes.Length <= max)
+            return;
         (_work, _entries, _count) = (new ReadEntriesWork(this, _log.ReadAheadBytes), [], 0);
     }
 
@@ -71,12 +90,14 @@ internal sealed class EntryFetch : IEntrySource
     internal void Arrived()
     {
         IsReading = false;
-        if (_work.Failure is not null) _work.Bytes.AsSpan(0, _work.Length).Clear();
+        if (_work.Failure is not null)
+            _work.Bytes.AsSpan(0, _work.Length).Clear();
     }
 
     private (Position Position, int At) Locate(long index)
     {
-        if (!_log.TryLocate(index, _staged, out var position, out _) || position.IsDamaged) return (Position.Damaged, -1);
+        if (!_log.TryLocate(index, _staged, out var position, out _) || position.IsDamaged)
+            return (Position.Damaged, -1);
         int bytes = EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged));
         ref var place = ref _log.LocationOf(position);
         if (place.Chunk is { } chunk)
@@ -85,7 +106,8 @@ internal sealed class EntryFetch : IEntrySource
             chunk.Bytes.AsSpan(place.ChunkAt + (int)position.Offset, bytes).CopyTo(_work.Bytes.AsSpan(at));
             return (position, at);
         }
-        if (place.Segment is null || position.Offset + bytes > place.RegionLength) return (Position.Damaged, -1);
+        if (place.Segment is null || position.Offset + bytes > place.RegionLength)
+            return (Position.Damaged, -1);
         return (position, _work.Add(place.Segment, place.RegionAt + position.Offset, bytes));
     }
 }

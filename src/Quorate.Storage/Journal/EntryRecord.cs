@@ -27,12 +27,20 @@ internal static class EntryRecord
     }
 
     /// <summary>Reads the header. Returns false if it is damaged or belongs to another entry.</summary>
-    public static bool TryReadHead(ReadOnlySpan<byte> bytes, int partition, long index, out int length, out uint checksum, out EntryKind kind)
+    public static bool TryReadHead(
+        ReadOnlySpan<byte> bytes,
+        int partition,
+        long index,
+        out int length,
+        out uint checksum,
+        out EntryKind kind
+    )
     {
         length = 0;
         checksum = 0;
         kind = 0;
-        if (bytes.Length < HeadBytes) return false;
+        if (bytes.Length < HeadBytes)
+            return false;
         length = BinaryPrimitives.ReadInt32LittleEndian(bytes);
         checksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]);
         kind = (EntryKind)bytes[8];

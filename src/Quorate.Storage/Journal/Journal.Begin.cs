@@ -16,9 +16,11 @@ internal sealed partial class Journal
             place.RegionLength = batch.Header.RegionLength;
             _written += batch.Header.Length;
             place.Upto = _written;
-            if (batch.Header.Is(BatchFlags.Opening)) _durableOpening = batch.Header.Number;
+            if (batch.Header.Is(BatchFlags.Opening))
+                _durableOpening = batch.Header.Number;
         }
-        foreach (var p in recovery.Partitions.Values) Partition(p.Facts.Partition).Load(p);
+        foreach (var p in recovery.Partitions.Values)
+            Partition(p.Facts.Partition).Load(p);
         LoadRing(recovery);
         Damage = recovery.Damage;
         _nextNumber = recovery.Highest + 1;
@@ -37,7 +39,8 @@ internal sealed partial class Journal
             if (segment.LastBatch >= recovery.Needed && segment.LastBatch > 0)
             {
                 int at = _ring.Count;
-                while (at > 0 && _ring[at - 1].LastBatch > segment.LastBatch) at--;
+                while (at > 0 && _ring[at - 1].LastBatch > segment.LastBatch)
+                    at--;
                 _ring.Insert(at, segment);
             }
             else if (segment.Length == _options.SegmentBytes && _spares.Count < MaxSpares)
@@ -58,9 +61,11 @@ internal sealed partial class Journal
             before += segment.Length;
             segment.Used = segment.Length;
         }
-        if (recovery.Top is { } top) top.Segment.Used = (int)Math.Min(top.Segment.Length, top.Header.Offset + top.Header.Length);
+        if (recovery.Top is { } top)
+            top.Segment.Used = (int)Math.Min(top.Segment.Length, top.Header.Offset + top.Header.Length);
 #if MUTANTS
-        if (Mutants.On(Mutant.OpeningOverTheCut) && recovery.TopIsTorn) recovery.Top!.Segment.Used = (int)recovery.Top.Header.Offset;
+        if (Mutants.On(Mutant.OpeningOverTheCut) && recovery.TopIsTorn)
+            recovery.Top!.Segment.Used = (int)recovery.Top.Header.Offset;
 #endif
     }
 
@@ -69,10 +74,22 @@ internal sealed partial class Journal
     {
         var log = Partition(partition);
         bool keepTail = log.TailStaysAbove(snapshot);
-        AddAtOpening(log, new BatchOp { Partition = partition, Kind = OpKind.Switch, Flag = keepTail, Snapshot = snapshot });
-        if (configuration is not null) AddAtOpening(log, BatchOp.Of(partition, configuration));
-        if (keepTail) log.BeginAt(snapshot.Index, snapshot.Term);
-        else log.EmptyAt(snapshot.Index, snapshot.Term);
+        AddAtOpening(
+            log,
+            new BatchOp
+            {
+                Partition = partition,
+                Kind = OpKind.Switch,
+                Flag = keepTail,
+                Snapshot = snapshot,
+            }
+        );
+        if (configuration is not null)
+            AddAtOpening(log, BatchOp.Of(partition, configuration));
+        if (keepTail)
+            log.BeginAt(snapshot.Index, snapshot.Term);
+        else
+            log.EmptyAt(snapshot.Index, snapshot.Term);
     }
 
     /// <summary>
@@ -81,14 +98,34 @@ internal sealed partial class Journal
     internal void BeginAtOpening(int partition, in SnapshotIdentity snapshot)
     {
         var log = Partition(partition);
-        AddAtOpening(log, new BatchOp { Partition = partition, Kind = OpKind.LogBegin, First = snapshot.Index, Term = snapshot.Term, Snapshot = snapshot });
+        AddAtOpening(
+            log,
+            new BatchOp
+            {
+                Partition = partition,
+                Kind = OpKind.LogBegin,
+                First = snapshot.Index,
+                Term = snapshot.Term,
+                Snapshot = snapshot,
+            }
+        );
         log.BeginAt(snapshot.Index, snapshot.Term);
     }
 
     /// <summary>
     /// Discards a damaged staged run from this index on, so that later staged entries are not taken for its continuation.
     /// </summary>
-    internal void CutStagedAtOpening(PartitionLog log, long first) => AddAtOpening(log, new BatchOp { Partition = log.Number, Kind = OpKind.Cut, Flag = true, First = first });
+    internal void CutStagedAtOpening(PartitionLog log, long first) =>
+        AddAtOpening(
+            log,
+            new BatchOp
+            {
+                Partition = log.Number,
+                Kind = OpKind.Cut,
+                Flag = true,
+                First = first,
+            }
+        );
 
     private void AddAtOpening(PartitionLog log, in BatchOp op)
     {
@@ -105,7 +142,8 @@ internal sealed partial class Journal
     {
         var records = new ByteWriter(1024);
         int count = 0;
-        foreach (var p in _partitions) count += p.Facts.WriteTo(records);
+        foreach (var p in _partitions)
+            count += p.Facts.WriteTo(records);
         foreach (var op in _atOpening)
         {
             op.Write(records);
@@ -113,7 +151,8 @@ internal sealed partial class Journal
         }
         if (recovery.Top is { } top && !recovery.TopIsTorn && top.Header.Is(BatchFlags.Recovery) && HasSameRecords(top.Header, records))
         {
-            foreach (var p in _partitions) p.Written.CopyFrom(p.Facts);
+            foreach (var p in _partitions)
+                p.Written.CopyFrom(p.Facts);
             Rules.Reached(Rule.OpeningStood);
             return; // an identical opening was already rewritten (§2.2)
         }
@@ -121,19 +160,28 @@ internal sealed partial class Journal
         if (Mutants.On(Mutant.NoOpeningAfterRecovery) && recovery.Highest > 0)
         {
             _nextNumber = recovery.Named + 1;
-            foreach (var p in _partitions) p.Written.CopyFrom(p.Facts);
+            foreach (var p in _partitions)
+                p.Written.CopyFrom(p.Facts);
             return;
         }
 #endif
         Rules.Reached(Rule.OpeningWritten);
         ulong number = recovery.Highest + 1;
         Mutants.Swap(Mutant.OpeningTakesTheCutNumber, ref number, recovery.Named + 1);
-        var h = new BatchHeader { Flags = BatchFlags.Opening | BatchFlags.Recovery, Number = number, Previous = recovery.Named, PreviousChecksum = recovery.NamedChecksum };
+        var h = new BatchHeader
+        {
+            Flags = BatchFlags.Opening | BatchFlags.Recovery,
+            Number = number,
+            Previous = recovery.Named,
+            PreviousChecksum = recovery.NamedChecksum,
+        };
 #if MUTANTS
-        if (Mutants.On(Mutant.OpeningNamesTheTorn) && recovery.TopIsTorn) (h.Previous, h.PreviousChecksum) = (recovery.Highest, recovery.Top!.Header.Checksum);
+        if (Mutants.On(Mutant.OpeningNamesTheTorn) && recovery.TopIsTorn)
+            (h.Previous, h.PreviousChecksum) = (recovery.Highest, recovery.Top!.Header.Checksum);
 #endif
         h.Needed = Math.Min(Table.Trim(number), _durableOpening == 0 ? number : _durableOpening);
-        int headerLength = BatchHeader.FixedBytes + records.Length, room = BatchHeader.RoundUp(headerLength);
+        int headerLength = BatchHeader.FixedBytes + records.Length,
+            room = BatchHeader.RoundUp(headerLength);
         var segment = PlaceOpening(2 * room);
         h.Segment = segment.Number;
         h.Offset = segment.Used;
@@ -152,7 +200,8 @@ internal sealed partial class Journal
         ref var place = ref Table.Add(number);
         place.Segment = segment;
         place.Upto = _written += h.Length;
-        foreach (var p in _partitions) p.Written.CopyFrom(p.Facts);
+        foreach (var p in _partitions)
+            p.Written.CopyFrom(p.Facts);
         _nextNumber = number + 1;
         _lastNumber = _durableNumber = _durableOpening = number;
         _lastChecksum = h.Checksum;
@@ -161,7 +210,8 @@ internal sealed partial class Journal
 
     private Segment PlaceOpening(int length)
     {
-        if (_ring.Count > 0 && _ring[^1].Used + length <= _ring[^1].Length) return _ring[^1];
+        if (_ring.Count > 0 && _ring[^1].Used + length <= _ring[^1].Length)
+            return _ring[^1];
         if (_spares.Count == 0)
         {
             var make = new CreateSegmentWork(_folder, _nextSegment++, _options.SegmentBytes, _options.Level);
@@ -179,7 +229,8 @@ internal sealed partial class Journal
     private static bool HasSameRecords(BatchHeader header, ByteWriter records)
     {
         var own = new ByteWriter(records.Length);
-        foreach (ref readonly var op in header.Ops.AsSpan()) op.Write(own);
+        foreach (ref readonly var op in header.Ops.AsSpan())
+            op.Write(own);
         return own.Written.SequenceEqual(records.Written);
     }
 }

@@ -15,7 +15,8 @@ internal sealed partial class Journal
         BytesUnderRead += work.Length;
         _readsUnderWay++;
         _recent.OnMiss(work.Length);
-        foreach (ref readonly var piece in work.Pieces) piece.Segment.Reads++;
+        foreach (ref readonly var piece in work.Pieces)
+            piece.Segment.Reads++;
         _disk.Submit(DiskQueue.Reads, work);
     }
 
@@ -27,10 +28,12 @@ internal sealed partial class Journal
         BytesUnderRead -= work.Length;
         foreach (ref readonly var piece in work.Pieces)
         {
-            if (--piece.Segment.Reads > 0 || !_leaving.Remove(piece.Segment)) continue;
+            if (--piece.Segment.Reads > 0 || !_leaving.Remove(piece.Segment))
+                continue;
             _disk.Submit(DiskQueue.Background, new RemoveFileWork(piece.Segment.Path, piece.Segment.File));
         }
-        if (work.Failure is { } failure) LogDamage($"log entries could not be read from the journal: {failure.Message}");
+        if (work.Failure is { } failure)
+            LogDamage($"log entries could not be read from the journal: {failure.Message}");
         work.Owner.Arrived();
     }
 }

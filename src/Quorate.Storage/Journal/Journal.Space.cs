@@ -6,7 +6,8 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class Journal
 {
-    internal const int MinSpares = 2, MaxSpares = 4;
+    internal const int MinSpares = 2,
+        MaxSpares = 4;
     private const long RetryMicros = 1_000_000;
     private CreateSegmentWork? _creating;
     private ulong _nextSegment = 1;
@@ -21,7 +22,8 @@ internal sealed partial class Journal
     /// <summary>
     /// Gets whether no segment can be created and the first spare is used up. A leader then prepares nothing (sessions.md §2.4).
     /// </summary>
-    public bool FirstSpareUsedUp => _cannotCreate && (_spares.Count == 0 || (_spares.Count == 1 && _ring[^1].Used + (_options.SegmentBytes / 4) > _ring[^1].Length));
+    public bool FirstSpareUsedUp =>
+        _cannotCreate && (_spares.Count == 0 || (_spares.Count == 1 && _ring[^1].Used + (_options.SegmentBytes / 4) > _ring[^1].Length));
 
     /// <summary>Gets or sets whether the snapshot reserve is too small. It must grow before new writes are admitted (§3.3).</summary>
     internal bool ReserveShort { get; set; }
@@ -36,10 +38,14 @@ internal sealed partial class Journal
 
     private void PollSpares(Instant now)
     {
-        if ((ReserveShort || ReleasesSurplus) && _spares.Count > MinSpares && _spares[^1].Reads == 0) ReleaseSpare();
-        if (_creating is not null || _spares.Count >= MinSpares) return;
-        if (_cannotCreate && _retryAt == 0) _retryAt = now.Micros + RetryMicros;
-        if (_cannotCreate && now.Micros < _retryAt) return;
+        if ((ReserveShort || ReleasesSurplus) && _spares.Count > MinSpares && _spares[^1].Reads == 0)
+            ReleaseSpare();
+        if (_creating is not null || _spares.Count >= MinSpares)
+            return;
+        if (_cannotCreate && _retryAt == 0)
+            _retryAt = now.Micros + RetryMicros;
+        if (_cannotCreate && now.Micros < _retryAt)
+            return;
         _retryAt = 0;
         _creating = new CreateSegmentWork(_folder, _nextSegment++, _options.SegmentBytes, _options.Level);
         _disk.Submit(DiskQueue.Background, _creating);
@@ -55,8 +61,10 @@ internal sealed partial class Journal
     /// <summary>Completes segment work, or returns false if the work is of another kind.</summary>
     private bool CompleteSegmentWork(DiskWork work)
     {
-        if (work is RemoveFileWork) return true; // a file that could not be removed is removed at the next start
-        if (work != _creating) return false;
+        if (work is RemoveFileWork)
+            return true; // a file that could not be removed is removed at the next start
+        if (work != _creating)
+            return false;
         if (_creating.Created is { } segment)
         {
             _spares.Add(segment);
@@ -65,10 +73,12 @@ internal sealed partial class Journal
         else
         {
             Rules.Reached(Rule.NoRoomForASegment);
-            if (!_cannotCreate) _eventLog.Log(LogEvent.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
+            if (!_cannotCreate)
+                _eventLog.Log(LogEvent.NoRoom, 2, $"the next journal segment cannot be created: {work.Failure?.Message}");
             _cannotCreate = true;
 #if MUTANTS
-            if (Mutants.On(Mutant.FullDiskStops)) Failed = work.Failure;
+            if (Mutants.On(Mutant.FullDiskStops))
+                Failed = work.Failure;
 #endif
         }
         _creating = null;
@@ -88,18 +98,22 @@ internal sealed partial class Journal
 #if MUTANTS
         if (Mutants.On(Mutant.LastSpareForAll))
         {
-            if (segment.Used + length > segment.Length && _spares.Count > 0) segment = _spares[0];
+            if (segment.Used + length > segment.Length && _spares.Count > 0)
+                segment = _spares[0];
             return segment.Used + length <= segment.Length || _spares.Contains(segment);
         }
 #endif
         if (segment.Used + length <= segment.Length)
         {
-            if (_spares.Count > 0) return true;
+            if (_spares.Count > 0)
+                return true;
             // There is no spare, and creating the next segment may still fail.
             return (urgent || !_cannotCreate) && segment.Used + length <= LastSegmentLimit(batch, segment);
         }
-        if (_spares.Count == 0 || (_spares.Count == 1 && !urgent)) return false;
-        if (_spares.Count == 1 && length > LastSegmentLimit(batch, _spares[0])) return false;
+        if (_spares.Count == 0 || (_spares.Count == 1 && !urgent))
+            return false;
+        if (_spares.Count == 1 && length > LastSegmentLimit(batch, _spares[0]))
+            return false;
         segment = _spares[0];
         return true;
     }
@@ -112,7 +126,8 @@ internal sealed partial class Journal
     private bool UrgentWaits()
     {
         foreach (var b in _closed)
-            if (b.Urgent) return true;
+            if (b.Urgent)
+                return true;
         return _gathering is { Urgent: true };
     }
 
@@ -122,20 +137,27 @@ internal sealed partial class Journal
         ulong needed = _durableNeeded;
         int at = _spares.Count;
 #if MUTANTS
-        if (Mutants.On(Mutant.SegmentFreedEarly)) (needed, at) = (Table.Trim(_nextNumber), 0);
+        if (Mutants.On(Mutant.SegmentFreedEarly))
+            (needed, at) = (Table.Trim(_nextNumber), 0);
 #endif
         while (_ring.Count > 1 && _ring[0].LastBatch < needed)
         {
             var freed = _ring[0];
             Rules.Reached(Rule.SegmentFreed);
             _ring.RemoveAt(0);
-            if (freed.Length == _options.SegmentBytes && _options.Level != StorageLevel.Memory && _spares.Count < (ReserveShort ? MinSpares : MaxSpares))
+            if (
+                freed.Length == _options.SegmentBytes
+                && _options.Level != StorageLevel.Memory
+                && _spares.Count < (ReserveShort ? MinSpares : MaxSpares)
+            )
             {
                 freed.LastBatch = 0;
                 _spares.Insert(at, freed);
             }
-            else if (freed.Reads > 0) _leaving.Add(freed);
-            else _disk.Submit(DiskQueue.Background, new RemoveFileWork(freed.Path, freed.File));
+            else if (freed.Reads > 0)
+                _leaving.Add(freed);
+            else
+                _disk.Submit(DiskQueue.Background, new RemoveFileWork(freed.Path, freed.File));
         }
     }
 

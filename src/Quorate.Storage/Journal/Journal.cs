@@ -9,7 +9,8 @@ internal sealed partial class Journal
     /// <summary>The delay between the last batch and the empty one that follows it (§1.6).</summary>
     private const long EmptyBatchMicros = 100_000;
     private const int FrontHeaderBytes = 512;
-    private const int ChunkBytes = 1024 * 1024 + 64 * 1024, MinChunkBytes = 20 * 1024;
+    private const int ChunkBytes = 1024 * 1024 + 64 * 1024,
+        MinChunkBytes = 20 * 1024;
 
     private readonly IDisk _disk;
     private readonly StorageOptions _options;
@@ -19,20 +20,26 @@ internal sealed partial class Journal
     private readonly JournalWrite _write;
     private readonly RecentBytes _recent;
     private readonly LogLimit _limit;
-    private readonly List<PartitionLog> _partitions = [];          // by number
+    private readonly List<PartitionLog> _partitions = []; // by number
     private readonly Queue<Batch> _closed = new();
     private readonly Stack<Batch> _freeBatches = new();
     private readonly ByteWriter _header = new(4096);
-    private readonly List<Segment> _ring = [];                     // oldest first; the last one is being written
+    private readonly List<Segment> _ring = []; // oldest first; the last one is being written
     private readonly List<Segment> _spares = [];
     private readonly int _batchLimit;
-    private Batch? _gathering, _writing;
-    private ulong _nextNumber = 1, _lastNumber, _durableNumber, _durableNeeded = 1, _durableOpening;
+    private Batch? _gathering,
+        _writing;
+    private ulong _nextNumber = 1,
+        _lastNumber,
+        _durableNumber,
+        _durableNeeded = 1,
+        _durableOpening;
     private uint _lastChecksum;
     private long _emptyAt = Instant.Never;
-    private bool _lastIsEmpty, _closing;
+    private bool _lastIsEmpty,
+        _closing;
     private long _now;
-    private bool _held;    // the next batch waits for disk space
+    private bool _held; // the next batch waits for disk space
     private long _written; // bytes of journal in this run
 
     internal Journal(IDisk disk, StorageOptions options, IEventLog eventLog, string folder, ReadOnlySpan<byte> key)
@@ -46,7 +53,10 @@ internal sealed partial class Journal
         _batchLimit = options.SegmentBytes / 4;
         _limit = new LogLimit(this);
         Mover = new LogMover(this);
-        _recent = new RecentBytes(options, (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, MinChunkBytes)));
+        _recent = new RecentBytes(
+            options,
+            (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, MinChunkBytes))
+        );
     }
 
     /// <summary>Gets the damaged entries that recovery found and that are still needed. The marks are derived from them (§2.4).</summary>
@@ -106,12 +116,16 @@ internal sealed partial class Journal
     public PartitionLog Partition(int number)
     {
         int at = 0;
-        while (at < _partitions.Count && _partitions[at].Number < number) at++;
-        if (at < _partitions.Count && _partitions[at].Number == number) return _partitions[at];
+        while (at < _partitions.Count && _partitions[at].Number < number)
+            at++;
+        if (at < _partitions.Count && _partitions[at].Number == number)
+            return _partitions[at];
         if (MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1) > _options.SegmentBytes)
-            throw new StorageRefusal($"partition {number} cannot be added: "
-                + $"segmentBytes ({_options.SegmentBytes}) is too small for more partitions; "
-                + "increase it by 1 MiB, and restart the member");
+            throw new StorageRefusal(
+                $"partition {number} cannot be added: "
+                    + $"segmentBytes ({_options.SegmentBytes}) is too small for more partitions; "
+                    + "increase it by 1 MiB, and restart the member"
+            );
         var log = new PartitionLog(this, number);
         _partitions.Insert(at, log);
         return log;
@@ -132,7 +146,8 @@ internal sealed partial class Journal
     {
         if (Find(partition) is { } log)
         {
-            if (log.ForgottenIn > _durableNumber) return false;
+            if (log.ForgottenIn > _durableNumber)
+                return false;
             _partitions.Remove(log);
             Mover.Cancel(log);
             _droppedUpTo = _lastNumber;
@@ -160,7 +175,8 @@ internal sealed partial class Journal
         get => _gathering is null || _isDeferrable;
         set
         {
-            if (value && !_isDeferrable) _lingerUntil = _now + LingerMicros;
+            if (value && !_isDeferrable)
+                _lingerUntil = _now + LingerMicros;
             _isDeferrable = value;
         }
     }
@@ -169,11 +185,13 @@ internal sealed partial class Journal
 
     internal void Poll(Instant now)
     {
-        if (Failed is not null) return;
+        if (Failed is not null)
+            return;
         _now = now.Micros;
         Mover.Poll();
         _limit.Poll(now);
-        if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet) BeginEmptyBatch();
+        if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet)
+            BeginEmptyBatch();
         SubmitNext();
         PollSpares(now);
     }
@@ -183,9 +201,12 @@ internal sealed partial class Journal
     {
         get
         {
-            if (Failed is not null) return Instant.Never;
-            if (_writing is null && !_held && (_gathering is not null || _closed.Count > 0)) return MayLinger ? _lingerUntil : _now;
-            if (_closing && IsQuiet && !_lastIsEmpty) return _now;
+            if (Failed is not null)
+                return Instant.Never;
+            if (_writing is null && !_held && (_gathering is not null || _closed.Count > 0))
+                return MayLinger ? _lingerUntil : _now;
+            if (_closing && IsQuiet && !_lastIsEmpty)
+                return _now;
             return Math.Min(IsQuiet ? _emptyAt : Instant.Never, SpareRetryAt);
         }
     }
@@ -194,7 +215,8 @@ internal sealed partial class Journal
     internal void BeginClose()
     {
         _closing = true;
-        if (IsQuiet && !_lastIsEmpty) _emptyAt = 0;
+        if (IsQuiet && !_lastIsEmpty)
+            _emptyAt = 0;
     }
 
     /// <summary>Gets the number of the highest synced batch.</summary>
@@ -205,13 +227,15 @@ internal sealed partial class Journal
     /// <summary>Completes finished disk work, or returns false if it is not the journal's.</summary>
     internal bool Complete(DiskWork work)
     {
-        if (CompleteSegmentWork(work)) return true;
+        if (CompleteSegmentWork(work))
+            return true;
         if (work is ReadEntriesWork read)
         {
             CompleteRead(read);
             return true;
         }
-        if (work != _write) return false;
+        if (work != _write)
+            return false;
         var batch = _writing!;
         _writing = null;
         if (work.Failure is { } failure)
@@ -223,7 +247,8 @@ internal sealed partial class Journal
         _durableNumber = batch.Number;
         _durableNeeded = batch.SealedNeeded;
         Rules.Reached(Rule.SegmentOpened, batch.Opening);
-        if (batch.Opening) _durableOpening = batch.Number;
+        if (batch.Opening)
+            _durableOpening = batch.Number;
         _lastIsEmpty = batch.IsEmptyBatch;
         Rules.Reached(Rule.EmptyBatchWritten, _lastIsEmpty);
         _emptyAt = _lastIsEmpty ? Instant.Never : _now + EmptyBatchMicros;
@@ -232,7 +257,7 @@ internal sealed partial class Journal
 #if MUTANTS
         if (!Mutants.On(Mutant.AcknowledgeBeforeSync))
 #endif
-        Report(batch);
+            Report(batch);
         FreeSegments();
         EvictOldChunks();
         _freeBatches.Push(batch);
@@ -241,14 +266,17 @@ internal sealed partial class Journal
 
     internal void Dispose()
     {
-        foreach (var s in _ring) s.File.Dispose();
-        foreach (var s in _spares) s.File.Dispose();
+        foreach (var s in _ring)
+            s.File.Dispose();
+        foreach (var s in _spares)
+            s.File.Dispose();
     }
 
     private static void Report(Batch batch)
     {
         foreach (ref readonly var t in batch.Touched)
-            if (t.Ticket > t.Log.Durable) t.Log.Durable = t.Ticket;
+            if (t.Ticket > t.Log.Durable)
+                t.Log.Durable = t.Ticket;
     }
 
     /// <summary>Gets the current batch, and starts a new one if there is none or the bytes and records do not fit.</summary>
@@ -257,7 +285,8 @@ internal sealed partial class Journal
         _isDeferrable = false;
         if (_gathering is { } open)
         {
-            if (open.OpCount == 0 || open.LengthWith(regionBytes, Batch.OpBytes * records + variableBytes) <= _batchLimit) return open;
+            if (open.OpCount == 0 || open.LengthWith(regionBytes, Batch.OpBytes * records + variableBytes) <= _batchLimit)
+                return open;
             Close(open);
         }
         var batch = _freeBatches.Count > 0 ? _freeBatches.Pop() : new Batch();
@@ -301,7 +330,8 @@ internal sealed partial class Journal
         var region = batch.Chunk.Bytes.AsSpan(batch.RegionStart, batch.RegionLength);
         var chunk = _recent.Larger(batch.Number, Math.Max(bytes, Math.Min(bytes * 2, _batchLimit)) + 4 * Limits.BlockBytes);
         region.CopyTo(chunk.Bytes.AsSpan(frontRoom));
-        if (batch.Chunk.LastBatch == batch.Number) batch.Chunk.Used = batch.Start;
+        if (batch.Chunk.LastBatch == batch.Number)
+            batch.Chunk.Used = batch.Start;
         batch.Chunk = chunk;
         batch.Start = batch.Limit = 0;
         batch.FrontHeaderBytes = frontRoom;
@@ -345,7 +375,8 @@ internal sealed partial class Journal
         for (ulong n = Math.Max(chunk.FirstBatch, Table.First); n <= chunk.LastBatch && n < Table.End; n++)
         {
             ref var place = ref Table[n];
-            if (place.Chunk == chunk) place.Chunk = null;
+            if (place.Chunk == chunk)
+                place.Chunk = null;
         }
     }
 }

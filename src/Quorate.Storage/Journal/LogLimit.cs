@@ -12,49 +12,62 @@ internal sealed class LogLimit(Journal journal)
     /// <summary>The fewest bytes that an entry takes in the journal.</summary>
     private const int MinEntryBytes = 32;
 
-    private long _checkAt, _checkAtBytes;
+    private long _checkAt,
+        _checkAtBytes;
 
     /// <summary>Gets the limit at level memory. It grows with the states, so that snapshots take a bounded share of the work.</summary>
     public long Bytes => journal.Options.MemoryLogBytes + (journal.Snapshots?.StateBytes ?? 0);
 
     public void Poll(Instant now)
     {
-        if (now.Micros < _checkAt && journal.BytesWritten < _checkAtBytes) return;
+        if (now.Micros < _checkAt && journal.BytesWritten < _checkAtBytes)
+            return;
         _checkAt = now.Micros + CheckMicros;
         _checkAtBytes = journal.BytesWritten + Math.Min(Bytes / 16, journal.Options.MaxEntries / 16 * MinEntryBytes);
         LimitEntries();
         bool limitsBytes = journal.IsInMemory;
         Mutants.Swap(Mutant.LogsInMemoryUnlimited, ref limitsBytes, false);
-        if (limitsBytes) LimitBytes();
+        if (limitsBytes)
+            LimitBytes();
     }
 
     /// <summary>Shortens each log that has more than half of an even share, to a quarter of that share.</summary>
     private void LimitEntries()
     {
         var logs = journal.Partitions;
-        long total = 0, max = journal.Options.MaxEntries;
-        for (int i = 0; i < logs.Count; i++) total += EntriesOf(logs[i]);
-        if (total <= max) return;
+        long total = 0,
+            max = journal.Options.MaxEntries;
+        for (int i = 0; i < logs.Count; i++)
+            total += EntriesOf(logs[i]);
+        if (total <= max)
+            return;
         long share = max / logs.Count;
         foreach (var log in logs)
-            if (!log.HoldsRecords && EntriesOf(log) > share / 2) Shorten(log, log.Map.Last + 1 - share / 4);
+            if (!log.HoldsRecords && EntriesOf(log) > share / 2)
+                Shorten(log, log.Map.Last + 1 - share / 4);
     }
 
     /// <summary>Memory is released from the oldest batch on, so each log that reaches far back is shortened, however small it is.</summary>
     private void LimitBytes()
     {
-        long limit = Bytes, stuckBytes = 0;
-        if (journal.BytesSince(journal.Table.First) <= limit / 4 * 3) return;
+        long limit = Bytes,
+            stuckBytes = 0;
+        if (journal.BytesSince(journal.Table.First) <= limit / 4 * 3)
+            return;
         foreach (var log in journal.Partitions)
         {
             long age = journal.BytesSince(log.OldestBatch());
-            if (age > limit / 4 * 3 && !log.HoldsRecords) Shorten(log, Math.Max(log.WantedFirst, log.FirstWithin(limit / 4)));
-            if (age > limit) stuckBytes += log.LiveBytes + EntriesOf(log) * MinEntryBytes;
+            if (age > limit / 4 * 3 && !log.HoldsRecords)
+                Shorten(log, Math.Max(log.WantedFirst, log.FirstWithin(limit / 4)));
+            if (age > limit)
+                stuckBytes += log.LiveBytes + EntriesOf(log) * MinEntryBytes;
         }
-        if (stuckBytes == 0) return;
+        if (stuckBytes == 0)
+            return;
         // A log without a quorum cannot be shortened. It is copied to the head when that releases more than it takes.
         foreach (var log in journal.Partitions)
-            if (journal.BytesSince(log.OldestBatch()) > limit + 2 * stuckBytes) log.Move(journal.DurableNumber);
+            if (journal.BytesSince(log.OldestBatch()) > limit + 2 * stuckBytes)
+                log.Move(journal.DurableNumber);
     }
 
     private static void Shorten(PartitionLog log, long first)

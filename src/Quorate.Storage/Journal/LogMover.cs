@@ -7,7 +7,7 @@ internal sealed class LogMover(Journal journal)
     private const int MovedShare = 4;
 
     private readonly List<PartitionLog> _waiting = []; // logs whose move waits for a read or for the budget
-    private readonly List<PartitionLog> _small = [];   // logs that are small enough to be moved
+    private readonly List<PartitionLog> _small = []; // logs that are small enough to be moved
     private long _budget;
     private ulong _vacatedUpTo;
 
@@ -19,15 +19,18 @@ internal sealed class LogMover(Journal journal)
     public void Poll()
     {
         for (int i = _waiting.Count - 1; i >= 0; i--)
-            if (_waiting[i].ContinueMove()) _waiting.RemoveAt(i);
+            if (_waiting[i].ContinueMove())
+                _waiting.RemoveAt(i);
         // The next segment resets ReleasesSurplus, so these moves cannot keep causing each other.
-        if (journal.ReleasesSurplus && !journal.LowSpace && journal.EndOfOldest > _vacatedUpTo) VacateOldest();
+        if (journal.ReleasesSurplus && !journal.LowSpace && journal.EndOfOldest > _vacatedUpTo)
+            VacateOldest();
     }
 
     /// <summary>Resumes a log's move at a later poll.</summary>
     public void ResumeLater(PartitionLog log)
     {
-        if (!_waiting.Contains(log)) _waiting.Add(log);
+        if (!_waiting.Contains(log))
+            _waiting.Add(log);
     }
 
     public void Cancel(PartitionLog log) => _waiting.Remove(log);
@@ -38,7 +41,8 @@ internal sealed class LogMover(Journal journal)
     /// <summary>Charges a move to that budget, or returns false if the budget is spent.</summary>
     public bool TryCharge(int bytes)
     {
-        if (_budget <= 0) return false;
+        if (_budget <= 0)
+            return false;
         _budget -= bytes;
         return true;
     }
@@ -46,17 +50,21 @@ internal sealed class LogMover(Journal journal)
     /// <summary>Moves the small and the stuck logs out of the oldest segment, if at least two segments follow it.</summary>
     public void VacateOldest()
     {
-        if (journal.Segments.Ring < 3) return;
+        if (journal.Segments.Ring < 3)
+            return;
         _vacatedUpTo = journal.EndOfOldest;
         SelectSmallLogs();
         foreach (var log in _small)
-            if (log.OldestBatch() <= _vacatedUpTo) log.Move(_vacatedUpTo);
+            if (log.OldestBatch() <= _vacatedUpTo)
+                log.Move(_vacatedUpTo);
         foreach (var log in journal.Partitions)
         {
-            if (_small.Contains(log) || log.IsMoving || !journal.PinsOldest(log.OldestBatch()) || !log.IsStuck()) continue;
+            if (_small.Contains(log) || log.IsMoving || !journal.PinsOldest(log.OldestBatch()) || !log.IsStuck())
+                continue;
             bool moves = journal.Snapshots?.IsWriting(log.Number) != true; // a snapshot in progress frees more than a move would
             Mutants.Swap(Mutant.StuckLogStays, ref moves, false);
-            if (moves) log.Move(_vacatedUpTo, slowly: true);
+            if (moves)
+                log.Move(_vacatedUpTo, slowly: true);
         }
     }
 
@@ -71,11 +79,13 @@ internal sealed class LogMover(Journal journal)
         foreach (var log in journal.Partitions)
         {
             // Only the core releases records, and no snapshot frees them, so record logs may be moved at a much larger size.
-            if (log.LiveBytes > (log.HoldsRecords ? MaxTotalBytes / 2 : MaxEachBytes)) continue;
+            if (log.LiveBytes > (log.HoldsRecords ? MaxTotalBytes / 2 : MaxEachBytes))
+                continue;
             _small.Add(log);
             total += log.LiveBytes;
         }
-        if (total <= MaxTotalBytes) return;
+        if (total <= MaxTotalBytes)
+            return;
         _small.Sort(static (a, b) => a.LiveBytes != b.LiveBytes ? b.LiveBytes.CompareTo(a.LiveBytes) : a.Number.CompareTo(b.Number));
         while (total > MaxTotalBytes)
         {

@@ -31,7 +31,8 @@ internal sealed class PartitionFacts(int partition)
     public ConfigurationAt? ConfigurationAtMost(long index)
     {
         for (int i = _configurations.Count - 1; i >= 0; i--)
-            if (_configurations[i].Index <= index) return _configurations[i];
+            if (_configurations[i].Index <= index)
+                return _configurations[i];
         return null;
     }
 
@@ -49,12 +50,14 @@ internal sealed class PartitionFacts(int partition)
             case OpKind.Put:
                 Repaired(op.First, op.Last);
                 for (int i = _configurations.Count - 1; i >= 0; i--)
-                    if (_configurations[i].Index >= op.First && _configurations[i].Index <= op.Last) _configurations.RemoveAt(i);
+                    if (_configurations[i].Index >= op.First && _configurations[i].Index <= op.Last)
+                        _configurations.RemoveAt(i);
                 break;
             case OpKind.Stamp:
                 // A lost entry's mark follows its stamp, or an opening would give the entry its old one back.
                 for (int i = 0; i < Mark.Count; i++)
-                    if (Mark[i].Index >= op.First && Mark[i].Index <= op.Last) Mark[i] = new DamagedEntry(op.Term, Mark[i].Index);
+                    if (Mark[i].Index >= op.First && Mark[i].Index <= op.Last)
+                        Mark[i] = new DamagedEntry(op.Term, Mark[i].Index);
                 break;
             case OpKind.Moved when !op.Flag:
                 Repaired(op.First, op.Last);
@@ -102,34 +105,61 @@ internal sealed class PartitionFacts(int partition)
     {
         var facts = new BatchOp
         {
-            Partition = Partition, Kind = OpKind.Facts, Promise = Promise, First = BeginIndex, Term = BeginTerm, Snapshot = Base,
+            Partition = Partition,
+            Kind = OpKind.Facts,
+            Promise = Promise,
+            First = BeginIndex,
+            Term = BeginTerm,
+            Snapshot = Base,
             Installed = Installed,
         };
-        Mutants.Swap(Mutant.OpeningForgetsBegin, ref facts, new BatchOp { Partition = Partition, Kind = OpKind.Facts, Promise = Promise });
+        Mutants.Swap(
+            Mutant.OpeningForgetsBegin,
+            ref facts,
+            new BatchOp
+            {
+                Partition = Partition,
+                Kind = OpKind.Facts,
+                Promise = Promise,
+            }
+        );
         facts.Write(w);
 #if MUTANTS
-        if (Mutants.On(Mutant.OpeningForgetsConfigurations)) return 1;
+        if (Mutants.On(Mutant.OpeningForgetsConfigurations))
+            return 1;
 #endif
-        foreach (var c in _configurations) BatchOp.Of(Partition, c).Write(w);
+        foreach (var c in _configurations)
+            BatchOp.Of(Partition, c).Write(w);
 #if MUTANTS
-        if (Mutants.On(Mutant.OpeningForgetsBegin) || Mutants.On(Mutant.OpeningForgetsMark)) return 1 + _configurations.Count;
+        if (Mutants.On(Mutant.OpeningForgetsBegin) || Mutants.On(Mutant.OpeningForgetsMark))
+            return 1 + _configurations.Count;
 #endif
-        if (Mark.Count == 0) return 1 + _configurations.Count;
-        new BatchOp { Partition = Partition, Kind = OpKind.Mark, Mark = [.. Mark] }.Write(w);
+        if (Mark.Count == 0)
+            return 1 + _configurations.Count;
+        new BatchOp
+        {
+            Partition = Partition,
+            Kind = OpKind.Mark,
+            Mark = [.. Mark],
+        }.Write(w);
         return 2 + _configurations.Count;
     }
 
     public void AddDamage(ulong term, long index)
     {
         int at = 0;
-        while (at < Mark.Count && Mark[at].Index < index) at++;
-        if (at < Mark.Count && Mark[at].Index == index) Mark[at] = new DamagedEntry(term, index);
-        else Mark.Insert(at, new DamagedEntry(term, index));
+        while (at < Mark.Count && Mark[at].Index < index)
+            at++;
+        if (at < Mark.Count && Mark[at].Index == index)
+            Mark[at] = new DamagedEntry(term, index);
+        else
+            Mark.Insert(at, new DamagedEntry(term, index));
     }
 
     private void Switch(in SnapshotIdentity snapshot, bool keepTail)
     {
-        if (snapshot.IsNone) return; // adopts a staged run: the log changes, no snapshot does
+        if (snapshot.IsNone)
+            return; // adopts a staged run: the log changes, no snapshot does
         if (!keepTail)
         {
             ForgetFrom(snapshot.Index + 1);
@@ -144,29 +174,38 @@ internal sealed class PartitionFacts(int partition)
         BeginIndex = index;
         BeginTerm = term;
         Base = snapshot;
-        while (_configurations.Count > 1 && _configurations[1].Index <= index) _configurations.RemoveAt(0);
-        while (Mark.Count > 0 && Mark[0].Index <= index) Mark.RemoveAt(0);
+        while (_configurations.Count > 1 && _configurations[1].Index <= index)
+            _configurations.RemoveAt(0);
+        while (Mark.Count > 0 && Mark[0].Index <= index)
+            Mark.RemoveAt(0);
     }
 
     private void AddConfiguration(ConfigurationAt at)
     {
         // A snapshot's configuration replaces all others up to the start of the log: any other there was voted for but not chosen.
-        while (at.Index <= BeginIndex && _configurations.Count > 0 && _configurations[0].Index <= BeginIndex) _configurations.RemoveAt(0);
+        while (at.Index <= BeginIndex && _configurations.Count > 0 && _configurations[0].Index <= BeginIndex)
+            _configurations.RemoveAt(0);
         int i = _configurations.Count;
-        while (i > 0 && _configurations[i - 1].Index >= at.Index) i--;
-        if (i < _configurations.Count && _configurations[i].Index == at.Index) _configurations[i] = at;
-        else _configurations.Insert(i, at);
+        while (i > 0 && _configurations[i - 1].Index >= at.Index)
+            i--;
+        if (i < _configurations.Count && _configurations[i].Index == at.Index)
+            _configurations[i] = at;
+        else
+            _configurations.Insert(i, at);
     }
 
     private void ForgetFrom(long first)
     {
-        while (_configurations.Count > 0 && _configurations[^1].Index >= first) _configurations.RemoveAt(_configurations.Count - 1);
-        while (Mark.Count > 0 && Mark[^1].Index >= first) Mark.RemoveAt(Mark.Count - 1);
+        while (_configurations.Count > 0 && _configurations[^1].Index >= first)
+            _configurations.RemoveAt(_configurations.Count - 1);
+        while (Mark.Count > 0 && Mark[^1].Index >= first)
+            Mark.RemoveAt(Mark.Count - 1);
     }
 
     private void Repaired(long first, long last)
     {
         for (int i = Mark.Count - 1; i >= 0; i--)
-            if (Mark[i].Index >= first && Mark[i].Index <= last) Mark.RemoveAt(i);
+            if (Mark[i].Index >= first && Mark[i].Index <= last)
+                Mark.RemoveAt(i);
     }
 }

@@ -33,12 +33,18 @@ internal sealed partial class PartitionLog
                 break;
             case PersistKind.RecordsFrom:
                 var map = _journal.Partition(Number | RecordsBit).Map;
-                Invariant.That(first > map.BeginIndex && first <= map.Last + 1, "RecordsGoInOrder",
-                    $"from {first}, of {map.First} to {map.Last}");
+                Invariant.That(
+                    first > map.BeginIndex && first <= map.Last + 1,
+                    "RecordsGoInOrder",
+                    $"from {first}, of {map.First} to {map.Last}"
+                );
                 break;
             default:
-                Invariant.That(persist.Persist is PersistKind.Promise or PersistKind.Stage or PersistKind.Cut or PersistKind.Switch,
-                    "ACorePersistsWhatJournalsKnow", $"kind {persist.Persist}");
+                Invariant.That(
+                    persist.Persist is PersistKind.Promise or PersistKind.Stage or PersistKind.Cut or PersistKind.Switch,
+                    "ACorePersistsWhatJournalsKnow",
+                    $"kind {persist.Persist}"
+                );
                 break;
         }
         foreach (ref readonly var entry in entries)

@@ -41,7 +41,16 @@ internal sealed partial class PartitionLog
                 GatherRun(OpKind.Stage, persist.First, persist.Term, entries);
                 break;
             case PersistKind.Stamp:
-                GatherFact(new BatchOp { Kind = OpKind.Stamp, First = persist.First, Last = persist.Last, Term = persist.Term }, urgent: false);
+                GatherFact(
+                    new BatchOp
+                    {
+                        Kind = OpKind.Stamp,
+                        First = persist.First,
+                        Last = persist.Last,
+                        Term = persist.Term,
+                    },
+                    urgent: false
+                );
                 Map.Stamp(persist.First, persist.Last, persist.Term);
                 break;
             case PersistKind.Cut:
@@ -52,7 +61,16 @@ internal sealed partial class PartitionLog
                 GatherSwitch(persist);
                 break;
             case PersistKind.LogBegin:
-                GatherFact(new BatchOp { Kind = OpKind.LogBegin, First = persist.First, Term = persist.Term, Snapshot = persist.Snapshot }, urgent: true);
+                GatherFact(
+                    new BatchOp
+                    {
+                        Kind = OpKind.LogBegin,
+                        First = persist.First,
+                        Term = persist.Term,
+                        Snapshot = persist.Snapshot,
+                    },
+                    urgent: true
+                );
                 BeginAt(persist.First, persist.Term);
                 break;
             case PersistKind.Record:
@@ -74,7 +92,8 @@ internal sealed partial class PartitionLog
         added = op with { Partition = Number };
         batch.Urgent |= urgent;
         _facts.Apply(added);
-        if (op.Kind != OpKind.Promise && op.Kind != OpKind.Configuration) _runBatch = 0;
+        if (op.Kind != OpKind.Promise && op.Kind != OpKind.Configuration)
+            _runBatch = 0;
     }
 
     private void GatherSwitch(in OutboxAction persist)
@@ -88,10 +107,21 @@ internal sealed partial class PartitionLog
         bool keepTail = persist.KeepTail && TailStaysAbove(snapshot); // record the outcome, so that recovery keeps no discarded tail
         _journal.Gathering(0, 2);
         GatherPromise(persist.Promise);
-        GatherFact(new BatchOp { Kind = OpKind.Switch, Flag = keepTail, Snapshot = snapshot }, urgent: true);
-        if (_journal.InstalledConfiguration(Number, persist.Body) is { } at) GatherFact(BatchOp.Of(Number, at), urgent: true);
-        if (keepTail) BeginAt(snapshot.Index, snapshot.Term);
-        else EmptyAt(snapshot.Index, snapshot.Term);
+        GatherFact(
+            new BatchOp
+            {
+                Kind = OpKind.Switch,
+                Flag = keepTail,
+                Snapshot = snapshot,
+            },
+            urgent: true
+        );
+        if (_journal.InstalledConfiguration(Number, persist.Body) is { } at)
+            GatherFact(BatchOp.Of(Number, at), urgent: true);
+        if (keepTail)
+            BeginAt(snapshot.Index, snapshot.Term);
+        else
+            EmptyAt(snapshot.Index, snapshot.Term);
         BaseLost = false;
         SetNewestSnapshot(snapshot, WrittenMark);
         _journal.Switched(Number, persist.Body);
@@ -110,20 +140,32 @@ internal sealed partial class PartitionLog
     /// <summary>Adds a promise that changes together with the log. The caller has ensured that both fit in the current batch.</summary>
     private void GatherPromise(in Promise promise)
     {
-        if (promise != default) GatherFact(new BatchOp { Kind = OpKind.Promise, Promise = promise }, urgent: true);
+        if (promise != default)
+            GatherFact(new BatchOp { Kind = OpKind.Promise, Promise = promise }, urgent: true);
     }
 
     private void GatherRun(OpKind kind, long first, ulong term, ReadOnlySpan<Entry> entries)
     {
-        if (kind == OpKind.Append && entries.Length == 0) GatherFact(new BatchOp { Kind = OpKind.Cut, First = first }, urgent: true);
-        if (kind != OpKind.Append) _runBatch = 0;
-        else if (first <= Map.Last) Truncate(first - 1);
+        if (kind == OpKind.Append && entries.Length == 0)
+            GatherFact(new BatchOp { Kind = OpKind.Cut, First = first }, urgent: true);
+        if (kind != OpKind.Append)
+            _runBatch = 0;
+        else if (first <= Map.Last)
+            Truncate(first - 1);
         if (kind == OpKind.Stage && entries.Length == 0)
         {
 #if MUTANTS
             if (!Mutants.On(Mutant.StagedNothingUnsaid))
 #endif
-            GatherFact(new BatchOp { Kind = OpKind.Cut, Flag = true, First = first }, urgent: true);
+                GatherFact(
+                    new BatchOp
+                    {
+                        Kind = OpKind.Cut,
+                        Flag = true,
+                        First = first,
+                    },
+                    urgent: true
+                );
             DropStagedFrom(first);
         }
         for (int i = 0; i < entries.Length; i++)
@@ -151,8 +193,10 @@ internal sealed partial class PartitionLog
             op.First = op.Last = index;
             op.Term = term;
 #if MUTANTS
-            if (kind == OpKind.Moved && Mutants.On(Mutant.MovedUnderOldStamp) && !staged && _born.TryGetValue(index, out ulong born)) op.Term = born;
-            if (Mutants.On(Mutant.MovedStagedAsLog)) op.Flag = false;
+            if (kind == OpKind.Moved && Mutants.On(Mutant.MovedUnderOldStamp) && !staged && _born.TryGetValue(index, out ulong born))
+                op.Term = born;
+            if (Mutants.On(Mutant.MovedStagedAsLog))
+                op.Flag = false;
 #endif
             Rules.Reached(Rule.RunMoved, kind == OpKind.Moved && !staged);
             Rules.Reached(Rule.StagedRunMoved, kind == OpKind.Moved && staged);
@@ -160,11 +204,21 @@ internal sealed partial class PartitionLog
             op.Length = bytes;
             _runBatch = batch.Number;
             _runOp = batch.OpCount - 1;
-            if (kind == OpKind.Append) _facts.Apply(op);
+            if (kind == OpKind.Append)
+                _facts.Apply(op);
         }
-        if (!staged && kind != OpKind.Append) _facts.Apply(new BatchOp { Kind = kind, First = index, Last = index });
+        if (!staged && kind != OpKind.Append)
+            _facts.Apply(
+                new BatchOp
+                {
+                    Kind = kind,
+                    First = index,
+                    Last = index,
+                }
+            );
         Place(kind, index, term, payload.Length, new Position((uint)batch.Number, (uint)at), batch.Number, staged);
-        if (configuration is null) return;
+        if (configuration is null)
+            return;
         if (staged)
         {
             _staged[^1].Configurations.Add(new ConfigurationAt(index, configuration)); // recorded at adoption
@@ -178,9 +232,11 @@ internal sealed partial class PartitionLog
 
     private bool TryGrowRun(Batch batch, OpKind kind, long index, ulong term, int at, int bytes)
     {
-        if (_runBatch != batch.Number) return false;
+        if (_runBatch != batch.Number)
+            return false;
         ref var run = ref batch.Ops[_runOp];
-        if (run.Kind != kind || run.Term != term || run.Last != index - 1 || run.Offset + run.Length != at) return false;
+        if (run.Kind != kind || run.Term != term || run.Last != index - 1 || run.Offset + run.Length != at)
+            return false;
         run.Last = index;
         run.Length += bytes;
         return true;
@@ -195,17 +251,21 @@ internal sealed partial class PartitionLog
     {
         _journal.Table[number].Live++;
 #if MUTANTS
-        if (kind != OpKind.Moved) _born[index] = term;
+        if (kind != OpKind.Moved)
+            _born[index] = term;
 #endif
         if (staged)
         {
-            if (kind == OpKind.Moved) MoveStaged(index, position);
-            else Stage(index, term, payloadBytes, position);
+            if (kind == OpKind.Moved)
+                MoveStaged(index, position);
+            else
+                Stage(index, term, payloadBytes, position);
             return;
         }
         if (index == Map.Last + 1)
         {
-            if (Map.IsEmpty && _positions.Count == 0) _positions.Reset(index);
+            if (Map.IsEmpty && _positions.Count == 0)
+                _positions.Reset(index);
             Map.Append(term, payloadBytes);
             _positions.Append(position);
             return;
@@ -218,8 +278,10 @@ internal sealed partial class PartitionLog
 
     private void Truncate(long last)
     {
-        if (last >= Map.Last) return;
-        for (long i = Math.Max(last, Map.BeginIndex) + 1; i <= Map.Last; i++) Release(_positions[i]);
+        if (last >= Map.Last)
+            return;
+        for (long i = Math.Max(last, Map.BeginIndex) + 1; i <= Map.Last; i++)
+            Release(_positions[i]);
         _positions.DropLast(Map.Last - Math.Max(last, Map.BeginIndex));
         Map.TruncateAfter(Math.Max(last, Map.BeginIndex));
     }
@@ -232,15 +294,18 @@ internal sealed partial class PartitionLog
             return;
         }
         long gone = index - Map.BeginIndex;
-        if (gone <= 0) return;
-        for (long i = Map.First; i <= index; i++) Release(_positions[i]);
+        if (gone <= 0)
+            return;
+        for (long i = Map.First; i <= index; i++)
+            Release(_positions[i]);
         _positions.DropFirst(gone);
         Map.BeginAt(index, term);
     }
 
     internal void EmptyAt(long index, ulong term)
     {
-        for (long i = Map.First; i <= Map.Last; i++) Release(_positions[i]);
+        for (long i = Map.First; i <= Map.Last; i++)
+            Release(_positions[i]);
         Map.Reset(index, term);
         _positions.Reset(index + 1);
         _unordered = false;
@@ -249,7 +314,8 @@ internal sealed partial class PartitionLog
     /// <summary>Discards the log of an ended partition, so that it pins no segment. Recovery ignores its later header records.</summary>
     internal void Forget()
     {
-        while (_staged.Count > 0) DropStagedFrom(_staged[0].First);
+        while (_staged.Count > 0)
+            DropStagedFrom(_staged[0].First);
         EmptyAt(Map.BeginIndex, Map.BeginTerm);
         _runBatch = 0;
         ForgottenIn = _journal.NewestNumber;
@@ -260,6 +326,7 @@ internal sealed partial class PartitionLog
 
     private void Release(Position position)
     {
-        if (!position.IsDamaged) _journal.Table[_journal.Table.NumberOf(position.Batch)].Live--;
+        if (!position.IsDamaged)
+            _journal.Table[_journal.Table.NumberOf(position.Batch)].Live--;
     }
 }

@@ -26,7 +26,8 @@ internal sealed partial class PartitionLog
             run.Positions.RemoveAt(run.Positions.Count - 1);
             run.Lengths.RemoveAt(run.Lengths.Count - 1);
             run.Configurations.RemoveAll(c => c.Index >= run.First + run.Positions.Count);
-            if (run.Positions.Count == 0) _staged.RemoveAt(_staged.Count - 1);
+            if (run.Positions.Count == 0)
+                _staged.RemoveAt(_staged.Count - 1);
         }
     }
 
@@ -34,7 +35,8 @@ internal sealed partial class PartitionLog
     {
         foreach (var s in _staged)
         {
-            if (index < s.First || index >= s.First + s.Positions.Count) continue;
+            if (index < s.First || index >= s.First + s.Positions.Count)
+                continue;
             int k = (int)(index - s.First);
             Release(s.Positions[k]);
             s.Positions[k] = position;
@@ -57,20 +59,22 @@ internal sealed partial class PartitionLog
         var configurations = new List<ConfigurationAt>();
         int variable = 0;
         foreach (var s in _staged)
-            foreach (var c in s.Configurations)
-            {
-                if (c.Index <= Map.BeginIndex) continue;
-                configurations.Add(c);
-                variable += c.Configuration.Encode().Length;
-            }
+        foreach (var c in s.Configurations)
+        {
+            if (c.Index <= Map.BeginIndex)
+                continue;
+            configurations.Add(c);
+            variable += c.Configuration.Encode().Length;
+        }
         _journal.Gathering(0, 3 + configurations.Count, variable);
         GatherPromise(promise);
 #if MUTANTS
         if (!Mutants.On(Mutant.AdoptionUnsaid))
 #endif
-        GatherFact(new BatchOp { Kind = OpKind.Cut, First = _staged[0].First }, urgent: true);
+            GatherFact(new BatchOp { Kind = OpKind.Cut, First = _staged[0].First }, urgent: true);
         GatherFact(new BatchOp { Kind = OpKind.Switch }, urgent: true);
-        foreach (var c in configurations) GatherFact(BatchOp.Of(Number, c), urgent: true);
+        foreach (var c in configurations)
+            GatherFact(BatchOp.Of(Number, c), urgent: true);
         AdoptStaged();
     }
 
@@ -88,7 +92,8 @@ internal sealed partial class PartitionLog
                     continue;
                 }
                 Invariant.That(s.First + k == Map.Last + 1, "AStagedRunJoinsTheLog");
-                if (_positions.Count == 0) _positions.Reset(s.First + k);
+                if (_positions.Count == 0)
+                    _positions.Reset(s.First + k);
                 Map.Append(s.Term, s.Lengths[k]);
                 _positions.Append(s.Positions[k]);
             }

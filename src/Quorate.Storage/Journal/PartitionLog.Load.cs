@@ -17,7 +17,8 @@ internal sealed partial class PartitionLog
                 Map.Append(e.Term, length);
                 _positions.Append(position);
             }
-            if (e.IsDamaged) continue;
+            if (e.IsDamaged)
+                continue;
             _unordered |= e.Batch < newest;
             newest = Math.Max(newest, e.Batch);
         }
@@ -32,7 +33,12 @@ internal sealed partial class PartitionLog
             {
                 var (position, length) = PositionIn(e, i);
                 Stage(i, e.Term, length, position);
-                if (TryReadNow(i, out var entry, staged: true) && entry.Kind == EntryKind.Configuration && ClusterConfiguration.Decode(entry.Payload) is { } c) _staged[^1].Configurations.Add(new ConfigurationAt(i, c));
+                if (
+                    TryReadNow(i, out var entry, staged: true)
+                    && entry.Kind == EntryKind.Configuration
+                    && ClusterConfiguration.Decode(entry.Payload) is { } c
+                )
+                    _staged[^1].Configurations.Add(new ConfigurationAt(i, c));
             }
         }
         _writtenBytes = LiveBytes;
@@ -40,7 +46,8 @@ internal sealed partial class PartitionLog
 
     private (Position Position, int Length) PositionIn(in Extent e, long index)
     {
-        if (e.Bytes is not { } bytes) return (Position.Damaged, 0);
+        if (e.Bytes is not { } bytes)
+            return (Position.Damaged, 0);
         int at = e.Skip + (int)(index - e.First);
         _journal.Table[e.Batch].Live++;
         return (new Position((uint)e.Batch, bytes.Offsets[at]), bytes.Lengths[at]);

@@ -10,9 +10,10 @@ internal sealed partial class PartitionLog
     private const int FetchEntries = 4096;
 
     private ulong _movesUpTo; // 0 if no move is in progress
-    private long _movesFrom;  // the entries below it have been moved
+    private long _movesFrom; // the entries below it have been moved
     private bool _movesSlowly;
-    private EntryFetch? _moving, _movingStaged;
+    private EntryFetch? _moving,
+        _movingStaged;
 
     /// <summary>
     /// Rewrites every live entry up to a batch at the head, under its latest stamp (§1.5). Entries that are not cached are read first, and
@@ -22,9 +23,11 @@ internal sealed partial class PartitionLog
     /// <param name="slowly">Whether to limit the move to a share of all writes, for a large log.</param>
     internal void Move(ulong upTo, bool slowly = false)
     {
-        if (upTo != _movesUpTo) _movesFrom = Map.First;
+        if (upTo != _movesUpTo)
+            _movesFrom = Map.First;
         (_movesUpTo, _movesSlowly) = (upTo, slowly);
-        if (!ContinueMove()) _journal.Mover.ResumeLater(this);
+        if (!ContinueMove())
+            _journal.Mover.ResumeLater(this);
     }
 
     internal bool IsMoving => _movesUpTo != 0;
@@ -34,7 +37,8 @@ internal sealed partial class PartitionLog
     {
         bool done = MoveLog() && MoveStaged();
         _runBatch = 0; // nothing else grows out of a moved run
-        if (!done) return false;
+        if (!done)
+            return false;
         _movesUpTo = 0;
         _moving?.Trim(ReadAheadBytes);
         return true;
@@ -45,19 +49,25 @@ internal sealed partial class PartitionLog
         for (long i = Math.Max(_movesFrom, Map.First); i <= Map.Last; i++)
         {
             _movesFrom = i;
-            if (!Moves(_positions[i])) continue;
-            if (_movesSlowly && !_journal.Mover.TryCharge(EntryRecord.BytesOf(PayloadBytesOf(i, staged: false)))) return false;
+            if (!Moves(_positions[i]))
+                continue;
+            if (_movesSlowly && !_journal.Mover.TryCharge(EntryRecord.BytesOf(PayloadBytesOf(i, staged: false))))
+                return false;
             var read = (_moving ?? (IEntrySource)this).Read(i, out var entry);
             if (read == EntryRead.Later)
             {
                 _moving ??= new EntryFetch(this);
                 long last = Math.Min(Map.LastWithin(i, Math.Min(FetchBytes, ReadAheadBytes)), i + FetchEntries - 1);
-                if (!_moving.IsReading) _moving.Begin(i, last);
+                if (!_moving.IsReading)
+                    _moving.Begin(i, last);
                 read = _moving.Read(i, out entry);
             }
-            if (read == EntryRead.Later) return false;
-            if (read == EntryRead.Here) GatherEntry(OpKind.Moved, i, entry.Term, entry.Kind, entry.Checksum, entry.Payload, staged: false);
-            else LoseEntry(i);
+            if (read == EntryRead.Later)
+                return false;
+            if (read == EntryRead.Here)
+                GatherEntry(OpKind.Moved, i, entry.Term, entry.Kind, entry.Checksum, entry.Payload, staged: false);
+            else
+                LoseEntry(i);
         }
         _runBatch = 0; // a staged run must not grow out of one of the log
         return true;
@@ -86,17 +96,21 @@ internal sealed partial class PartitionLog
         foreach (var s in _staged)
             for (int k = 0; k < s.Positions.Count; k++)
             {
-                if (!Moves(s.Positions[k])) continue;
+                if (!Moves(s.Positions[k]))
+                    continue;
                 long i = s.First + k;
                 var read = _movingStaged?.Read(i, out var entry) ?? ReadStaged(i, out entry);
                 if (read == EntryRead.Later)
                 {
                     _movingStaged ??= new EntryFetch(this, staged: true);
-                    if (!_movingStaged.IsReading) _movingStaged.Begin(i, StagedWithin(s, k));
+                    if (!_movingStaged.IsReading)
+                        _movingStaged.Begin(i, StagedWithin(s, k));
                     read = _movingStaged.Read(i, out entry);
                 }
-                if (read == EntryRead.Later) return false;
-                if (read == EntryRead.Here) GatherEntry(OpKind.Moved, i, entry.Term, entry.Kind, entry.Checksum, entry.Payload, staged: true);
+                if (read == EntryRead.Later)
+                    return false;
+                if (read == EntryRead.Here)
+                    GatherEntry(OpKind.Moved, i, entry.Term, entry.Kind, entry.Checksum, entry.Payload, staged: true);
             }
         return true;
     }
@@ -104,7 +118,8 @@ internal sealed partial class PartitionLog
     private static long StagedWithin(StagedRun run, int first)
     {
         int last = first;
-        for (long bytes = run.Lengths[first]; last + 1 < run.Lengths.Count && bytes + run.Lengths[last + 1] <= FetchBytes; last++) bytes += run.Lengths[last + 1];
+        for (long bytes = run.Lengths[first]; last + 1 < run.Lengths.Count && bytes + run.Lengths[last + 1] <= FetchBytes; last++)
+            bytes += run.Lengths[last + 1];
         return run.First + last;
     }
 

@@ -21,8 +21,10 @@ internal sealed partial class PartitionLog
     {
         for (long i = first; i <= last; i++)
         {
-            if (!TryLocate(i, staged: false, out var position, out _) || position.IsDamaged) continue;
-            if (LocationOf(position) is { Chunk: null, Segment: not null }) return false;
+            if (!TryLocate(i, staged: false, out var position, out _) || position.IsDamaged)
+                continue;
+            if (LocationOf(position) is { Chunk: null, Segment: not null })
+                return false;
         }
         return true;
     }
@@ -38,12 +40,16 @@ internal sealed partial class PartitionLog
     internal bool TryReadNow(long index, out EntryView entry, bool staged = false)
     {
         entry = default;
-        if (!TryLocate(index, staged, out var position, out ulong term)) return false;
+        if (!TryLocate(index, staged, out var position, out ulong term))
+            return false;
         var read = Read(position, index, term, out entry);
-        if (read != EntryRead.Later) return read == EntryRead.Here;
+        if (read != EntryRead.Later)
+            return read == EntryRead.Here;
         ref var place = ref LocationOf(position);
         var record = new byte[EntryRecord.BytesOf(PayloadBytesOf(index, staged))];
-        return position.Offset + record.Length <= place.RegionLength && JournalScan.TryRead(place.Segment!.File, place.RegionAt + position.Offset, record) && TryView(record, Number, index, term, out entry);
+        return position.Offset + record.Length <= place.RegionLength
+            && JournalScan.TryRead(place.Segment!.File, place.RegionAt + position.Offset, record)
+            && TryView(record, Number, index, term, out entry);
     }
 
     internal ref BatchLocation LocationOf(Position position) => ref _journal.Table[_journal.Table.NumberOf(position.Batch)];
@@ -56,22 +62,26 @@ internal sealed partial class PartitionLog
         (position, term) = (default, 0);
         if (!staged)
         {
-            if (index <= Map.BeginIndex || !Map.TryTermOf(index, out term)) return false;
+            if (index <= Map.BeginIndex || !Map.TryTermOf(index, out term))
+                return false;
             position = _positions[index];
             return true;
         }
-        if (StagedWith(index) is not { } run) return false;
+        if (StagedWith(index) is not { } run)
+            return false;
         (position, term) = (run.Positions[(int)(index - run.First)], run.Term);
         return true;
     }
 
     /// <summary>Gets the payload size of an entry that <see cref="TryLocate"/> finds.</summary>
-    internal int PayloadBytesOf(long index, bool staged) => staged && StagedWith(index) is { } run ? run.Lengths[(int)(index - run.First)] : (int)Map.BytesOf(index, index);
+    internal int PayloadBytesOf(long index, bool staged) =>
+        staged && StagedWith(index) is { } run ? run.Lengths[(int)(index - run.First)] : (int)Map.BytesOf(index, index);
 
     private StagedRun? StagedWith(long index)
     {
         foreach (var run in _staged)
-            if (index >= run.First && index < run.First + run.Positions.Count) return run;
+            if (index >= run.First && index < run.First + run.Positions.Count)
+                return run;
         return null;
     }
 
@@ -79,34 +89,62 @@ internal sealed partial class PartitionLog
     internal static bool TryView(ReadOnlySpan<byte> record, int partition, long index, ulong term, out EntryView entry)
     {
         entry = default;
-        if (!EntryRecord.TryReadHead(record, partition, index, out int length, out uint checksum, out var kind) || EntryRecord.HeadBytes + length > record.Length) return false;
+        if (
+            !EntryRecord.TryReadHead(record, partition, index, out int length, out uint checksum, out var kind)
+            || EntryRecord.HeadBytes + length > record.Length
+        )
+            return false;
         var payload = record.Slice(EntryRecord.HeadBytes, length);
-        if (Crc32C.Of(payload) != checksum) return false; // damaged since it was written
-        entry = new EntryView { Index = index, Term = term, Kind = kind, Checksum = checksum, Payload = payload };
+        if (Crc32C.Of(payload) != checksum)
+            return false; // damaged since it was written
+        entry = new EntryView
+        {
+            Index = index,
+            Term = term,
+            Kind = kind,
+            Checksum = checksum,
+            Payload = payload,
+        };
         return true;
     }
 
     /// <summary>Logs the file and offset of a damaged record, once (storage.md §2.1).</summary>
     internal void LogDamagedEntry(long index, Position position)
     {
-        if (_loggedDamage.Contains(position)) return;
-        if (_loggedDamage.Count == MaxLoggedDamage) _loggedDamage.RemoveAt(0);
+        if (_loggedDamage.Contains(position))
+            return;
+        if (_loggedDamage.Count == MaxLoggedDamage)
+            _loggedDamage.RemoveAt(0);
         _loggedDamage.Add(position);
         ref var place = ref LocationOf(position);
-        _journal.LogDamage(string.Create(CultureInfo.InvariantCulture,
-            $"{NameOf(Number)}: entry {index} was damaged after it was written: "
-            + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"));
+        _journal.LogDamage(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{NameOf(Number)}: entry {index} was damaged after it was written: "
+                    + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"
+            )
+        );
     }
 
     private EntryRead Read(Position position, long index, ulong term, out EntryView entry)
     {
         entry = default;
-        if (position.IsDamaged) return EntryRead.Gone;
+        if (position.IsDamaged)
+            return EntryRead.Gone;
         ref var place = ref LocationOf(position);
-        if (place.Chunk is not { } chunk) return place.Segment is null ? EntryRead.Gone : EntryRead.Later;
+        if (place.Chunk is not { } chunk)
+            return place.Segment is null ? EntryRead.Gone : EntryRead.Later;
         var record = chunk.Bytes.AsSpan(place.ChunkAt + (int)position.Offset);
-        if (!EntryRecord.TryReadHead(record, Number, index, out int length, out uint checksum, out var kind)) return EntryRead.Gone;
-        entry = new EntryView { Index = index, Term = term, Kind = kind, Checksum = checksum, Payload = record.Slice(EntryRecord.HeadBytes, length) };
+        if (!EntryRecord.TryReadHead(record, Number, index, out int length, out uint checksum, out var kind))
+            return EntryRead.Gone;
+        entry = new EntryView
+        {
+            Index = index,
+            Term = term,
+            Kind = kind,
+            Checksum = checksum,
+            Payload = record.Slice(EntryRecord.HeadBytes, length),
+        };
         return EntryRead.Here;
     }
 }

@@ -18,21 +18,35 @@ internal sealed partial class PartitionLog
     internal bool HoldsRecords => (Number & RecordsBit) != 0;
 
     /// <summary>Gets the name of a log for damage reports.</summary>
-    internal static string NameOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"partition {partition & ~RecordsBit}{((partition & RecordsBit) != 0 ? "'s records" : "")}");
+    internal static string NameOf(int partition) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"partition {partition & ~RecordsBit}{((partition & RecordsBit) != 0 ? "'s records" : "")}"
+        );
 
     private void ReleaseRecords(long first)
     {
-        GatherFact(new BatchOp { Kind = OpKind.LogBegin, First = first - 1, Term = RecordTerm }, urgent: true);
+        GatherFact(
+            new BatchOp
+            {
+                Kind = OpKind.LogBegin,
+                First = first - 1,
+                Term = RecordTerm,
+            },
+            urgent: true
+        );
         BeginAt(first - 1, RecordTerm);
     }
 
     /// <summary>Reads all records with blocking calls, oldest first. Returns false if one is unreadable.</summary>
     private bool TryReadRecords(List<Payload> into)
     {
-        if (_facts.Mark.Count > 0) return false;
+        if (_facts.Mark.Count > 0)
+            return false;
         for (long i = Map.First; i <= Map.Last; i++)
         {
-            if (!TryReadNow(i, out var record)) return false;
+            if (!TryReadNow(i, out var record))
+                return false;
             into.Add(Payload.Of(record.Payload.ToArray()));
         }
         return true;

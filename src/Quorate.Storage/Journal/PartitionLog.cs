@@ -9,9 +9,13 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     private readonly Journal _journal = journal;
     private readonly Positions _positions = new();
     private readonly PartitionFacts _facts = new(number);
-    private bool _snapshotAsked, _unordered; // unordered: positions may not rise with the index, because something was put or moved
+    private bool _snapshotAsked,
+        _unordered; // unordered: positions may not rise with the index, because something was put or moved
     private ulong _oldestAtLeast; // a lower bound of OldestBatch(), which scans an unordered log and so must not run in every turn
-    private long _writtenBytes, _writtenAtSnapshot, _askedAt, _beganThen = -1;
+    private long _writtenBytes,
+        _writtenAtSnapshot,
+        _askedAt,
+        _beganThen = -1;
 
     public int Number { get; } = number;
 
@@ -81,8 +85,10 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     {
         _journal.Snapshots?.SetStateBytes(Number, stateBytes);
         long since = _writtenBytes - _writtenAtSnapshot;
-        if (Map.Last <= NewestSnapshot.Index) return false;
-        if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes) / (isEarly ? 4 : 1)) return true;
+        if (Map.Last <= NewestSnapshot.Index)
+            return false;
+        if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes) / (isEarly ? 4 : 1))
+            return true;
         // When space is low, only a log that pins the oldest segment needs a snapshot. Any other would take one per entry and free nothing.
         bool mayPin = _journal.LowSpace || (since > _journal.Options.SnapshotDueBytes && _journal.PinsOldest(_oldestAtLeast));
         return _snapshotAsked || (mayPin && _journal.IsInOldest(_oldestAtLeast) && _journal.IsInOldest(OldestBatch()));
@@ -113,7 +119,8 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     /// </summary>
     internal bool IsStuck()
     {
-        if (_beganThen == Map.BeginIndex) return _journal.BytesWritten - _askedAt > _journal.Options.SnapshotDueBytes;
+        if (_beganThen == Map.BeginIndex)
+            return _journal.BytesWritten - _askedAt > _journal.Options.SnapshotDueBytes;
         (_askedAt, _beganThen) = (_journal.BytesWritten, Map.BeginIndex);
         ShouldDropTrailing = _snapshotAsked = true;
         return false;
@@ -122,12 +129,16 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     /// <summary>Gets the lowest index from which all entries lie within the last <paramref name="journalBytes"/> of the journal.</summary>
     public long FirstWithin(long journalBytes)
     {
-        long floor = _journal.BytesWritten - journalBytes, low = Map.First, high = Map.Last + 1;
+        long floor = _journal.BytesWritten - journalBytes,
+            low = Map.First,
+            high = Map.Last + 1;
         while (low < high)
         {
             long middle = low + (high - low) / 2;
-            if (UptoOf(middle) >= floor) high = middle;
-            else low = middle + 1;
+            if (UptoOf(middle) >= floor)
+                high = middle;
+            else
+                low = middle + 1;
         }
         return low;
     }
@@ -139,7 +150,8 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
 
     internal void SetNewestSnapshot(in SnapshotIdentity snapshot, long writtenMark)
     {
-        if (snapshot.Index < NewestSnapshot.Index) return;
+        if (snapshot.Index < NewestSnapshot.Index)
+            return;
         NewestSnapshot = snapshot;
         _writtenAtSnapshot = writtenMark;
         _snapshotAsked = false;
@@ -153,12 +165,15 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
         ulong oldest = ulong.MaxValue;
         for (long i = Map.First; i <= Map.Last; i++, _journal.Table.ScannedEntries++)
         {
-            if (_positions[i] is not { IsDamaged: false } p) continue;
+            if (_positions[i] is not { IsDamaged: false } p)
+                continue;
             oldest = Math.Min(oldest, _journal.Table.NumberOf(p.Batch));
-            if (!_unordered) break;
+            if (!_unordered)
+                break;
         }
         foreach (var s in _staged)
-            foreach (var p in s.Positions) oldest = Math.Min(oldest, _journal.Table.NumberOf(p.Batch));
+        foreach (var p in s.Positions)
+            oldest = Math.Min(oldest, _journal.Table.NumberOf(p.Batch));
         _oldestAtLeast = Math.Min(oldest, _journal.NewestNumber);
         return oldest;
     }
@@ -166,7 +181,8 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     private long UptoOf(long index)
     {
         var p = _positions[index];
-        if (p.IsDamaged) return 0;
+        if (p.IsDamaged)
+            return 0;
         ref var place = ref _journal.Table[_journal.Table.NumberOf(p.Batch)];
         return place.Segment is null ? long.MaxValue : place.Upto;
     }

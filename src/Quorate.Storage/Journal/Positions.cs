@@ -15,18 +15,21 @@ internal readonly record struct Position(uint Batch, uint Offset)
 /// </summary>
 internal sealed class Positions
 {
-    private const int PageBits = 11, PageSize = 1 << PageBits;
+    private const int PageBits = 11,
+        PageSize = 1 << PageBits;
     private readonly Stack<Position[]> _free = new();
     private Position[][] _pages = new Position[8][];
-    private int _firstPage, _pageCount; // a window of _pages
-    private int _skip;                  // slots of the first page that are gone
+    private int _firstPage,
+        _pageCount; // a window of _pages
+    private int _skip; // slots of the first page that are gone
 
     public long First { get; private set; } = 1;
     public long Count { get; private set; }
 
     public void Reset(long first)
     {
-        while (_pageCount > 0) DropPage();
+        while (_pageCount > 0)
+            DropPage();
         First = first;
         Count = 0;
         _skip = 0;
@@ -46,7 +49,8 @@ internal sealed class Positions
         long at = Count + _skip;
         if (at >> PageBits == _pageCount)
         {
-            if (_firstPage + _pageCount == _pages.Length) GrowPageTable();
+            if (_firstPage + _pageCount == _pages.Length)
+                GrowPageTable();
             _pages[_firstPage + _pageCount++] = _free.Count > 0 ? _free.Pop() : new Position[PageSize];
         }
         _pages[_firstPage + (int)(at >> PageBits)][at & (PageSize - 1)] = position;
@@ -63,23 +67,27 @@ internal sealed class Positions
         while (skip >= PageSize)
         {
             skip -= PageSize;
-            if (_pageCount > 0) DropPage();
+            if (_pageCount > 0)
+                DropPage();
         }
         _skip = (int)skip;
     }
 
     private void DropPage()
     {
-        if (_free.Count < 2) _free.Push(_pages[_firstPage]);
+        if (_free.Count < 2)
+            _free.Push(_pages[_firstPage]);
         _pages[_firstPage++] = null!;
-        if (--_pageCount == 0) _firstPage = 0;
+        if (--_pageCount == 0)
+            _firstPage = 0;
     }
 
     private void GrowPageTable()
     {
         var target = _firstPage > _pages.Length / 2 ? _pages : new Position[_pages.Length * 2][];
         Array.Copy(_pages, _firstPage, target, 0, _pageCount);
-        if (ReferenceEquals(target, _pages)) Array.Clear(_pages, _pageCount, _pages.Length - _pageCount);
+        if (ReferenceEquals(target, _pages))
+            Array.Clear(_pages, _pageCount, _pages.Length - _pageCount);
         _pages = target;
         _firstPage = 0;
     }

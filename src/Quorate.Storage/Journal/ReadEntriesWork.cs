@@ -50,7 +50,14 @@ internal sealed class ReadEntriesWork(EntryFetch owner, int maxGaps) : DiskWork
     /// <summary>Adds a record to read, and returns its offset in the buffer.</summary>
     public int Add(Segment segment, long at, int length)
     {
-        if (_pieces.Count > 0 && _pieces[^1] is var last && last.Segment == segment && last.Into + last.Length == Length && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap && _gaps + gap <= maxGaps)
+        if (
+            _pieces.Count > 0
+            && _pieces[^1] is var last
+            && last.Segment == segment
+            && last.Into + last.Length == Length
+            && at - (last.At + last.Length) is >= 0 and <= GapBytes and var gap
+            && _gaps + gap <= maxGaps
+        )
         {
             _gaps += (int)gap;
             int into = Take((int)gap + length) + (int)gap;
@@ -68,11 +75,13 @@ internal sealed class ReadEntriesWork(EntryFetch owner, int maxGaps) : DiskWork
     {
         foreach (var piece in _pieces)
         {
-            if (JournalScan.TryRead(piece.Segment.File, piece.At, Bytes.AsSpan(piece.Into, piece.Length))) continue;
+            if (JournalScan.TryRead(piece.Segment.File, piece.At, Bytes.AsSpan(piece.Into, piece.Length)))
+                continue;
             for (int i = piece.FirstRecord; i < piece.FirstRecord + piece.Records; i++)
             {
                 var (into, length) = _records[i];
-                if (!JournalScan.TryRead(piece.Segment.File, piece.At + (into - piece.Into), Bytes.AsSpan(into, length))) Bytes.AsSpan(into, length).Clear();
+                if (!JournalScan.TryRead(piece.Segment.File, piece.At + (into - piece.Into), Bytes.AsSpan(into, length)))
+                    Bytes.AsSpan(into, length).Clear();
             }
         }
     }

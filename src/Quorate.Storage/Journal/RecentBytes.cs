@@ -19,13 +19,15 @@ internal sealed class RecentBytes(StorageOptions options, int chunkBytes)
     public void OnMiss(int bytes)
     {
         // Evicting one large chunk can leave a full cache well below its limit. A replay at startup finds it empty.
-        if (Bytes > Limit / 2) Limit = Math.Min(Limit + bytes, options.RecentBytes);
+        if (Bytes > Limit / 2)
+            Limit = Math.Min(Limit + bytes, options.RecentBytes);
     }
 
     /// <summary>Returns a chunk with at least <paramref name="min"/> free bytes for a new batch.</summary>
     public Chunk Begin(ulong batch, int min)
     {
-        if (_current is null || _current.Bytes.Length - _current.Used < min) _current = Next(batch, min);
+        if (_current is null || _current.Bytes.Length - _current.Used < min)
+            _current = Next(batch, min);
         _current.LastBatch = batch;
         return _current;
     }
@@ -47,7 +49,8 @@ internal sealed class RecentBytes(StorageOptions options, int chunkBytes)
     /// <summary>Removes the oldest chunk if more than <paramref name="max"/> bytes are cached and its batches are durable.</summary>
     public Chunk? TakeOld(ulong durable, long max)
     {
-        if (Bytes <= max || !_inOrder.TryPeek(out var oldest) || oldest == _current || oldest.LastBatch > durable) return null;
+        if (Bytes <= max || !_inOrder.TryPeek(out var oldest) || oldest == _current || oldest.LastBatch > durable)
+            return null;
         _inOrder.Dequeue();
         Bytes -= oldest.Bytes.Length;
         return oldest;
@@ -56,13 +59,15 @@ internal sealed class RecentBytes(StorageOptions options, int chunkBytes)
     /// <summary>Returns an unreferenced chunk to the pool.</summary>
     public void Reuse(Chunk chunk)
     {
-        if (chunk.Bytes.Length == chunkBytes && _free.Count < 4) _free.Push(chunk);
+        if (chunk.Bytes.Length == chunkBytes && _free.Count < 4)
+            _free.Push(chunk);
     }
 
     /// <summary>Clears a chunk and keeps it regardless of the pool's limit, because it will be needed again soon.</summary>
     public void ReuseEmptied(Chunk chunk)
     {
-        if (chunk.Bytes.Length != chunkBytes) return;
+        if (chunk.Bytes.Length != chunkBytes)
+            return;
         chunk.Bytes.AsSpan().Clear();
         _free.Push(chunk);
     }
@@ -70,7 +75,8 @@ internal sealed class RecentBytes(StorageOptions options, int chunkBytes)
     private Chunk Next(ulong batch, int min)
     {
         var chunk = min <= chunkBytes && _free.Count > 0 ? _free.Pop() : new Chunk(Math.Max(chunkBytes, min));
-        if (min > chunkBytes) Limit = options.RecentBytes; // a small cache would evict large entries before they are applied
+        if (min > chunkBytes)
+            Limit = options.RecentBytes; // a small cache would evict large entries before they are applied
         chunk.Used = 0;
         chunk.FirstBatch = chunk.LastBatch = batch;
         _inOrder.Enqueue(chunk);

@@ -26,12 +26,14 @@ internal sealed class JournalWrite(bool sync) : DiskWork
 {
     public Segment Segment = null!;
     public byte[] Bytes = [];
-    public int Start, Length;
+    public int Start,
+        Length;
     public long Offset;
 
     public override void Run(IDisk disk)
     {
-        if (Length == 0) return; // level memory
+        if (Length == 0)
+            return; // level memory
         Segment.File.Write(Offset, Bytes.AsSpan(Start, Length));
 #if MUTANTS
         if (sync && Mutants.On(Mutant.FailedSyncTriedAgain))
@@ -40,7 +42,8 @@ internal sealed class JournalWrite(bool sync) : DiskWork
             return;
         }
 #endif
-        if (sync) Segment.File.Sync();
+        if (sync)
+            Segment.File.Sync();
     }
 
 #if MUTANTS
@@ -70,11 +73,13 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
 
     public override void Run(IDisk disk)
     {
-        string path = StorePaths.Segment(folder, number), part = path + StorePaths.Part;
+        string path = StorePaths.Segment(folder, number),
+            part = path + StorePaths.Part;
         var file = disk.Open(part, create: true);
         try
         {
-            if (level != StorageLevel.Memory) file.Allocate(length);
+            if (level != StorageLevel.Memory)
+                file.Allocate(length);
             if (level == StorageLevel.Disk)
             {
                 IsWriting = true;
@@ -82,7 +87,8 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
                 for (int at = 0; at < length; at += piece.Length)
                 {
                     file.Write(at, piece.AsSpan(0, Math.Min(piece.Length, length - at)));
-                    if (disk.Throttle(piece.Length)) file.Sync();
+                    if (disk.Throttle(piece.Length))
+                        file.Sync();
                 }
                 file.Sync();
                 IsWriting = false;
@@ -91,7 +97,7 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
 #if MUTANTS
             if (!Mutants.On(Mutant.SegmentUsedUnnamed))
 #endif
-            disk.SyncDirectory(folder);
+                disk.SyncDirectory(folder);
         }
         catch (DiskException)
         {

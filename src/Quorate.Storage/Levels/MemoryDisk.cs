@@ -30,7 +30,8 @@ internal sealed class MemoryDisk : IDisk
     {
         if (!_files.TryGetValue(path, out var content))
         {
-            if (!create) throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
+            if (!create)
+                throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
             _files.Add(path, content = new Content());
         }
         return new Handle(content);
@@ -38,13 +39,15 @@ internal sealed class MemoryDisk : IDisk
 
     public void Rename(string from, string to)
     {
-        if (!_files.Remove(from, out var content)) throw new DiskException(DiskFailure.NotFound, $"{from}: no such file");
+        if (!_files.Remove(from, out var content))
+            throw new DiskException(DiskFailure.NotFound, $"{from}: no such file");
         _files[to] = content;
     }
 
     public void Delete(string path)
     {
-        if (!_files.Remove(path)) throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
+        if (!_files.Remove(path))
+            throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
     }
 
     public void SyncDirectory(string directory)
@@ -84,8 +87,11 @@ internal sealed class MemoryDisk : IDisk
             Length = Math.Max(Length, offset + bytes.Length);
             while (bytes.Length > 0)
             {
-                int piece = (int)(offset / PieceBytes), at = (int)(offset % PieceBytes), count = Math.Min(bytes.Length, PieceBytes - at);
-                if (piece >= _pieces.Length) Array.Resize(ref _pieces, Math.Max(piece + 1, _pieces.Length * 2));
+                int piece = (int)(offset / PieceBytes),
+                    at = (int)(offset % PieceBytes),
+                    count = Math.Min(bytes.Length, PieceBytes - at);
+                if (piece >= _pieces.Length)
+                    Array.Resize(ref _pieces, Math.Max(piece + 1, _pieces.Length * 2));
                 bytes[..count].CopyTo((_pieces[piece] ??= new byte[PieceBytes]).AsSpan(at));
                 bytes = bytes[count..];
                 offset += count;
@@ -95,11 +101,15 @@ internal sealed class MemoryDisk : IDisk
         public int Read(long offset, Span<byte> into)
         {
             int total = (int)Math.Max(0, Math.Min(into.Length, Length - offset));
-            for (int done = 0; done < total;)
+            for (int done = 0; done < total; )
             {
-                int piece = (int)((offset + done) / PieceBytes), at = (int)((offset + done) % PieceBytes), count = Math.Min(total - done, PieceBytes - at);
-                if (piece < _pieces.Length && _pieces[piece] is { } p) p.AsSpan(at, count).CopyTo(into[done..]);
-                else into.Slice(done, count).Clear();
+                int piece = (int)((offset + done) / PieceBytes),
+                    at = (int)((offset + done) % PieceBytes),
+                    count = Math.Min(total - done, PieceBytes - at);
+                if (piece < _pieces.Length && _pieces[piece] is { } p)
+                    p.AsSpan(at, count).CopyTo(into[done..]);
+                else
+                    into.Slice(done, count).Clear();
                 done += count;
             }
             return total;
@@ -109,8 +119,10 @@ internal sealed class MemoryDisk : IDisk
         {
             Length = length;
             int pieces = (int)((length + PieceBytes - 1) / PieceBytes);
-            for (int i = pieces; i < _pieces.Length; i++) _pieces[i] = null;
-            if (pieces > 0 && pieces <= _pieces.Length && length % PieceBytes > 0) _pieces[pieces - 1].AsSpan((int)(length % PieceBytes)).Clear();
+            for (int i = pieces; i < _pieces.Length; i++)
+                _pieces[i] = null;
+            if (pieces > 0 && pieces <= _pieces.Length && length % PieceBytes > 0)
+                _pieces[pieces - 1].AsSpan((int)(length % PieceBytes)).Clear();
         }
     }
 

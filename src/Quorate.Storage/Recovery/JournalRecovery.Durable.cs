@@ -10,32 +10,40 @@ internal sealed partial class JournalRecovery
     public void MakeDurable()
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.RecoveryTrustsCache)) return;
+        if (Mutants.On(Mutant.RecoveryTrustsCache))
+            return;
         if (!Mutants.On(Mutant.HighestNotWrittenAgain))
 #endif
-        if (Highest > 0 && _scan.Found.TryGetValue(Named, out var named) && named.Header.Checksum == NamedChecksum) WriteAgain(named);
+            if (Highest > 0 && _scan.Found.TryGetValue(Named, out var named) && named.Header.Checksum == NamedChecksum)
+                WriteAgain(named);
         Rules.Reached(Rule.HighestMadeDurable, Highest > 0);
-        foreach (var segment in _segments) segment.File.Sync();
+        foreach (var segment in _segments)
+            segment.File.Sync();
         disk.SyncDirectory(folder);
     }
 
     private void WriteAgain(FoundBatch batch)
     {
-        if (!batch.IsVerified) _scan.Verify(batch);
-        if (!batch.RegionIntact) return; // keep the damage as evidence
+        if (!batch.IsVerified)
+            _scan.Verify(batch);
+        if (!batch.RegionIntact)
+            return; // keep the damage as evidence
         var h = batch.Header;
         var bytes = new byte[h.Length];
         if (!JournalScan.TryRead(batch.Segment.File, h.Offset, bytes))
         {
             // A header block is unreadable, so assemble the batch from its readable parts.
             bytes.AsSpan().Clear();
-            if (!JournalScan.TryRead(batch.Segment.File, h.Offset + h.RegionOffset, bytes.AsSpan(h.RegionOffset, h.RegionLength))) return;
+            if (!JournalScan.TryRead(batch.Segment.File, h.Offset + h.RegionOffset, bytes.AsSpan(h.RegionOffset, h.RegionLength)))
+                return;
         }
-        int from = batch.FrontIntact ? 0 : h.BackOffset, to = batch.FrontIntact ? h.BackOffset : 0;
+        int from = batch.FrontIntact ? 0 : h.BackOffset,
+            to = batch.FrontIntact ? h.BackOffset : 0;
         if (!batch.FrontIntact || !batch.BackIntact)
         {
             var good = new byte[h.HeaderLength];
-            if (!JournalScan.TryRead(batch.Segment.File, h.Offset + from, good)) return;
+            if (!JournalScan.TryRead(batch.Segment.File, h.Offset + from, good))
+                return;
             good.CopyTo(bytes.AsSpan(from));
             bytes.AsSpan(to, h.HeaderLength).Clear();
             good.CopyTo(bytes.AsSpan(to));

@@ -51,7 +51,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     {
         foreach (string name in disk.List(folder))
         {
-            if (!StorePaths.TrySegmentNumber(name, out ulong number)) continue;
+            if (!StorePaths.TrySegmentNumber(name, out ulong number))
+                continue;
             string path = Path.Join(folder, name);
             var file = disk.Open(path, create: false);
             _segments.Add(new Segment(number, path, file, (int)Math.Min(int.MaxValue, Math.Max(file.Length, options.SegmentBytes))));
@@ -59,12 +60,14 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         foreach (var segment in _segments)
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.SparesNotSearched) && _scan.LooksSpare(segment)) continue;
+            if (Mutants.On(Mutant.SparesNotSearched) && _scan.LooksSpare(segment))
+                continue;
 #endif
             _scan.Read(segment);
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.HigherHeadersNotSearched)) _scan.StopAtGap();
+        if (Mutants.On(Mutant.HigherHeadersNotSearched))
+            _scan.StopAtGap();
 #endif
         foreach (var found in _scan.Found.Values)
         {
@@ -75,16 +78,20 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         if (Top is null)
         {
             string problem = _segments.Count == 0 ? "the journal's segment files are missing" : "no batch of the journal can be read";
-            if (begun) _unknown.Add(new StorageDamage(folder, 0, -1, 0, 0, problem));
+            if (begun)
+                _unknown.Add(new StorageDamage(folder, 0, -1, 0, 0, problem));
             return;
         }
         CheckLastBatch();
         WalkDown();
 #if MUTANTS
-        if (Mutants.On(Mutant.OldBatchesRead)) AddOld();
+        if (Mutants.On(Mutant.OldBatchesRead))
+            AddOld();
 #endif
-        foreach (var batch in _live) Replay(batch);
-        foreach (var p in Partitions.Values) Finish(p);
+        foreach (var batch in _live)
+            Replay(batch);
+        foreach (var p in Partitions.Values)
+            Finish(p);
         // One warning covers all damaged runs, including those that are no longer needed (§2.1).
         int bad = _live.Count(static b => !b.RegionIntact);
         if (bad > 0 && Partitions.Count > 0)
@@ -107,12 +114,15 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         Named = TopIsTorn ? h.Previous : h.Number;
         NamedChecksum = TopIsTorn ? h.PreviousChecksum : h.Checksum;
 #if MUTANTS
-        if (Mutants.On(Mutant.DamageTakenForTorn)) CutAtFirstBad();
+        if (Mutants.On(Mutant.DamageTakenForTorn))
+            CutAtFirstBad();
 #endif
         Rules.Reached(Rule.TornBatchCut, TopIsTorn);
         if (TopIsTorn)
-            _warnings.Add(Format($"{Top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
-                + "; this is expected after a crash during a write");
+            _warnings.Add(
+                Format($"{Top.Segment.Path}: the last batch ({h.Number}) at offset {h.Offset} was torn and is discarded")
+                    + "; this is expected after a crash during a write"
+            );
     }
 
     /// <summary>
@@ -135,14 +145,23 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
                 expected = found.Header.PreviousChecksum;
                 checksumKnown = true;
 #if MUTANTS
-                if (Mutants.On(Mutant.CutReadAgain)) (number, checksumKnown) = (found.Header.Number - 1, false);
+                if (Mutants.On(Mutant.CutReadAgain))
+                    (number, checksumKnown) = (found.Header.Number - 1, false);
 #endif
                 continue;
             }
             Rules.Reached(Rule.BatchWithoutHeader);
             var (file, offset) = LocationOf(number);
-            _unknown.Add(new StorageDamage(file, offset, -1, 0, 0,
-                Format($"batch {number} of the journal cannot be read: both copies of its header are damaged")));
+            _unknown.Add(
+                new StorageDamage(
+                    file,
+                    offset,
+                    -1,
+                    0,
+                    0,
+                    Format($"batch {number} of the journal cannot be read: both copies of its header are damaged")
+                )
+            );
             checksumKnown = false;
             number--;
         }
@@ -155,9 +174,11 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     {
         foreach (var f in _scan.Found.Values)
         {
-            if (f.Header.Number < Needed || f == Top) continue;
+            if (f.Header.Number < Needed || f == Top)
+                continue;
             _scan.Verify(f);
-            if (f.RegionIntact) continue;
+            if (f.RegionIntact)
+                continue;
             (TopIsTorn, Named, NamedChecksum) = (true, f.Header.Previous, f.Header.PreviousChecksum);
             return;
         }
@@ -169,11 +190,13 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         int at = 0;
         foreach (var f in _scan.Found.Values)
         {
-            if (f.Header.Number >= Needed) break;
+            if (f.Header.Number >= Needed)
+                break;
             _scan.Verify(f);
             _live.Insert(at++, f);
         }
-        if (at > 0) Needed = _live[0].Header.Number;
+        if (at > 0)
+            Needed = _live[0].Header.Number;
     }
 #endif
 
@@ -183,34 +206,44 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         FoundBatch? before = null;
         foreach (var f in _scan.Found.Values)
         {
-            if (f.Header.Number >= number) break;
-            if (f.Header.Number + 1 == number) before = f;
+            if (f.Header.Number >= number)
+                break;
+            if (f.Header.Number + 1 == number)
+                before = f;
         }
-        if (before is not null) return (before.Segment.Path, before.Header.Offset + before.Header.Length);
+        if (before is not null)
+            return (before.Segment.Path, before.Header.Offset + before.Header.Length);
         foreach (var f in _scan.Found.Values)
-            if (f.Header.Number > number) return (f.Segment.Path, f.Header.Offset);
+            if (f.Header.Number > number)
+                return (f.Segment.Path, f.Header.Offset);
         return (folder, 0);
     }
 
     private void Replay(FoundBatch batch)
     {
         bool unloads = batch.IsUnloaded;
-        if (batch != Top) _scan.Verify(batch);
+        if (batch != Top)
+            _scan.Verify(batch);
         var h = batch.Header;
         for (int i = 0; i < h.Ops.Length; i++)
         {
             ref readonly var op = ref h.Ops[i];
             bool isOver = Assignments.IsObsolete(op.Partition, h.Number);
             Mutants.Swap(Mutant.OverReadAgain, ref isOver, false);
-            if (isOver) continue;
-            if (!Partitions.TryGetValue(op.Partition, out var p)) Partitions.Add(op.Partition, p = new RecoveredPartition(op.Partition));
+            if (isOver)
+                continue;
+            if (!Partitions.TryGetValue(op.Partition, out var p))
+                Partitions.Add(op.Partition, p = new RecoveredPartition(op.Partition));
             p.Facts.Apply(op);
             p.Log.Apply(op, h.Number, op.HasBytes ? batch.Runs[i] : null);
         }
-        if (unloads) batch.Unload();
+        if (unloads)
+            batch.Unload();
         if (!batch.FrontIntact || !batch.BackIntact)
-            _warnings.Add(Format($"{batch.Segment.Path}: the header {(batch.FrontIntact ? "after" : "before")} batch {h.Number} ")
-                + Format($"at offset {h.Offset} is damaged; the other copy was used"));
+            _warnings.Add(
+                Format($"{batch.Segment.Path}: the header {(batch.FrontIntact ? "after" : "before")} batch {h.Number} ")
+                    + Format($"at offset {h.Offset} is damaged; the other copy was used")
+            );
     }
 
     private void Finish(RecoveredPartition p)
@@ -218,24 +251,44 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         p.Log.Begin(p.Facts.BeginIndex);
         foreach (var e in p.Log.Log.Where(static e => e.IsDamaged))
         {
-            for (long i = e.First; i <= e.Last; i++) p.Facts.AddDamage(e.Term, i);
+            for (long i = e.First; i <= e.Last; i++)
+                p.Facts.AddDamage(e.Term, i);
             ReportDamage(p.Facts.Partition, e, "entries");
         }
-        foreach (var e in p.Log.Staged.Where(static e => e.IsDamaged)) ReportDamage(p.Facts.Partition, e, "staged entries");
+        foreach (var e in p.Log.Staged.Where(static e => e.IsDamaged))
+            ReportDamage(p.Facts.Partition, e, "staged entries");
         if (_unknown.Count == 0 && p.Log.HoleFrom(p.Facts.BeginIndex + 1) is var hole && hole != 0)
-            _unknown.Add(new StorageDamage(folder, 0, p.Facts.Partition & ~PartitionLog.RecordsBit, hole, 0, Format($"{PartitionLog.NameOf(p.Facts.Partition)}: the log has no entry {hole}")));
+            _unknown.Add(
+                new StorageDamage(
+                    folder,
+                    0,
+                    p.Facts.Partition & ~PartitionLog.RecordsBit,
+                    hole,
+                    0,
+                    Format($"{PartitionLog.NameOf(p.Facts.Partition)}: the log has no entry {hole}")
+                )
+            );
     }
 
     private void ReportDamage(int partition, Extent e, string what)
     {
         var (file, offset) = _scan.Found.TryGetValue(e.Batch, out var f) ? (f.Segment.Path, f.Header.Offset) : (folder, 0L);
-        Damage.Add(new StorageDamage(file, offset, partition & ~PartitionLog.RecordsBit, e.First, e.Last,
-            Format($"{PartitionLog.NameOf(partition)}: {what} {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")));
+        Damage.Add(
+            new StorageDamage(
+                file,
+                offset,
+                partition & ~PartitionLog.RecordsBit,
+                e.First,
+                e.Last,
+                Format($"{PartitionLog.NameOf(partition)}: {what} {e.First} to {e.Last} of term {e.Term} are damaged in batch {e.Batch}")
+            )
+        );
     }
 
     public void CloseFiles()
     {
-        foreach (var s in _segments) s.File.Dispose();
+        foreach (var s in _segments)
+            s.File.Dispose();
     }
 
     private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

@@ -41,12 +41,14 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     public void Read(Segment segment)
     {
         long length = Math.Min(segment.File.Length, segment.Length);
-        if (_piece.Length < Math.Min(PieceBytes, length)) _piece = new byte[Math.Min(PieceBytes, length)];
+        if (_piece.Length < Math.Min(PieceBytes, length))
+            _piece = new byte[Math.Min(PieceBytes, length)];
         for (long at = 0; at < length; at += PieceBytes)
         {
             int want = (int)Math.Min(PieceBytes, length - at);
             int got = ReadPiece(segment, at, want);
-            for (int block = 0; block + BatchHeader.FixedBytes <= got; block += Limits.BlockBytes) TryHeader(segment, at, block, got);
+            for (int block = 0; block + BatchHeader.FixedBytes <= got; block += Limits.BlockBytes)
+                TryHeader(segment, at, block, got);
         }
     }
 
@@ -55,7 +57,8 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     public bool LooksSpare(Segment segment)
     {
         var first = new byte[Limits.BlockBytes];
-        if (!TryRead(segment.File, 0, first)) return true;
+        if (!TryRead(segment.File, 0, first))
+            return true;
         int length = BatchHeader.Probe(first, key);
         return length == 0 || length > first.Length || BatchHeader.Parse(first.AsSpan(0, length), segment.Number, 0) is null;
     }
@@ -63,37 +66,48 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     /// <summary>Mutant: ends the log at the first missing batch number.</summary>
     public void StopAtGap()
     {
-        ulong last = 0, needed = 1;
-        foreach (var f in Found.Values) needed = Math.Max(needed, f.Header.Needed);
+        ulong last = 0,
+            needed = 1;
+        foreach (var f in Found.Values)
+            needed = Math.Max(needed, f.Header.Needed);
         var above = new List<ulong>();
         foreach (var f in Found.Values)
         {
-            if (f.Header.Number < needed) continue;
-            if (above.Count > 0 || (last != 0 && f.Header.Number != last + 1)) above.Add(f.Header.Number);
-            else last = f.Header.Number;
+            if (f.Header.Number < needed)
+                continue;
+            if (above.Count > 0 || (last != 0 && f.Header.Number != last + 1))
+                above.Add(f.Header.Number);
+            else
+                last = f.Header.Number;
         }
-        foreach (ulong n in above) Found.Remove(n);
+        foreach (ulong n in above)
+            Found.Remove(n);
     }
 #endif
 
     /// <summary>Verifies the runs of a batch, and locates their entries.</summary>
     public void Verify(FoundBatch batch)
     {
-        if (batch.IsUnloaded) Reload(batch);
+        if (batch.IsUnloaded)
+            Reload(batch);
         var h = batch.Header;
         batch.IsVerified = true;
         batch.Runs = new RunBytes?[h.Ops.Length];
         batch.RegionIntact = true;
-        if (h.RegionLength == 0) return;
-        if (_piece.Length < h.RegionLength) _piece = new byte[h.RegionLength];
+        if (h.RegionLength == 0)
+            return;
+        if (_piece.Length < h.RegionLength)
+            _piece = new byte[h.RegionLength];
         var region = _piece.AsSpan(0, h.RegionLength);
         bool readable = TryRead(batch.Segment.File, h.Offset + h.RegionOffset, region);
         for (int i = 0; i < h.Ops.Length; i++)
         {
             ref readonly var op = ref h.Ops[i];
-            if (!op.HasBytes) continue;
+            if (!op.HasBytes)
+                continue;
             batch.Runs[i] = ReadRun(op, readable ? region : ReadBlocks(batch, op, region));
-            if (batch.Runs[i] is null) batch.RegionIntact = false;
+            if (batch.Runs[i] is null)
+                batch.RegionIntact = false;
         }
     }
 
@@ -103,13 +117,18 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
         var bytes = new byte[h.HeaderLength];
         foreach (long at in (ReadOnlySpan<long>)[h.Offset, h.Offset + h.BackOffset])
         {
-            if (!TryRead(batch.Segment.File, at, bytes) || BatchHeader.Parse(bytes, h.Segment, at) is not { } again) continue;
-            if (again.Checksum != h.Checksum) continue;
+            if (!TryRead(batch.Segment.File, at, bytes) || BatchHeader.Parse(bytes, h.Segment, at) is not { } again)
+                continue;
+            if (again.Checksum != h.Checksum)
+                continue;
             (h.Ops, batch.IsUnloaded) = (again.Ops, false);
             return;
         }
-        throw new StorageRefusal(FormattableString.Invariant(
-            $"{batch.Segment.Path}: the header at offset {h.Offset} became unreadable during recovery. Check the disk, and start again"));
+        throw new StorageRefusal(
+            FormattableString.Invariant(
+                $"{batch.Segment.Path}: the header at offset {h.Offset} became unreadable during recovery. Check the disk, and start again"
+            )
+        );
     }
 
     /// <summary>Fills the span, or returns false if any part is unreadable.</summary>
@@ -129,24 +148,29 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     private static Span<byte> ReadBlocks(FoundBatch batch, scoped in BatchOp op, Span<byte> region)
     {
         var h = batch.Header;
-        if (!TryRead(batch.Segment.File, h.Offset + h.RegionOffset + op.Offset, region.Slice(op.Offset, op.Length))) region.Slice(op.Offset, op.Length).Clear();
+        if (!TryRead(batch.Segment.File, h.Offset + h.RegionOffset + op.Offset, region.Slice(op.Offset, op.Length)))
+            region.Slice(op.Offset, op.Length).Clear();
         return region;
     }
 
     private static RunBytes? ReadRun(in BatchOp op, ReadOnlySpan<byte> region)
     {
         var bytes = region.Slice(op.Offset, op.Length);
-        if (Crc32C.Of(bytes) != op.Checksum) return null;
-        int count = (int)(op.Last - op.First + 1), at = 0;
+        if (Crc32C.Of(bytes) != op.Checksum)
+            return null;
+        int count = (int)(op.Last - op.First + 1),
+            at = 0;
         var offsets = new uint[count];
         var lengths = new int[count];
         for (int i = 0; i < count; i++)
         {
-            if (!EntryRecord.TryReadHead(bytes[at..], op.Partition, op.First + i, out int length, out _, out _)) return null;
+            if (!EntryRecord.TryReadHead(bytes[at..], op.Partition, op.First + i, out int length, out _, out _))
+                return null;
             offsets[i] = (uint)(op.Offset + at);
             lengths[i] = length;
             at += EntryRecord.BytesOf(length);
-            if (at > bytes.Length) return null;
+            if (at > bytes.Length)
+                return null;
         }
         return new RunBytes(offsets, lengths);
     }
@@ -164,7 +188,8 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
         for (int block = 0; block < want; block += Limits.BlockBytes)
         {
             var into = _piece.AsSpan(block, Math.Min(Limits.BlockBytes, want - block));
-            if (!TryRead(segment.File, at + block, into)) into.Clear();
+            if (!TryRead(segment.File, at + block, into))
+                into.Clear();
         }
         return want;
     }
@@ -172,23 +197,33 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     private void TryHeader(Segment segment, long pieceAt, int block, int got)
     {
         int length = BatchHeader.Probe(_piece.AsSpan(block, got - block), key);
-        if (length == 0 || pieceAt + block + length > segment.Length) return;
-        if (_header.Length < length) _header = new byte[length];
+        if (length == 0 || pieceAt + block + length > segment.Length)
+            return;
+        if (_header.Length < length)
+            _header = new byte[length];
         var bytes = _header.AsSpan(0, length);
-        if (block + length <= got) _piece.AsSpan(block, length).CopyTo(bytes);
-        else if (!TryRead(segment.File, pieceAt + block, bytes)) return;
-        if (BatchHeader.Parse(bytes, segment.Number, pieceAt + block) is not { } header) return;
+        if (block + length <= got)
+            _piece.AsSpan(block, length).CopyTo(bytes);
+        else if (!TryRead(segment.File, pieceAt + block, bytes))
+            return;
+        if (BatchHeader.Parse(bytes, segment.Number, pieceAt + block) is not { } header)
+            return;
 #if MUTANTS
-        if (Mutants.On(Mutant.SecondHeaderIgnored) && pieceAt + block != header.Offset) return;
+        if (Mutants.On(Mutant.SecondHeaderIgnored) && pieceAt + block != header.Offset)
+            return;
 #endif
         if (!Found.TryGetValue(header.Number, out var found))
         {
             found = new FoundBatch(header, segment);
             Found.Add(header.Number, found);
-            if ((_records += header.Ops.Length) > maxRecords) found.Unload();
+            if ((_records += header.Ops.Length) > maxRecords)
+                found.Unload();
         }
-        else if (found.Segment != segment || found.Header.Offset != header.Offset || found.Header.Checksum != header.Checksum) return;
-        if (pieceAt + block == header.Offset) found.FrontIntact = true;
-        else found.BackIntact = true;
+        else if (found.Segment != segment || found.Header.Offset != header.Offset || found.Header.Checksum != header.Checksum)
+            return;
+        if (pieceAt + block == header.Offset)
+            found.FrontIntact = true;
+        else
+            found.BackIntact = true;
     }
 }

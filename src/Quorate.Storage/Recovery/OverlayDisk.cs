@@ -17,16 +17,23 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
         var names = new SortedSet<string>(disk.List(directory), StringComparer.Ordinal);
         foreach (var (path, file) in _changed)
         {
-            if (Path.GetDirectoryName(path) != directory) continue;
-            if (file is null) names.Remove(Path.GetFileName(path));
-            else names.Add(Path.GetFileName(path));
+            if (Path.GetDirectoryName(path) != directory)
+                continue;
+            if (file is null)
+                names.Remove(Path.GetFileName(path));
+            else
+                names.Add(Path.GetFileName(path));
         }
         return [.. names];
     }
 
     public string[] ListDirectories(string directory) =>
-        [.. disk.ListDirectories(directory).Concat(_directories.Where(d => Path.GetDirectoryName(d) == directory).Select(d =>
-        Path.GetFileName(d))).Distinct().Order(StringComparer.Ordinal)];
+        [
+            .. disk.ListDirectories(directory)
+                .Concat(_directories.Where(d => Path.GetDirectoryName(d) == directory).Select(d => Path.GetFileName(d)))
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
 
     public void CreateDirectory(string directory) => _directories.Add(directory);
 
@@ -42,7 +49,8 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
 
     public void Delete(string path)
     {
-        if (!Exists(path)) throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
+        if (!Exists(path))
+            throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
         _changed[path] = null;
     }
 
@@ -65,20 +73,23 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
 
     public void Dispose()
     {
-        foreach (var file in _opened) file.Dispose();
+        foreach (var file in _opened)
+            file.Dispose();
         _opened.Clear();
     }
 
     private OverlayFile Find(string path, bool create)
     {
-        if (_changed.TryGetValue(path, out var file) && file is not null) return file;
+        if (_changed.TryGetValue(path, out var file) && file is not null)
+            return file;
         if (file is null && !_changed.ContainsKey(path) && disk.Exists(path))
         {
             var below = disk.Open(path, create: false);
             _opened.Add(below);
             return _changed[path] = new OverlayFile(below);
         }
-        if (!create) throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
+        if (!create)
+            throw new DiskException(DiskFailure.NotFound, $"{path}: no such file");
         return _changed[path] = new OverlayFile(null);
     }
 
@@ -94,13 +105,18 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
         {
             int total = (int)Math.Max(0, Math.Min(into.Length, Length - offset));
             if (_blocks.Count == 0 && offset + total <= _belowLength)
-                return pastCache ? below!.ReadPastCache(offset, into) : total == 0 ? 0 : below!.Read(offset, into[..total]);
-            for (int done = 0; done < total;)
+                return pastCache ? below!.ReadPastCache(offset, into)
+                    : total == 0 ? 0
+                    : below!.Read(offset, into[..total]);
+            for (int done = 0; done < total; )
             {
                 long block = (offset + done) / Limits.BlockBytes;
-                int at = (int)((offset + done) % Limits.BlockBytes), count = Math.Min(total - done, Limits.BlockBytes - at);
-                if (_blocks.TryGetValue(block, out byte[]? bytes)) bytes.AsSpan(at, count).CopyTo(into[done..]);
-                else ReadBelow(offset + done, into.Slice(done, count));
+                int at = (int)((offset + done) % Limits.BlockBytes),
+                    count = Math.Min(total - done, Limits.BlockBytes - at);
+                if (_blocks.TryGetValue(block, out byte[]? bytes))
+                    bytes.AsSpan(at, count).CopyTo(into[done..]);
+                else
+                    ReadBelow(offset + done, into.Slice(done, count));
                 done += count;
             }
             return total;
@@ -112,15 +128,19 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
             while (bytes.Length > 0)
             {
                 long block = offset / Limits.BlockBytes;
-                int at = (int)(offset % Limits.BlockBytes), count = Math.Min(bytes.Length, Limits.BlockBytes - at);
-                if (!_blocks.TryGetValue(block, out byte[]? into)
-                    && (block * Limits.BlockBytes < _belowLength || bytes[..count].ContainsAnyExcept((byte)0)))
+                int at = (int)(offset % Limits.BlockBytes),
+                    count = Math.Min(bytes.Length, Limits.BlockBytes - at);
+                if (
+                    !_blocks.TryGetValue(block, out byte[]? into)
+                    && (block * Limits.BlockBytes < _belowLength || bytes[..count].ContainsAnyExcept((byte)0))
+                )
                 {
                     into = new byte[Limits.BlockBytes]; // zeros past the end need no memory: a new segment is all zeros
                     ReadBelow(block * Limits.BlockBytes, into);
                     _blocks.Add(block, into);
                 }
-                if (into is not null) bytes[..count].CopyTo(into.AsSpan(at));
+                if (into is not null)
+                    bytes[..count].CopyTo(into.AsSpan(at));
                 bytes = bytes[count..];
                 offset += count;
             }
@@ -130,8 +150,10 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
 
         public void Truncate(long length)
         {
-            foreach (long block in _blocks.Keys.Where(b => b * Limits.BlockBytes >= length).ToArray()) _blocks.Remove(block);
-            if (_blocks.TryGetValue(length / Limits.BlockBytes, out byte[]? cut)) cut.AsSpan((int)(length % Limits.BlockBytes)).Clear();
+            foreach (long block in _blocks.Keys.Where(b => b * Limits.BlockBytes >= length).ToArray())
+                _blocks.Remove(block);
+            if (_blocks.TryGetValue(length / Limits.BlockBytes, out byte[]? cut))
+                cut.AsSpan((int)(length % Limits.BlockBytes)).Clear();
             (Length, _belowLength) = (length, Math.Min(_belowLength, length));
         }
 

@@ -55,7 +55,8 @@ internal sealed class RecoveringLog
                 Forget(_log, long.MinValue, op.First);
                 break;
             case OpKind.Mark:
-                foreach (var m in op.Mark!) MarkDamaged(m, batch);
+                foreach (var m in op.Mark!)
+                    MarkDamaged(m, batch);
                 break;
         }
     }
@@ -68,7 +69,8 @@ internal sealed class RecoveringLog
     {
         foreach (var e in _log)
         {
-            if (e.First != first) return first;
+            if (e.First != first)
+                return first;
             first = e.Last + 1;
         }
         return 0;
@@ -81,9 +83,18 @@ internal sealed class RecoveringLog
     private void MarkDamaged(in DamagedEntry m, ulong batch)
     {
         foreach (var e in _log)
-            if (e.IsDamaged && e.Term == m.Term && e.First <= m.Index && e.Last >= m.Index) return;
-        if (_log.Count > 0 && _log[^1] is { IsDamaged: true } last && last.Batch == batch && last.Term == m.Term && last.Last == m.Index - 1) _log[^1] = last.UpTo(m.Index);
-        else Insert(_log, new Extent(m.Index, m.Index, m.Term, batch, null, 0));
+            if (e.IsDamaged && e.Term == m.Term && e.First <= m.Index && e.Last >= m.Index)
+                return;
+        if (
+            _log.Count > 0
+            && _log[^1] is { IsDamaged: true } last
+            && last.Batch == batch
+            && last.Term == m.Term
+            && last.Last == m.Index - 1
+        )
+            _log[^1] = last.UpTo(m.Index);
+        else
+            Insert(_log, new Extent(m.Index, m.Index, m.Term, batch, null, 0));
     }
 
     private void Stamp(long first, long last, ulong term)
@@ -91,18 +102,22 @@ internal sealed class RecoveringLog
         for (int i = 0; i < _log.Count; i++)
         {
             var e = _log[i];
-            if (e.Last < first || e.First > last) continue;
+            if (e.Last < first || e.First > last)
+                continue;
             _log.RemoveAt(i);
-            if (e.First < first) _log.Insert(i++, e.UpTo(first - 1));
+            if (e.First < first)
+                _log.Insert(i++, e.UpTo(first - 1));
             var inner = e.First < first ? e.From(first) : e;
             _log.Insert(i, (inner.Last > last ? inner.UpTo(last) : inner) with { Term = term });
-            if (e.Last > last) _log.Insert(i + 1, e.From(last + 1));
+            if (e.Last > last)
+                _log.Insert(i + 1, e.From(last + 1));
         }
     }
 
     private void Adopt()
     {
-        if (_staged.Count == 0) return;
+        if (_staged.Count == 0)
+            return;
         Forget(_log, _staged[0].First, long.MaxValue);
         _log.AddRange(_staged);
         _staged.Clear();
@@ -113,21 +128,27 @@ internal sealed class RecoveringLog
     {
         Forget(into, extent.First, extent.Last);
         int at = into.Count;
-        while (at > 0 && into[at - 1].First > extent.First) at--;
+        while (at > 0 && into[at - 1].First > extent.First)
+            at--;
         into.Insert(at, extent);
     }
 
     private static void Forget(List<Extent> from, long first, long last)
     {
-        if (from.Count == 0 || from[^1].Last < first) return;
+        if (from.Count == 0 || from[^1].Last < first)
+            return;
         for (int i = from.Count - 1; i >= 0; i--)
         {
             var e = from[i];
-            if (e.First > last) continue;
-            if (e.Last < first) break;
+            if (e.First > last)
+                continue;
+            if (e.Last < first)
+                break;
             from.RemoveAt(i);
-            if (e.Last > last) from.Insert(i, e.From(last + 1));
-            if (e.First < first) from.Insert(i, e.UpTo(first - 1));
+            if (e.Last > last)
+                from.Insert(i, e.From(last + 1));
+            if (e.First < first)
+                from.Insert(i, e.UpTo(first - 1));
         }
     }
 }

@@ -14,7 +14,8 @@ internal sealed class BodyStream
 
     private readonly SnapshotStore _store;
     private readonly SnapshotFile _file;
-    private ReadBlockWork? _current, _next;
+    private ReadBlockWork? _current,
+        _next;
     private bool _ended;
 
     internal BodyStream(SnapshotStore store, SnapshotFile file)
@@ -30,14 +31,19 @@ internal sealed class BodyStream
     /// <summary>Copies the next bytes and returns their number, or <see cref="Later"/> or <see cref="Gone"/>.</summary>
     public int Read(long offset, Span<byte> into)
     {
-        if (_ended) return Gone;
+        if (_ended)
+            return Gone;
         if (_current is not { } block || offset >= block.At + block.Length)
         {
-            if (_next is not { Done: true } next) return _next is null ? Gone : Later;
-            if (next.Length == 0 || offset != next.At) return Gone; // the store logs the damage
-            if (_current is not null) _store.EndRead(_current);
+            if (_next is not { Done: true } next)
+                return _next is null ? Gone : Later;
+            if (next.Length == 0 || offset != next.At)
+                return Gone; // the store logs the damage
+            if (_current is not null)
+                _store.EndRead(_current);
             (_current, _next) = (block = next, null);
-            if (block.At + block.Length < _file.Bytes) _next = _store.BeginRead(this, _file, block.At + block.Length, block.Number + 1);
+            if (block.At + block.Length < _file.Bytes)
+                _next = _store.BeginRead(this, _file, block.At + block.Length, block.Number + 1);
         }
         int count = (int)Math.Min(into.Length, block.At + block.Length - offset);
         block.Bytes.AsSpan((int)(offset - block.At), count).CopyTo(into);
@@ -47,20 +53,25 @@ internal sealed class BodyStream
     /// <summary>Ends the stream, and releases the file.</summary>
     public void End()
     {
-        if (_ended) return;
+        if (_ended)
+            return;
         _ended = true;
-        if (_current is not null) _store.EndRead(_current);
-        if (_next is { Done: true }) _store.EndRead(_next);
+        if (_current is not null)
+            _store.EndRead(_current);
+        if (_next is { Done: true })
+            _store.EndRead(_next);
         bool reading = _next is { Done: false };
         _current = null;
-        if (!reading) _store.Unpin(_file.Handle);
+        if (!reading)
+            _store.Unpin(_file.Handle);
     }
 
     /// <summary>Completes the read of a block.</summary>
     internal void Arrived(ReadBlockWork work)
     {
         work.Done = true;
-        if (!_ended) return;
+        if (!_ended)
+            return;
         _store.EndRead(work);
         _store.Unpin(_file.Handle);
     }
@@ -82,7 +93,11 @@ internal sealed class ReadBlockWork(BodyStream stream, SnapshotFile file, byte[]
         var block = Bytes.AsSpan(0, (int)Math.Min(Bytes.Length, File.Bytes - At));
         try
         {
-            if (JournalScan.TryRead(File.File, At, block) && SnapshotFormat.TryOpen(block, File.Partition, File.Identity, Number, out _, out int length, out _)) Length = length;
+            if (
+                JournalScan.TryRead(File.File, At, block)
+                && SnapshotFormat.TryOpen(block, File.Partition, File.Identity, Number, out _, out int length, out _)
+            )
+                Length = length;
         }
         catch (StorageRefusal e)
         {

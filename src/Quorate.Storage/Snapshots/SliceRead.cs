@@ -28,12 +28,17 @@ internal sealed class SliceRead(SnapshotFile file, long at, int length) : DiskWo
         int read = 0;
         while (read < Bytes.Length)
         {
-            long number = (at + read) / SnapshotFormat.ContentBytes, from = number * SnapshotFormat.BlockBytes;
+            long number = (at + read) / SnapshotFormat.ContentBytes,
+                from = number * SnapshotFormat.BlockBytes;
             int skip = (int)((at + read) % SnapshotFormat.ContentBytes);
             var here = block.AsSpan(0, (int)Math.Min(block.Length, file.Bytes - from));
-            if (here.IsEmpty || !JournalScan.TryRead(file.File, from, here)
+            if (
+                here.IsEmpty
+                || !JournalScan.TryRead(file.File, from, here)
                 || !SnapshotFormat.TryOpen(here, file.Partition, file.Identity, number, out int content, out _, out bool last)
-                || last || skip >= content)
+                || last
+                || skip >= content
+            )
             {
                 Gone = true;
                 return;

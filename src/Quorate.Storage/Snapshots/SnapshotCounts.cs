@@ -9,8 +9,11 @@ internal sealed class SnapshotCounts
 
     public void Add(SnapshotEventKind kind)
     {
-        if (kind == SnapshotEventKind.Stored) Written++;
-        else if (kind == SnapshotEventKind.Received) Received++;
-        else Failed++;
+        if (kind == SnapshotEventKind.Stored)
+            Written++;
+        else if (kind == SnapshotEventKind.Received)
+            Received++;
+        else
+            Failed++;
     }
 }

@@ -1,7 +1,15 @@
 namespace Quorate.Storage;
 
 /// <summary>A complete snapshot file under its final name.</summary>
-internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity identity, string path, bool installed, IDiskFile file, long bytes)
+internal sealed class SnapshotFile(
+    long token,
+    int partition,
+    SnapshotIdentity identity,
+    string path,
+    bool installed,
+    IDiskFile file,
+    long bytes
+)
 {
     public long Token { get; } = token;
     public int Partition { get; } = partition;
@@ -30,19 +38,23 @@ internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, lon
     /// <summary>Reads every block past the page cache, in order, up to the last one (storage.md §4.3, §4.5).</summary>
     public static SnapshotCheck Of(IDiskFile file, int partition, in SnapshotIdentity identity, IDisk? throttling = null)
     {
-        long length = file.Length & -Limits.BlockBytes, at = 0;
+        long length = file.Length & -Limits.BlockBytes,
+            at = 0;
         var block = new byte[Math.Min(SnapshotFormat.BlockBytes, length)];
         ConfigurationAt? configuration = null;
         for (long number = 0; at < length; number++)
         {
             int want = (int)Math.Min(block.Length, length - at);
-            if (!TryRead(file, at, block.AsSpan(0, want))) return new(false, at, 0, null);
+            if (!TryRead(file, at, block.AsSpan(0, want)))
+                return new(false, at, 0, null);
             if (!SnapshotFormat.TryOpen(block.AsSpan(0, want), partition, identity, number, out int content, out int bytes, out bool last))
                 return new(false, at, 0, null);
-            if (number == 0) configuration = FirstAppend(block.AsSpan(SnapshotFormat.HeadBytes, content));
+            if (number == 0)
+                configuration = FirstAppend(block.AsSpan(SnapshotFormat.HeadBytes, content));
             at += bytes;
             throttling?.Throttle(bytes / 4); // reading costs less than encoding and writing
-            if (!last) continue;
+            if (!last)
+                continue;
             var counts = SnapshotFormat.ReadCounts(block.AsSpan(SnapshotFormat.HeadBytes, content));
             bool whole = content == SnapshotFormat.LastContentBytes && counts.Blocks == number && counts.Digest == identity.Digest;
             return new(whole, whole ? 0 : at - bytes, at, configuration);

@@ -40,28 +40,42 @@ internal static class SnapshotFormat
     }
 
     /// <summary>Reads and verifies a block. Returns false if it is damaged or is not this block of this snapshot.</summary>
-    public static bool TryOpen(Span<byte> block, int partition, in SnapshotIdentity identity, long number, out int content, out int length, out bool last)
+    public static bool TryOpen(
+        Span<byte> block,
+        int partition,
+        in SnapshotIdentity identity,
+        long number,
+        out int content,
+        out int length,
+        out bool last
+    )
     {
         content = 0;
         length = 0;
         last = false;
-        if (block.Length < HeadBytes || BinaryPrimitives.ReadUInt64LittleEndian(block) != Magic) return false;
+        if (block.Length < HeadBytes || BinaryPrimitives.ReadUInt64LittleEndian(block) != Magic)
+            return false;
         last = block[10] == 1;
         content = BinaryPrimitives.ReadInt32LittleEndian(block[20..]);
-        if (content < 0 || content > ContentBytes) return false;
+        if (content < 0 || content > ContentBytes)
+            return false;
         length = BatchHeader.RoundUp(HeadBytes + content);
-        if (length > block.Length) return false;
+        if (length > block.Length)
+            return false;
         uint stated = BinaryPrimitives.ReadUInt32LittleEndian(block[12..]);
         BinaryPrimitives.WriteUInt32LittleEndian(block[12..], 0);
         uint actual = Crc32C.Of(block[..length]);
         BinaryPrimitives.WriteUInt32LittleEndian(block[12..], stated);
-        if (stated != actual) return false;
+        if (stated != actual)
+            return false;
         // Check the format only after the checksum. A flipped bit is damage that peers can repair, whereas a newer format stops this member
         // (storage.md §4.5).
         ushort format = BinaryPrimitives.ReadUInt16LittleEndian(block[8..]);
         if (format > FormatNumber)
-            throw new StorageRefusal($"a snapshot was written by a newer version (format {format}, this version reads up to "
-                + $"{FormatNumber}); upgrade this member");
+            throw new StorageRefusal(
+                $"a snapshot was written by a newer version (format {format}, this version reads up to "
+                    + $"{FormatNumber}); upgrade this member"
+            );
         return BinaryPrimitives.ReadInt32LittleEndian(block[16..]) == partition
             && BinaryPrimitives.ReadInt64LittleEndian(block[24..]) == identity.Index
             && BinaryPrimitives.ReadUInt64LittleEndian(block[32..]) == identity.Term
@@ -73,7 +87,8 @@ internal static class SnapshotFormat
     public static bool TryDigest(ReadOnlySpan<byte> head, out ulong digest)
     {
         digest = 0;
-        if (head.Length < HeadBytes || BinaryPrimitives.ReadUInt64LittleEndian(head) != Magic) return false;
+        if (head.Length < HeadBytes || BinaryPrimitives.ReadUInt64LittleEndian(head) != Magic)
+            return false;
         digest = BinaryPrimitives.ReadUInt64LittleEndian(head[40..]);
         return true;
     }
@@ -91,7 +106,8 @@ internal static class SnapshotFormat
 
     public static byte[] EncodeConfiguration(ConfigurationAt? at)
     {
-        if (at is null) return [];
+        if (at is null)
+            return [];
         var w = new ByteWriter(64);
         w.Int64(at.Index);
         w.Bytes(at.Configuration.Encode());
@@ -100,7 +116,10 @@ internal static class SnapshotFormat
 
     public static ConfigurationAt? DecodeConfiguration(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < 9) return null;
-        return ClusterConfiguration.Decode(bytes[8..]) is { } c ? new ConfigurationAt(BinaryPrimitives.ReadInt64LittleEndian(bytes), c) : null;
+        if (bytes.Length < 9)
+            return null;
+        return ClusterConfiguration.Decode(bytes[8..]) is { } c
+            ? new ConfigurationAt(BinaryPrimitives.ReadInt64LittleEndian(bytes), c)
+            : null;
     }
 }

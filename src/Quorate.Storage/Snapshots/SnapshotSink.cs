@@ -55,7 +55,8 @@ internal abstract class SnapshotSink(SnapshotStore store, int partition, Snapsho
     {
         _sinceSync += length;
         bool sync = _sinceSync >= SyncEveryBytes;
-        if (sync) _sinceSync = 0;
+        if (sync)
+            _sinceSync = 0;
         _waiting.Enqueue(new WriteSnapshotWork(this, bytes, length, Total, sync));
         Total += length;
         Unwritten += length;
@@ -68,9 +69,11 @@ internal sealed class SnapshotWriter : SnapshotSink
     private const int MinBlockBytes = 16 * 1024; // grows with its content: most states are small
     private byte[] _block;
     private int _content;
-    private long _blocks, _appends;
+    private long _blocks,
+        _appends;
 
-    internal SnapshotWriter(SnapshotStore store, int partition, SnapshotIdentity identity, ConfigurationAt? configuration) : base(store, partition, identity)
+    internal SnapshotWriter(SnapshotStore store, int partition, SnapshotIdentity identity, ConfigurationAt? configuration)
+        : base(store, partition, identity)
     {
         _block = store.TakeBlock(MinBlockBytes);
         Append(SnapshotFormat.EncodeConfiguration(configuration));
@@ -87,7 +90,8 @@ internal sealed class SnapshotWriter : SnapshotSink
     public void Append(ReadOnlySpan<byte> slice)
     {
         Position += 4 + slice.Length;
-        if (Existing is not null || Abandoned) return;
+        if (Existing is not null || Abandoned)
+            return;
         Span<byte> length = stackalloc byte[4];
         System.Buffers.Binary.BinaryPrimitives.WriteInt32LittleEndian(length, slice.Length);
         Put(length);
@@ -100,7 +104,8 @@ internal sealed class SnapshotWriter : SnapshotSink
     {
         if (Existing is null && !Abandoned)
         {
-            if (_content > 0) Flush(last: false);
+            if (_content > 0)
+                Flush(last: false);
             SnapshotFormat.WriteCounts(_block.AsSpan(SnapshotFormat.HeadBytes), _blocks, rows, _appends, Identity.Digest);
             _content = SnapshotFormat.LastContentBytes;
             Flush(last: true);
@@ -115,11 +120,13 @@ internal sealed class SnapshotWriter : SnapshotSink
         while (bytes.Length > 0)
         {
             int room = Math.Min(bytes.Length, SnapshotFormat.ContentBytes - _content);
-            if (SnapshotFormat.HeadBytes + _content + room > _block.Length) MoveToLarger(SnapshotFormat.HeadBytes + _content + room);
+            if (SnapshotFormat.HeadBytes + _content + room > _block.Length)
+                MoveToLarger(SnapshotFormat.HeadBytes + _content + room);
             bytes[..room].CopyTo(_block.AsSpan(SnapshotFormat.HeadBytes + _content));
             _content += room;
             bytes = bytes[room..];
-            if (_content == SnapshotFormat.ContentBytes) Flush(last: false);
+            if (_content == SnapshotFormat.ContentBytes)
+                Flush(last: false);
         }
     }
 
@@ -149,24 +156,28 @@ internal sealed class SnapshotReceiver(SnapshotStore store, int partition, Snaps
     /// <summary>Appends a copy of the next bytes.</summary>
     public void Append(ReadOnlySpan<byte> raw)
     {
-        if (Existing is not null || Abandoned) return;
+        if (Existing is not null || Abandoned)
+            return;
         if (Total + _used + raw.Length > expectedBytes)
             Broken = $"{PartPath}: received more bytes than announced"; // it fails at Finish, and nothing more is kept
         while (raw.Length > 0 && Broken is null)
         {
-            if (_block.Length == 0) _block = Store.TakeBlock((int)Math.Min(SnapshotFormat.BlockBytes, expectedBytes - Total));
+            if (_block.Length == 0)
+                _block = Store.TakeBlock((int)Math.Min(SnapshotFormat.BlockBytes, expectedBytes - Total));
             int room = Math.Min(raw.Length, _block.Length - _used);
             raw[..room].CopyTo(_block.AsSpan(_used));
             _used += room;
             raw = raw[room..];
-            if (_used == _block.Length) Flush();
+            if (_used == _block.Length)
+                Flush();
         }
     }
 
     /// <summary>Ends the transfer. The store later raises Received, or ReceiveFailed if the file is short or damaged.</summary>
     public void Finish()
     {
-        if (_used > 0) Flush();
+        if (_used > 0)
+            Flush();
         if (Existing is null && Total != expectedBytes)
             Broken ??= FormattableString.Invariant($"{PartPath}: received {Total} of {expectedBytes} bytes");
         Finished = true;
@@ -189,8 +200,10 @@ internal sealed class SnapshotReader
     private readonly SnapshotFile _file;
     private readonly byte[] _block;
     private readonly ByteWriter _slice = new(4 * 1024);
-    private long _at, _number;
-    private int _content, _used;
+    private long _at,
+        _number;
+    private int _content,
+        _used;
     private bool _last;
 
     internal SnapshotReader(SnapshotFile file)
@@ -217,7 +230,8 @@ internal sealed class SnapshotReader
     {
         slice = default;
         _slice.Clear();
-        if (!TryCopy(4)) return false;
+        if (!TryCopy(4))
+            return false;
         int length = System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(_slice.Written);
         _slice.Clear();
         if (length < 0 || length > _file.Bytes || !TryCopy(length))
@@ -233,7 +247,8 @@ internal sealed class SnapshotReader
     {
         while (bytes > 0)
         {
-            if (_used == _content && !TryBlock()) return false;
+            if (_used == _content && !TryBlock())
+                return false;
             int room = Math.Min(bytes, _content - _used);
             _slice.Bytes(_block.AsSpan(SnapshotFormat.HeadBytes + _used, room));
             _used += room;
@@ -245,10 +260,14 @@ internal sealed class SnapshotReader
 
     private bool TryBlock()
     {
-        if (_last || Failed) return false;
+        if (_last || Failed)
+            return false;
         int want = (int)Math.Min(_block.Length, _file.Bytes - _at);
         var bytes = _block.AsSpan(0, want);
-        if (!JournalScan.TryRead(_file.File, _at, bytes) || !SnapshotFormat.TryOpen(bytes, _file.Partition, _file.Identity, _number, out _content, out int length, out _last))
+        if (
+            !JournalScan.TryRead(_file.File, _at, bytes)
+            || !SnapshotFormat.TryOpen(bytes, _file.Partition, _file.Identity, _number, out _content, out int length, out _last)
+        )
         {
             Failed = true;
             return false;

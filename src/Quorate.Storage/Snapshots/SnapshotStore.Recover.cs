@@ -15,7 +15,8 @@ internal sealed partial class SnapshotStore
         foreach (string name in _disk.List(_folder))
         {
             string path = Path.Join(_folder, name);
-            if (name.EndsWith(StorePaths.Part, StringComparison.Ordinal)) _disk.Delete(path);
+            if (name.EndsWith(StorePaths.Part, StringComparison.Ordinal))
+                _disk.Delete(path);
             else if (name == StorePaths.ReserveName)
             {
                 _reserve = _disk.Open(path, create: false);
@@ -27,7 +28,7 @@ internal sealed partial class SnapshotStore
 #if MUTANTS
                 if (!Mutants.On(Mutant.RecoveryTrustsCache))
 #endif
-                file.Sync();
+                    file.Sync();
                 _candidates.Add(new Candidate(path, partition, index, term, installed, file));
             }
         }
@@ -40,7 +41,8 @@ internal sealed partial class SnapshotStore
     internal void Choose(List<StorageDamage> damage, ReplicaAssignments assignments)
     {
         foreach (var c in _candidates)
-            if (assignments.IsOver(c.Partition)) Remove(c);
+            if (assignments.IsOver(c.Partition))
+                Remove(c);
         _candidates.RemoveAll(c => assignments.IsOver(c.Partition));
         foreach (int partition in _journal.PartitionNumbers.ToArray())
         {
@@ -50,24 +52,37 @@ internal sealed partial class SnapshotStore
             var rest = new List<Candidate>();
             foreach (var c in _candidates)
             {
-                if (c.Partition != partition) continue;
+                if (c.Partition != partition)
+                    continue;
                 chosen ??= Validate(c, log, ref bad);
-                if (chosen?.Path != c.Path) rest.Add(c);
+                if (chosen?.Path != c.Path)
+                    rest.Add(c);
             }
             // A snapshot below the start of the log is useless, because the entries in between are gone.
-            if (chosen is not null && chosen.Identity.Index < log.Map.BeginIndex) chosen = null;
-            if (chosen is not null) Use(chosen, log);
+            if (chosen is not null && chosen.Identity.Index < log.Map.BeginIndex)
+                chosen = null;
+            if (chosen is not null)
+                Use(chosen, log);
             else if (log.Map.BeginIndex > 0)
             {
                 log.BaseLost = true;
-                bad ??= new StorageDamage(_folder, 0, partition, 0, log.Map.BeginIndex,
-                    Format($"partition {partition}: the snapshot at index {log.Map.BeginIndex} is missing, and the log depends on it"));
+                bad ??= new StorageDamage(
+                    _folder,
+                    0,
+                    partition,
+                    0,
+                    log.Map.BeginIndex,
+                    Format($"partition {partition}: the snapshot at index {log.Map.BeginIndex} is missing, and the log depends on it")
+                );
             }
-            if (bad is not null && log.BaseLost) damage.Add(bad);
+            if (bad is not null && log.BaseLost)
+                damage.Add(bad);
             else if (bad is not null)
                 _eventLog.Log(LogEvent.Damage, 2, $"{bad}; no data is lost, because the state can be restored without this snapshot");
-            if (log.BaseLost) continue; // keep the files as evidence
-            foreach (var c in rest) Remove(c);
+            if (log.BaseLost)
+                continue; // keep the files as evidence
+            foreach (var c in rest)
+                Remove(c);
         }
     }
 
@@ -80,13 +95,21 @@ internal sealed partial class SnapshotStore
         bool readable = JournalScan.TryRead(c.File, 0, head) && SnapshotFormat.TryDigest(head, out digest);
         var identity = new SnapshotIdentity(c.Index, c.Term, digest);
         Mutants.Swap(Mutant.InstalledWithoutSwitch, ref unswitched, false);
-        if (unswitched) return null; // no durable switch names it
+        if (unswitched)
+            return null; // no durable switch names it
         var check = readable ? SnapshotCheck.Of(c.File, c.Partition, identity) : default;
         Mutants.Swap(Mutant.SnapshotUsedUnread, ref check, new SnapshotCheck(true, 0, c.File.Length, null));
         if (!check.IsIntact)
         {
             Rules.Reached(Rule.DamagedSnapshotPassed);
-            bad ??= new StorageDamage(c.Path, check.BadOffset, c.Partition, 0, c.Index, Format($"partition {c.Partition}: the snapshot at {c.Index} is damaged"));
+            bad ??= new StorageDamage(
+                c.Path,
+                check.BadOffset,
+                c.Partition,
+                0,
+                c.Index,
+                Format($"partition {c.Partition}: the snapshot at {c.Index} is damaged")
+            );
             return null;
         }
         return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes) { Configuration = check.Configuration };
@@ -94,8 +117,15 @@ internal sealed partial class SnapshotStore
 
     private void Use(SnapshotFile chosen, PartitionLog log)
     {
-        var file = new SnapshotFile(_nextToken++, chosen.Partition, chosen.Identity, chosen.Path, chosen.Installed, chosen.File,
-            chosen.Bytes)
+        var file = new SnapshotFile(
+            _nextToken++,
+            chosen.Partition,
+            chosen.Identity,
+            chosen.Path,
+            chosen.Installed,
+            chosen.File,
+            chosen.Bytes
+        )
         {
             Configuration = chosen.Configuration,
         };
@@ -103,7 +133,8 @@ internal sealed partial class SnapshotStore
         var at = file.Identity;
         // The snapshot's state is committed. If the log falls short of it or contradicts it, the member stopped during an install: the
         // snapshot covers the entries below it, and those above it come from no valid leader.
-        if (!log.Map.Matches(at.Index, at.Term)) _journal.SwitchAtOpening(log.Number, at, file.Configuration);
+        if (!log.Map.Matches(at.Index, at.Term))
+            _journal.SwitchAtOpening(log.Number, at, file.Configuration);
         else if (log.Facts.Mark.Count > 0 && log.Facts.Mark[0].Index <= at.Index)
             _journal.BeginAtOpening(log.Number, at); // the snapshot covers the damaged entries below it
         log.SetNewestSnapshot(at, log.Map.IsEmpty ? log.WrittenMark : 0);

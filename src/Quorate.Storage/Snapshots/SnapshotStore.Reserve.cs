@@ -24,24 +24,32 @@ internal sealed partial class SnapshotStore
     /// <summary>Records the encoded size of a partition's state, which hosts pass to <see cref="PartitionLog.SnapshotDue"/>.</summary>
     internal void SetStateBytes(int partition, long bytes)
     {
-        if (_stateBytes.TryGetValue(partition, out long before) && before == bytes) return;
+        if (_stateBytes.TryGetValue(partition, out long before) && before == bytes)
+            return;
         _stateBytes[partition] = bytes;
         StateBytes += bytes - before;
         _largestState = 0;
-        foreach (long b in _stateBytes.Values) _largestState = Math.Max(_largestState, b);
+        foreach (long b in _stateBytes.Values)
+            _largestState = Math.Max(_largestState, b);
     }
 
     private long ReserveSlack => Math.Min(64L * 1024 * 1024, _options.SegmentBytes);
 
 #if MUTANTS
-    private long ReserveNeeded => Mutants.On(Mutant.ReserveAsLastSnapshot) ? _files.Count == 0 ? ReserveSlack : _files.Max(static f => f.Bytes) : _largestState + ReserveSlack;
+    private long ReserveNeeded =>
+        Mutants.On(Mutant.ReserveAsLastSnapshot)
+            ? _files.Count == 0
+                ? ReserveSlack
+                : _files.Max(static f => f.Bytes)
+            : _largestState + ReserveSlack;
 #else
     private long ReserveNeeded => _largestState + ReserveSlack;
 #endif
 
     private bool TakeReserve(bool own)
     {
-        if (!own || _reserve is null || _growing is not null) return false;
+        if (!own || _reserve is null || _growing is not null)
+            return false;
         _reserve.Dispose();
         _reserve = null;
         _reserveBytes = 0;
@@ -50,18 +58,22 @@ internal sealed partial class SnapshotStore
 
     private void PollReserve(Instant now)
     {
-        if (_options.Level == StorageLevel.Memory || _growing is not null) return;
+        if (_options.Level == StorageLevel.Memory || _growing is not null)
+            return;
         bool inUse = false;
-        foreach (var s in _sinks) inUse |= s.FromReserve;
+        foreach (var s in _sinks)
+            inUse |= s.FromReserve;
         if (_reserve is not null && _reserveBytes >= ReserveNeeded && _becoming is null)
         {
             _journal.ReserveShort = false;
             _reserveRetryAt = Instant.Never;
             return;
         }
-        if ((_reserve is null && _becoming is null && inUse) || (_reserveRetryAt != Instant.Never && now.Micros < _reserveRetryAt)) return;
+        if ((_reserve is null && _becoming is null && inUse) || (_reserveRetryAt != Instant.Never && now.Micros < _reserveRetryAt))
+            return;
         // Grow in steps with some headroom, so that a growing state does not trigger an allocation with every write.
-        long step = Math.Max(ReserveSlack / 4, Limits.BlockBytes), bytes = Math.Max(_reserveBytes, (ReserveNeeded + step) / step * step);
+        long step = Math.Max(ReserveSlack / 4, Limits.BlockBytes),
+            bytes = Math.Max(_reserveBytes, (ReserveNeeded + step) / step * step);
         _growing = new GrowReserveWork(_folder, _becoming, _reserve, bytes);
         _reserveRetryAt = Instant.Never;
         _growAt = now.Micros;
@@ -83,11 +95,16 @@ internal sealed partial class SnapshotStore
         }
         _reserveBytes = work.Reached; // the previous size may be that of another file
         Rules.Reached(Rule.ReserveNotGrown);
-        if (!_journal.ReserveShort) _eventLog.Log(LogEvent.NoRoom, 2,
-            $"the disk space reserved for snapshots cannot be increased to {work.Bytes} bytes: {work.Failure.Message}");
+        if (!_journal.ReserveShort)
+            _eventLog.Log(
+                LogEvent.NoRoom,
+                2,
+                $"the disk space reserved for snapshots cannot be increased to {work.Bytes} bytes: {work.Failure.Message}"
+            );
         _journal.ReserveShort = _reserve is null || _reserveBytes < ReserveNeeded;
 #if MUTANTS
-        if (Mutants.On(Mutant.ReserveUngrown)) _journal.ReserveShort = false;
+        if (Mutants.On(Mutant.ReserveUngrown))
+            _journal.ReserveShort = false;
 #endif
         _reserveRetryAt = _growAt + ReserveRetryMicros;
     }
@@ -95,7 +112,8 @@ internal sealed partial class SnapshotStore
     /// <summary>A replaced snapshot's file becomes the reserve when there is none.</summary>
     private bool TryMakeReserve(SnapshotFile file)
     {
-        if (!TryMakeReserve(new FormerSnapshot(file.Path, file.File, null))) return false;
+        if (!TryMakeReserve(new FormerSnapshot(file.Path, file.File, null)))
+            return false;
         _reserveBytes = file.Bytes;
         return true;
     }
@@ -106,12 +124,14 @@ internal sealed partial class SnapshotStore
     /// </summary>
     private void GiveUp(SnapshotSink sink)
     {
-        if (!sink.FromReserve || !TryMakeReserve(new FormerSnapshot(sink.PartPath, null, sink))) _disk.Submit(DiskQueue.Background, new DropSnapshotWork(sink, null, sink.PartPath));
+        if (!sink.FromReserve || !TryMakeReserve(new FormerSnapshot(sink.PartPath, null, sink)))
+            _disk.Submit(DiskQueue.Background, new DropSnapshotWork(sink, null, sink.PartPath));
     }
 
     private bool TryMakeReserve(FormerSnapshot former)
     {
-        if (_options.Level == StorageLevel.Memory || _reserve is not null || _becoming is not null || _growing is not null) return false;
+        if (_options.Level == StorageLevel.Memory || _reserve is not null || _becoming is not null || _growing is not null)
+            return false;
         _becoming = former;
         return true;
     }

@@ -15,7 +15,13 @@ internal enum SnapshotEventKind : byte
 }
 
 /// <summary>Reports the outcome of writing or receiving a snapshot.</summary>
-internal readonly record struct SnapshotEvent(SnapshotEventKind Kind, int Partition, SnapshotIdentity Identity, BodyHandle Body, string Reason);
+internal readonly record struct SnapshotEvent(
+    SnapshotEventKind Kind,
+    int Partition,
+    SnapshotIdentity Identity,
+    BodyHandle Body,
+    string Reason
+);
 
 /// <summary>
 /// Stores a member's snapshots (storage.md §4). A snapshot is written in slices in the background, and counts only after it has been read
@@ -37,7 +43,8 @@ internal sealed partial class SnapshotStore
     private readonly List<(int Partition, long Token, ulong Batch)> _switching = [];
     private readonly Dictionary<int, PurgeSnapshotsWork> _purges = [];
     private long _nextToken = 1;
-    private long _allowance, _allowanceAt;
+    private long _allowance,
+        _allowanceAt;
 
     internal SnapshotStore(IDisk disk, StorageOptions options, IEventLog eventLog, string folder, Journal journal)
     {
@@ -57,8 +64,12 @@ internal sealed partial class SnapshotStore
         {
             PartPath = StorePaths.Snapshot(_folder, partition, identity, installed: false) + StorePaths.Part,
             WrittenMark = log.WrittenMark,
-            Existing = _files.Find(f => f.Partition == partition && !f.Retired && f.Identity.Index >= identity.Index
-                && (!f.Installed || f.Identity == log.Facts.Installed)),
+            Existing = _files.Find(f =>
+                f.Partition == partition
+                && !f.Retired
+                && f.Identity.Index >= identity.Index
+                && (!f.Installed || f.Identity == log.Facts.Installed)
+            ),
         };
         Begin(writer);
         return writer;
@@ -82,14 +93,16 @@ internal sealed partial class SnapshotStore
     public bool TryTakeEvent(int partition, out SnapshotEvent e)
     {
         int at = 0;
-        while (at < _events.Count && _events[at].Partition != partition) at++;
+        while (at < _events.Count && _events[at].Partition != partition)
+            at++;
         return TryTake(at, out e);
     }
 
     private bool TryTake(int at, out SnapshotEvent e)
     {
         e = at < _events.Count ? _events[at] : default;
-        if (at == _events.Count) return false;
+        if (at == _events.Count)
+            return false;
         _events.RemoveAt(at);
         Totals.Add(e.Kind);
         return true;
@@ -101,7 +114,8 @@ internal sealed partial class SnapshotStore
         Abandon(partition);
         SetStateBytes(partition, 0);
         foreach (var file in _files.ToArray())
-            if (file.Partition == partition && !file.Retired) Retire(file);
+            if (file.Partition == partition && !file.Retired)
+                Retire(file);
     }
 
     /// <summary>Forgets a partition, including snapshots that were still being written when it ended.</summary>
@@ -117,8 +131,10 @@ internal sealed partial class SnapshotStore
     /// <returns><see langword="true"/> once, when the deletion has completed.</returns>
     internal bool TryPurge(int partition)
     {
-        if (_purges.GetValueOrDefault(partition) is { IsDone: true }) return _purges.Remove(partition);
-        if (_purges.ContainsKey(partition)) return false;
+        if (_purges.GetValueOrDefault(partition) is { IsDone: true })
+            return _purges.Remove(partition);
+        if (_purges.ContainsKey(partition))
+            return false;
         _disk.Submit(DiskQueue.Background, _purges[partition] = new PurgeSnapshotsWork(_folder, partition));
         return false;
     }
@@ -127,7 +143,8 @@ internal sealed partial class SnapshotStore
     public void Abandon(int partition)
     {
         foreach (var sink in _sinks)
-            if (sink.Partition == partition) sink.Abandon();
+            if (sink.Partition == partition)
+                sink.Abandon();
     }
 
     /// <summary>Gets whether another snapshot may begin. Each holds several MiB until it is stored.</summary>
@@ -136,7 +153,8 @@ internal sealed partial class SnapshotStore
         get
         {
             int writers = 0;
-            foreach (var sink in _sinks) writers += sink is SnapshotWriter ? 1 : 0;
+            foreach (var sink in _sinks)
+                writers += sink is SnapshotWriter ? 1 : 0;
             return writers < MaxWriters;
         }
     }
@@ -156,7 +174,8 @@ internal sealed partial class SnapshotStore
     /// <summary>Starts reading one slice of a snapshot, or returns null if it no longer exists.</summary>
     public SliceRead? BeginRead(in BodyHandle body, long at, int length)
     {
-        if (FileOf(body) is not { } file) return null;
+        if (FileOf(body) is not { } file)
+            return null;
         var read = new SliceRead(file, at, length);
         file.Pins++;
         ReadsUnderWay++;
@@ -176,19 +195,23 @@ internal sealed partial class SnapshotStore
 
     internal void Unpin(in BodyHandle body)
     {
-        if (FileOf(body) is not { } file) return;
+        if (FileOf(body) is not { } file)
+            return;
         file.Pins--;
-        if (file.Retired && file.Pins <= 0) Release(file);
+        if (file.Retired && file.Pins <= 0)
+            Release(file);
     }
 
     /// <summary>Opens a snapshot for restoring, or returns null if it no longer exists.</summary>
     public SnapshotReader? TryOpenForRestore(in BodyHandle body) => FileOf(body) is { } file ? new SnapshotReader(file) : null;
 
     /// <summary>Opens a snapshot that must exist, because it is pinned or was just received.</summary>
-    public SnapshotReader OpenForRestore(in BodyHandle body) => TryOpenForRestore(body) ?? throw new InvariantException("ASnapshotToRestoreIsThere", $"index {body.Snapshot.Index}");
+    public SnapshotReader OpenForRestore(in BodyHandle body) =>
+        TryOpenForRestore(body) ?? throw new InvariantException("ASnapshotToRestoreIsThere", $"index {body.Snapshot.Index}");
 
     /// <summary>Gets the configuration stored in a snapshot, or null if it has none or no longer exists.</summary>
-    public ConfigurationAt? ConfigurationOf(int partition, in BodyHandle body) => FileOf(body) is { } f && f.Partition == partition ? f.Configuration : null;
+    public ConfigurationAt? ConfigurationOf(int partition, in BodyHandle body) =>
+        FileOf(body) is { } f && f.Partition == partition ? f.Configuration : null;
 
     /// <summary>Gets whether a snapshot is being written or the reserve is growing.</summary>
     public bool IsBusy => _sinks.Count > 0 || _growing is not null;
@@ -203,15 +226,18 @@ internal sealed partial class SnapshotStore
 
     internal void Poll(Instant now)
     {
-        if (_sinks.Count > 0) PollSinks(now);
+        if (_sinks.Count > 0)
+            PollSinks(now);
         for (int i = _switching.Count - 1; i >= 0; i--)
         {
 #if MUTANTS
             if (!Mutants.On(Mutant.SnapshotReplacedEarly))
 #endif
-            if (_switching[i].Batch > _journal.DurableNumber) continue;
+                if (_switching[i].Batch > _journal.DurableNumber)
+                    continue;
             Rules.Reached(Rule.SnapshotReplacedBySwitch);
-            if (FileOf(new BodyHandle(default, _switching[i].Token, 0)) is { } file) Replace(file);
+            if (FileOf(new BodyHandle(default, _switching[i].Token, 0)) is { } file)
+                Replace(file);
             _switching.RemoveAt(i);
         }
         PollReserve(now);
@@ -220,7 +246,8 @@ internal sealed partial class SnapshotStore
     internal long NextWake(Instant now)
     {
         foreach (var s in _sinks)
-            if (s.HasWaiting) return now.Micros + 1_000;
+            if (s.HasWaiting)
+                return now.Micros + 1_000;
         return _reserveRetryAt;
     }
 
@@ -228,7 +255,8 @@ internal sealed partial class SnapshotStore
 
     internal void GiveBlock(byte[] block)
     {
-        if (block.Length == SnapshotFormat.BlockBytes && _blocks.Count < 6) _blocks.Push(block);
+        if (block.Length == SnapshotFormat.BlockBytes && _blocks.Count < 6)
+            _blocks.Push(block);
     }
 
     /// <summary>Completes finished disk work, or returns false if it is not this store's.</summary>
@@ -249,9 +277,15 @@ internal sealed partial class SnapshotStore
             case ReadBlockWork read:
                 ReadsUnderWay--;
                 if (read.Length == 0)
-                    _eventLog.Log(LogEvent.Damage, 3, string.Create(System.Globalization.CultureInfo.InvariantCulture,
-                        $"partition {read.File.Partition}: the snapshot at {read.File.Identity.Index} was damaged after it was stored: "
-                        + $"file {read.File.Path}, offset {read.At}{(read.Failure is null ? "" : ": " + read.Failure.Message)}"));
+                    _eventLog.Log(
+                        LogEvent.Damage,
+                        3,
+                        string.Create(
+                            System.Globalization.CultureInfo.InvariantCulture,
+                            $"partition {read.File.Partition}: the snapshot at {read.File.Identity.Index} was damaged after it was stored: "
+                                + $"file {read.File.Path}, offset {read.At}{(read.Failure is null ? "" : ": " + read.Failure.Message)}"
+                        )
+                    );
                 read.Stream.Arrived(read);
                 return true;
             case SliceRead slice:
@@ -263,10 +297,14 @@ internal sealed partial class SnapshotStore
                 return true; // what could not be removed is removed at the next start
             case PurgeSnapshotsWork purge:
                 purge.IsDone = true;
-                if (purge.Failure is null) return true;
+                if (purge.Failure is null)
+                    return true;
                 _purges.Remove(purge.Partition);
-                _eventLog.Log(LogEvent.DiskFailed, 2,
-                    $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; retrying");
+                _eventLog.Log(
+                    LogEvent.DiskFailed,
+                    2,
+                    $"old snapshots of partition {purge.Partition} could not be deleted: {purge.Failure.Message}; retrying"
+                );
                 return true;
             case GrowReserveWork grow:
                 Grown(grow);
@@ -278,32 +316,41 @@ internal sealed partial class SnapshotStore
 
     internal void Dispose()
     {
-        foreach (var f in _files) f.File.Dispose();
-        foreach (var c in _candidates) c.File.Dispose();
+        foreach (var f in _files)
+            f.File.Dispose();
+        foreach (var c in _candidates)
+            c.File.Dispose();
         _reserve?.Dispose();
     }
 
     private void Begin(SnapshotSink sink)
     {
         _sinks.Add(sink);
-        if (sink.Existing is not null) return;
+        if (sink.Existing is not null)
+            return;
         sink.FromReserve = TakeReserve(sink is SnapshotWriter);
-        _disk.Submit(DiskQueue.Background, new OpenSnapshotWork(sink, sink.PartPath, sink.FromReserve ? Path.Join(_folder, StorePaths.ReserveName) : null));
+        _disk.Submit(
+            DiskQueue.Background,
+            new OpenSnapshotWork(sink, sink.PartPath, sink.FromReserve ? Path.Join(_folder, StorePaths.ReserveName) : null)
+        );
     }
 
     private void PollSinks(Instant now)
     {
         RefillAllowance(now);
-        for (int i = 0; i < _sinks.Count; i++) PollSink(_sinks[i]);
+        for (int i = 0; i < _sinks.Count; i++)
+            PollSink(_sinks[i]);
         _sinks.RemoveAll(static s => s.Over);
     }
 
     private void PollSink(SnapshotSink sink)
     {
-        if (sink.Publishing) return;
+        if (sink.Publishing)
+            return;
         if (sink.Abandoned)
         {
-            if (sink.Existing is null) GiveUp(sink); // this is queued after its pending writes
+            if (sink.Existing is null)
+                GiveUp(sink); // this is queued after its pending writes
             sink.Over = true;
             return;
         }
@@ -312,7 +359,8 @@ internal sealed partial class SnapshotStore
             _allowance -= sink.NextBytes;
             _disk.Submit(DiskQueue.Background, sink.TakeNext());
         }
-        if (!sink.Finished || sink.HasWaiting) return;
+        if (!sink.Finished || sink.HasWaiting)
+            return;
         sink.Publishing = true;
         if (sink.Existing is { } already)
         {
@@ -331,15 +379,23 @@ internal sealed partial class SnapshotStore
         _sinks.Remove(sink);
         if (work.Failure is { } failure)
         {
-            if (sink.Broken is not null) GiveUp(sink);
+            if (sink.Broken is not null)
+                GiveUp(sink);
             else
             {
                 _disk.Submit(DiskQueue.Background, new DropSnapshotWork(sink, null, sink.PartPath));
                 string? named = IsNamed(work.Path) ? null : work.Path; // it may already have been renamed
                 _disk.Submit(DiskQueue.Background, new DropSnapshotWork(null, null, named));
             }
-            _events.Add(new SnapshotEvent(own ? SnapshotEventKind.Failed : SnapshotEventKind.ReceiveFailed, sink.Partition, sink.Identity,
-                default, failure.Message));
+            _events.Add(
+                new SnapshotEvent(
+                    own ? SnapshotEventKind.Failed : SnapshotEventKind.ReceiveFailed,
+                    sink.Partition,
+                    sink.Identity,
+                    default,
+                    failure.Message
+                )
+            );
             return;
         }
         var file = new SnapshotFile(_nextToken++, sink.Partition, sink.Identity, work.Path, !own, sink.File!, sink.Total)
@@ -356,8 +412,15 @@ internal sealed partial class SnapshotStore
     }
 
     private void Report(SnapshotSink sink, SnapshotFile file) =>
-        _events.Add(new SnapshotEvent(sink is SnapshotWriter ? SnapshotEventKind.Stored : SnapshotEventKind.Received, sink.Partition,
-            sink is SnapshotWriter && sink.Existing is not null ? file.Identity : sink.Identity, file.Handle, ""));
+        _events.Add(
+            new SnapshotEvent(
+                sink is SnapshotWriter ? SnapshotEventKind.Stored : SnapshotEventKind.Received,
+                sink.Partition,
+                sink is SnapshotWriter && sink.Existing is not null ? file.Identity : sink.Identity,
+                file.Handle,
+                ""
+            )
+        );
 
     /// <summary>
     /// Retires the partition's older files, once the new one is verified and, if it came from a leader, its switch is durable.
@@ -365,13 +428,15 @@ internal sealed partial class SnapshotStore
     private void Replace(SnapshotFile by)
     {
         foreach (var f in _files.ToArray())
-            if (f.Partition == by.Partition && f != by && !f.Retired && f.Identity.Index <= by.Identity.Index && !IsSwitching(f)) Retire(f);
+            if (f.Partition == by.Partition && f != by && !f.Retired && f.Identity.Index <= by.Identity.Index && !IsSwitching(f))
+                Retire(f);
     }
 
     private void Retire(SnapshotFile file)
     {
         file.Retired = true;
-        if (file.Pins <= 0) Release(file);
+        if (file.Pins <= 0)
+            Release(file);
     }
 
     private bool IsSwitching(SnapshotFile file) => _switching.Exists(s => s.Token == file.Token);
@@ -385,7 +450,8 @@ internal sealed partial class SnapshotStore
             _disk.Submit(DiskQueue.Background, new DropSnapshotWork(null, file.File, null));
             return;
         }
-        if (TryMakeReserve(file)) return;
+        if (TryMakeReserve(file))
+            return;
         _disk.Submit(DiskQueue.Background, new DropSnapshotWork(null, file.File, file.Path));
     }
 
@@ -395,12 +461,14 @@ internal sealed partial class SnapshotStore
     {
         SnapshotFile? newest = null;
         foreach (var f in _files)
-            if (f.Partition == partition && !f.Retired && (newest is null || f.Identity.Index > newest.Identity.Index) && Counts(f)) newest = f;
+            if (f.Partition == partition && !f.Retired && (newest is null || f.Identity.Index > newest.Identity.Index) && Counts(f))
+                newest = f;
         return newest;
     }
 
     /// <summary>Determines whether a file is usable: it is local, or named by a durable switch.</summary>
-    private bool Counts(SnapshotFile file) => !file.Installed || (!IsSwitching(file) && _journal.Partition(file.Partition).Facts.Installed == file.Identity);
+    private bool Counts(SnapshotFile file) =>
+        !file.Installed || (!IsSwitching(file) && _journal.Partition(file.Partition).Facts.Installed == file.Identity);
 
     private SnapshotFile? FileOf(in BodyHandle body)
     {
@@ -414,7 +482,8 @@ internal sealed partial class SnapshotStore
     private void RefillAllowance(Instant now)
     {
         long gained = (long)((Int128)(now.Micros - _allowanceAt) * _options.SnapshotBytesPerSecond / 1_000_000);
-        if (gained <= 0 && _allowance > 0) return;
+        if (gained <= 0 && _allowance > 0)
+            return;
         _allowance = Math.Min(_allowance + Math.Max(0, gained), 4L * SnapshotFormat.BlockBytes);
         _allowanceAt = now.Micros;
     }

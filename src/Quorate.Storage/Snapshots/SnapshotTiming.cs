@@ -11,7 +11,10 @@ internal sealed class SnapshotTiming
 
     private const long PeriodMicros = 1_000_000;
 
-    private long _replayEnd, _periodStart, _appliedAtStart, _appliedWhenQuiet;
+    private long _replayEnd,
+        _periodStart,
+        _appliedAtStart,
+        _appliedWhenQuiet;
 
     /// <summary>Determines whether a routine snapshot should begin now.</summary>
     public bool IsDue(PartitionLog log, Journal journal, Instant now, long stateBytes, long applied, long committed)
@@ -23,21 +26,24 @@ internal sealed class SnapshotTiming
             journal.ReleasesSurplus |= applied - _appliedWhenQuiet > ShortReplay; // a burst has ended
             _appliedWhenQuiet = applied;
         }
-        if (!log.SnapshotDue(stateBytes, isEarly: isQuiet && applied - snapshot > ShortReplay)) return false;
+        if (!log.SnapshotDue(stateBytes, isEarly: isQuiet && applied - snapshot > ShortReplay))
+            return false;
         return log.LowSpace || HasReplayed(snapshot, applied, committed);
     }
 
     /// <summary>Waits for a long replay. Its end is fixed once per snapshot, so a replica that always lags still takes snapshots.</summary>
     internal bool HasReplayed(long snapshot, long applied, long committed)
     {
-        if (_replayEnd <= snapshot && committed - applied > ShortReplay) _replayEnd = committed;
+        if (_replayEnd <= snapshot && committed - applied > ShortReplay)
+            _replayEnd = committed;
         return applied >= Math.Min(_replayEnd, committed);
     }
 
     private bool EndsQuietPeriod(Instant now, long applied)
     {
         bool isQuiet = applied - _appliedAtStart <= QuietEntries;
-        if (isQuiet && now.Micros - _periodStart < PeriodMicros) return false;
+        if (isQuiet && now.Micros - _periodStart < PeriodMicros)
+            return false;
         (_periodStart, _appliedAtStart) = (now.Micros, applied);
         return isQuiet;
     }

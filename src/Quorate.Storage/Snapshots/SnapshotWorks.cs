@@ -9,7 +9,8 @@ internal sealed class OpenSnapshotWork(SnapshotSink sink, string path, string? r
     {
         try
         {
-            if (reserve is not null) disk.Rename(reserve, path);
+            if (reserve is not null)
+                disk.Rename(reserve, path);
             Sink.File = disk.Open(path, create: true);
         }
         catch (DiskException e)
@@ -29,11 +30,13 @@ internal sealed class WriteSnapshotWork(SnapshotSink sink, byte[] bytes, int len
 
     public override void Run(IDisk disk)
     {
-        if (Sink.Broken is not null) return;
+        if (Sink.Broken is not null)
+            return;
         try
         {
             Sink.File!.Write(offset, Bytes.AsSpan(0, Length));
-            if (disk.Throttle(Length) || sync) Sink.File.Sync();
+            if (disk.Throttle(Length) || sync)
+                Sink.File.Sync();
         }
         catch (DiskException e)
         {
@@ -54,14 +57,15 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
 
     public override void Run(IDisk disk)
     {
-        if (Sink.Broken is { } reason) throw new DiskException(DiskFailure.Broken, reason);
+        if (Sink.Broken is { } reason)
+            throw new DiskException(DiskFailure.Broken, reason);
         Sink.File!.Truncate(bytes);
         Sink.File.Sync();
         disk.Rename(part, Path);
 #if MUTANTS
         if (!Mutants.On(Mutant.SnapshotUnnamed))
 #endif
-        disk.SyncDirectory(folder);
+            disk.SyncDirectory(folder);
 #if MUTANTS
         if (Mutants.On(Mutant.SnapshotUsedUnread) || Mutants.On(Mutant.SnapshotNotReadBack))
         {
@@ -79,8 +83,10 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
             throw new DiskException(DiskFailure.Broken, $"{Path}: {newer.Message}", newer);
         }
         if (!Check.IsIntact)
-            throw new DiskException(DiskFailure.Broken,
-                FormattableString.Invariant($"{Path}: the snapshot failed verification at offset {Check.BadOffset}"));
+            throw new DiskException(
+                DiskFailure.Broken,
+                FormattableString.Invariant($"{Path}: the snapshot failed verification at offset {Check.BadOffset}")
+            );
     }
 }
 
@@ -90,7 +96,8 @@ internal sealed class DropSnapshotWork(SnapshotSink? sink, IDiskFile? file, stri
     public override void Run(IDisk disk)
     {
         (file ?? sink?.File)?.Dispose();
-        if (path is not null && disk.Exists(path)) disk.Delete(path);
+        if (path is not null && disk.Exists(path))
+            disk.Delete(path);
     }
 }
 
@@ -103,7 +110,8 @@ internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWor
     public override void Run(IDisk disk)
     {
         foreach (string name in disk.List(folder))
-            if (StorePaths.TrySnapshot(name, out int of, out _, out _, out _) && of == partition) disk.Delete(Path.Join(folder, name));
+            if (StorePaths.TrySnapshot(name, out int of, out _, out _, out _) && of == partition)
+                disk.Delete(Path.Join(folder, name));
         disk.SyncDirectory(folder);
     }
 }

@@ -8,14 +8,16 @@ internal static class BootClock
     /// <summary>CLOCK_MONOTONIC of macOS, which counts sleep there. The framework's counter does not.</summary>
     private const int MacMonotonic = 6;
 
-    private static readonly bool s_linux = OperatingSystem.IsLinux(), s_mac = OperatingSystem.IsMacOS();
+    private static readonly bool s_linux = OperatingSystem.IsLinux(),
+        s_mac = OperatingSystem.IsMacOS();
 
     public static Instant Now() => new(Micros(), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     /// <summary>Returns this thread's processor time in microseconds, or -1 if it is unavailable.</summary>
     internal static unsafe long ThreadMicros()
     {
-        if (!s_linux) return -1;
+        if (!s_linux)
+            return -1;
         Libc.Timespec time;
         return Libc.clock_gettime(Libc.CLOCK_THREAD_CPUTIME_ID, &time) == 0 ? time.Seconds * 1_000_000L + time.Nanos / 1_000 : -1;
     }

@@ -12,9 +12,14 @@ internal static class Endpoints
     {
         int colon = address.LastIndexOf(':');
         string host = colon < 1 ? "" : address[..colon];
-        if (host.StartsWith('[') && host.EndsWith(']')) host = host[1..^1];
-        else if (host.Contains(':', StringComparison.Ordinal)) host = "";
-        if (host.Length == 0 || !ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
+        if (host.StartsWith('[') && host.EndsWith(']'))
+            host = host[1..^1];
+        else if (host.Contains(':', StringComparison.Ordinal))
+            host = "";
+        if (
+            host.Length == 0
+            || !ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port)
+        )
             throw new NetworkException($"'{address}' is not HOST:PORT");
         return (host, port);
     }
@@ -22,7 +27,8 @@ internal static class Endpoints
     /// <summary>Resolves a host. It blocks for a name, so the event loop must not call it.</summary>
     public static IPEndPoint[] Resolve(string host, int port)
     {
-        if (IPAddress.TryParse(host, out var number)) return [new IPEndPoint(number, port)];
+        if (IPAddress.TryParse(host, out var number))
+            return [new IPEndPoint(number, port)];
         try
         {
             return Array.ConvertAll(Dns.GetHostAddresses(host), found => new IPEndPoint(found, port));
@@ -38,8 +44,10 @@ internal static class Endpoints
     {
         try
         {
-            return Array.ConvertAll(await Dns.GetHostAddressesAsync(host, timeout).WaitAsync(timeout).ConfigureAwait(false),
-                found => new IPEndPoint(found, port));
+            return Array.ConvertAll(
+                await Dns.GetHostAddressesAsync(host, timeout).WaitAsync(timeout).ConfigureAwait(false),
+                found => new IPEndPoint(found, port)
+            );
         }
         catch (OperationCanceledException late)
         {
@@ -54,7 +62,8 @@ internal static class Endpoints
 
     public static string Text(EndPoint? endPoint)
     {
-        if (endPoint is not IPEndPoint ip) return "unknown:0";
+        if (endPoint is not IPEndPoint ip)
+            return "unknown:0";
         var address = ip.Address.IsIPv4MappedToIPv6 ? ip.Address.MapToIPv4() : ip.Address;
         string port = ip.Port.ToString(CultureInfo.InvariantCulture);
         return address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]:{port}" : $"{address}:{port}";
@@ -65,7 +74,8 @@ internal static class Endpoints
     {
         var (host, port) = Split(address);
         var candidates = Resolve(host, port);
-        if (candidates.Length == 0) throw new NetworkException($"the host '{host}' has no IP address");
+        if (candidates.Length == 0)
+            throw new NetworkException($"the host '{host}' has no IP address");
         SocketException? last = null;
         foreach (var endPoint in candidates)
         {

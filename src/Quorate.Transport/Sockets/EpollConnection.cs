@@ -9,7 +9,8 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 {
     private readonly EpollNetwork _network = network;
     private IPEndPoint[]? _candidates;
-    private int _candidate, _error;
+    private int _candidate,
+        _error;
     private uint _interest;
 
     public int Slot;
@@ -29,7 +30,8 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 
     public override void ApplyInterest()
     {
-        if (Descriptor == null || _interest == Wanted) return;
+        if (Descriptor == null || _interest == Wanted)
+            return;
         _interest = Wanted;
         _network.Change(this, _interest);
     }
@@ -41,13 +43,17 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             Concluded();
             return;
         }
-        if ((what & Libc.EPOLLOUT) != 0) WriteReady();
-        if ((what & ~Libc.EPOLLOUT) == 0 || Closed) return;
+        if ((what & Libc.EPOLLOUT) != 0)
+            WriteReady();
+        if ((what & ~Libc.EPOLLOUT) == 0 || Closed)
+            return;
         // Epoll always reports a hang-up. If nothing is being read, it must end the connection, or every wait would return at once.
         if ((what & (Libc.EPOLLERR | Libc.EPOLLHUP)) != 0 && (Closing || !Reading))
         {
-            if (Closing) GiveUp();
-            else Break("reset by the other end");
+            if (Closing)
+                GiveUp();
+            else
+                Break("reset by the other end");
             return;
         }
         ReadReady(buffer);
@@ -55,7 +61,8 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 
     public void Dial(IPEndPoint[] endPoints)
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         _candidates = endPoints;
         _candidate = -1;
         _error = 0;
@@ -80,9 +87,12 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         while (true)
         {
             nint count;
-            fixed (byte* start = into) count = Libc.recv(Descriptor!.Number, start, into.Length, flags);
-            if (count >= 0) return (int)count;
-            if (Again(Marshal.GetLastPInvokeError())) return _error == Libc.EAGAIN ? WouldBlock : Failed;
+            fixed (byte* start = into)
+                count = Libc.recv(Descriptor!.Number, start, into.Length, flags);
+            if (count >= 0)
+                return (int)count;
+            if (Again(Marshal.GetLastPInvokeError()))
+                return _error == Libc.EAGAIN ? WouldBlock : Failed;
         }
     }
 
@@ -91,15 +101,19 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         while (true)
         {
             nint count;
-            fixed (byte* start = bytes) count = Libc.send(Descriptor!.Number, start, bytes.Length, Libc.MSG_DONTWAIT | Libc.MSG_NOSIGNAL);
-            if (count >= 0) return (int)count;
-            if (Again(Marshal.GetLastPInvokeError())) return _error == Libc.EAGAIN ? WouldBlock : Failed;
+            fixed (byte* start = bytes)
+                count = Libc.send(Descriptor!.Number, start, bytes.Length, Libc.MSG_DONTWAIT | Libc.MSG_NOSIGNAL);
+            if (count >= 0)
+                return (int)count;
+            if (Again(Marshal.GetLastPInvokeError()))
+                return _error == Libc.EAGAIN ? WouldBlock : Failed;
         }
     }
 
     protected override void CloseSocket(bool orderly)
     {
-        if (Descriptor == null) return;
+        if (Descriptor == null)
+            return;
         if (orderly)
         {
             // Drain the input first: closing with unread bytes resets the connection, and the peer may lose the last bytes sent.
@@ -112,7 +126,8 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
 
     private void ReleaseDescriptor()
     {
-        if (Slot != 0) _network.Unwatch(this);
+        if (Slot != 0)
+            _network.Unwatch(this);
         Descriptor!.Dispose();
         Descriptor = null;
     }
@@ -133,13 +148,15 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
             int family = endPoint.AddressFamily == AddressFamily.InterNetworkV6 ? Libc.AF_INET6 : Libc.AF_INET;
             var descriptor = new Descriptor(Libc.socket(family, Libc.SOCK_STREAM | Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC, 0));
             _error = Marshal.GetLastPInvokeError();
-            if (descriptor.IsInvalid) continue;
+            if (descriptor.IsInvalid)
+                continue;
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
             // Keep unsent data out of the kernel, so that urgent frames take priority over bulk (LinkLimits.BulkBelowBytes).
             Libc.SetOption(descriptor.Number, Libc.IPPROTO_TCP, Libc.TCP_NOTSENT_LOWAT, 128 * 1024);
             var address = endPoint.Serialize();
             int result;
-            fixed (byte* bytes = address.Buffer.Span) result = Libc.connect(descriptor.Number, bytes, address.Size);
+            fixed (byte* bytes = address.Buffer.Span)
+                result = Libc.connect(descriptor.Number, bytes, address.Size);
             _error = result == 0 ? 0 : Marshal.GetLastPInvokeError();
             if (_error is 0 or Libc.EINPROGRESS or Libc.EINTR)
             {
@@ -155,8 +172,10 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
     /// <summary>Handles the success or failure of a connection attempt.</summary>
     private void Concluded()
     {
-        int error = 0, length = sizeof(int);
-        if (Libc.getsockopt(Descriptor!.Number, Libc.SOL_SOCKET, Libc.SO_ERROR, &error, &length) != 0) error = Marshal.GetLastPInvokeError();
+        int error = 0,
+            length = sizeof(int);
+        if (Libc.getsockopt(Descriptor!.Number, Libc.SOL_SOCKET, Libc.SO_ERROR, &error, &length) != 0)
+            error = Marshal.GetLastPInvokeError();
         if (error == 0)
         {
             ConnectedNow();

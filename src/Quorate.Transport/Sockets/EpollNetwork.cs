@@ -8,7 +8,8 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal sealed unsafe class EpollNetwork : SocketNetwork
 {
-    private const int EventsPerTurn = 512, WakeupSlot = 0;
+    private const int EventsPerTurn = 512,
+        WakeupSlot = 0;
     private static readonly int s_stride = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
     private readonly Descriptor _epoll;
@@ -18,10 +19,12 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private readonly List<int> _freed = [];
     private int _ready;
 
-    public EpollNetwork(IEventLog eventLog) : base(eventLog, new EventWakeup())
+    public EpollNetwork(IEventLog eventLog)
+        : base(eventLog, new EventWakeup())
     {
         _epoll = new Descriptor(Libc.epoll_create1(Libc.EPOLL_CLOEXEC));
-        if (_epoll.IsInvalid) throw new NetworkException("cannot create an epoll set: " + Libc.Error(Marshal.GetLastPInvokeError()));
+        if (_epoll.IsInvalid)
+            throw new NetworkException("cannot create an epoll set: " + Libc.Error(Marshal.GetLastPInvokeError()));
         _slots[WakeupSlot] = Wakeup;
         Control(Libc.EPOLL_CTL_ADD, ((EventWakeup)Wakeup).Number, Libc.EPOLLIN, WakeupSlot);
     }
@@ -40,29 +43,41 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
 
     internal override void Wait(int timeoutMillis)
     {
-        foreach (int slot in _freed) _free.Push(slot);
+        foreach (int slot in _freed)
+            _free.Push(slot);
         _freed.Clear();
-        fixed (byte* events = _events) _ready = Libc.epoll_wait(_epoll.Number, events, EventsPerTurn, timeoutMillis);
-        if (_ready >= 0) return;
+        fixed (byte* events = _events)
+            _ready = Libc.epoll_wait(_epoll.Number, events, EventsPerTurn, timeoutMillis);
+        if (_ready >= 0)
+            return;
         int error = Marshal.GetLastPInvokeError();
         _ready = 0;
-        if (error != Libc.EINTR) throw new NetworkException("epoll_wait: " + Libc.Error(error));
+        if (error != Libc.EINTR)
+            throw new NetworkException("epoll_wait: " + Libc.Error(error));
     }
 
     protected override void ReadReady()
     {
         foreach (var listener in Listeners)
-            if (listener.ResumeAt <= Now) Pause(listener, false);
+            if (listener.ResumeAt <= Now)
+                Pause(listener, false);
         for (int i = 0; i < _ready; i++)
         {
             var at = _events.AsSpan(i * s_stride);
             uint what = MemoryMarshal.Read<uint>(at);
             switch (_slots[MemoryMarshal.Read<int>(at[(s_stride - 8)..])])
             {
-                case EpollConnection connection: connection.Ready(what, ReadBuffer); break;
-                case SocketListener listener: AcceptAll(listener); break;
-                case Sockets.Wakeup wakeup: wakeup.Drain(); break;
-                default: break; // closed earlier in this turn
+                case EpollConnection connection:
+                    connection.Ready(what, ReadBuffer);
+                    break;
+                case SocketListener listener:
+                    AcceptAll(listener);
+                    break;
+                case Sockets.Wakeup wakeup:
+                    wakeup.Drain();
+                    break;
+                default:
+                    break; // closed earlier in this turn
             }
         }
         _ready = 0;
@@ -71,7 +86,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private protected override void ForEach(Action<SocketConnection> each)
     {
         for (int i = 1; i < _slots.Count; i++)
-            if (_slots[i] is EpollConnection connection) each(connection);
+            if (_slots[i] is EpollConnection connection)
+                each(connection);
     }
 
     private protected override SocketConnection NewDial() => new EpollConnection(this, null) { Number = NextNumber() };
@@ -79,7 +95,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     private protected override void Forget(SocketConnection connection)
     {
         var gone = (EpollConnection)connection;
-        if (gone.Slot == 0) return;
+        if (gone.Slot == 0)
+            return;
         _slots[gone.Slot] = null;
         _freed.Add(gone.Slot);
         gone.Slot = 0;
@@ -87,11 +104,13 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
 
     internal void Watch(EpollConnection connection, uint interest)
     {
-        if (connection.Slot == 0) connection.Slot = Take(connection);
+        if (connection.Slot == 0)
+            connection.Slot = Take(connection);
         Control(Libc.EPOLL_CTL_ADD, connection.Descriptor!.Number, interest, connection.Slot);
     }
 
-    internal void Change(EpollConnection connection, uint interest) => Control(Libc.EPOLL_CTL_MOD, connection.Descriptor!.Number, interest, connection.Slot);
+    internal void Change(EpollConnection connection, uint interest) =>
+        Control(Libc.EPOLL_CTL_MOD, connection.Descriptor!.Number, interest, connection.Slot);
 
     /// <summary>
     /// Removes a descriptor from the epoll set before it is closed. Closing is not enough while a child process holds a copy between fork
@@ -99,7 +118,8 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
     /// </summary>
     internal void Unwatch(EpollConnection connection)
     {
-        if (!_epoll.IsClosed) Control(Libc.EPOLL_CTL_DEL, connection.Descriptor!.Number, 0, connection.Slot);
+        if (!_epoll.IsClosed)
+            Control(Libc.EPOLL_CTL_DEL, connection.Descriptor!.Number, 0, connection.Slot);
     }
 
     private int Take(object item)
@@ -134,13 +154,15 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
         for (int i = 0; i < AcceptsPerTurn && listener.ResumeAt == Instant.Never; i++)
         {
             var from = listener.From;
-            int length = from.Size, accepted;
+            int length = from.Size,
+                accepted;
             fixed (byte* address = from.Buffer.Span)
                 accepted = Libc.accept4(listener.Number, address, &length, Libc.SOCK_NONBLOCK | Libc.SOCK_CLOEXEC);
             if (accepted < 0)
             {
                 int error = Marshal.GetLastPInvokeError();
-                if (error == Libc.EAGAIN) return;
+                if (error == Libc.EAGAIN)
+                    return;
                 if (error is Libc.EMFILE or Libc.ENFILE or Libc.ENOBUFS or Libc.ENOMEM)
                 {
                     // Epoll is level-triggered, so without a pause the listener would be ready in every turn and the loop would spin.
@@ -148,10 +170,14 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
                     Pause(listener, true);
                     return;
                 }
-                continue;                                   // EINTR or ECONNABORTED affects only this connection
+                continue; // EINTR or ECONNABORTED affects only this connection
             }
             Libc.SetOption(accepted, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
-            var connection = new EpollConnection(this, new Descriptor(accepted)) { Number = NextNumber(), RemoteAddress = Endpoints.Text(listener.Shape.Create(from)) };
+            var connection = new EpollConnection(this, new Descriptor(accepted))
+            {
+                Number = NextNumber(),
+                RemoteAddress = Endpoints.Text(listener.Shape.Create(from)),
+            };
             connection.Watched();
             connection.BeginTls = listener.BeginTls;
             Accepted(connection, listener.Accept);

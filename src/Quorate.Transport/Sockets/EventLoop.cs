@@ -23,15 +23,18 @@ internal sealed class EventLoop : IDisposable
     /// This many turns without sleep within this many microseconds mean that the loop is spinning. Turns that do real work, such as writing
     /// a snapshot, take longer.
     /// </summary>
-    private const int EmptyTurns = 1000, EmptyMicros = 30_000;
+    private const int EmptyTurns = 1000,
+        EmptyMicros = 30_000;
 
     private readonly SocketNetwork _network;
     private readonly IPollable _pollable;
     private readonly IEventLog _eventLog;
     private readonly Thread _thread;
     private volatile bool _stopping;
-    private long _slowLoggedAt, _emptySince;
-    private int _slowUnlogged, _empty;
+    private long _slowLoggedAt,
+        _emptySince;
+    private int _slowUnlogged,
+        _empty;
 
     public EventLoop(SocketNetwork network, IPollable pollable, IEventLog eventLog, string name = "quorate-event-loop")
     {
@@ -72,9 +75,11 @@ internal sealed class EventLoop : IDisposable
 
     public void Dispose()
     {
-        if (!_thread.IsAlive) return;
+        if (!_thread.IsAlive)
+            return;
         Stop();
-        if (Thread.CurrentThread != _thread) _thread.Join();
+        if (Thread.CurrentThread != _thread)
+            _thread.Join();
     }
 
     private void Run()
@@ -105,9 +110,12 @@ internal sealed class EventLoop : IDisposable
         {
             long before = BootClock.Micros();
             int timeout = Timeout(Math.Min(wake, _network.NextWake), before);
-            if (!_network.Wakeup.MaySleep() || _network.Busy) timeout = 0;
-            if (timeout != 0) _empty = 0;
-            else if (Spins(before)) timeout = 1;
+            if (!_network.Wakeup.MaySleep() || _network.Busy)
+                timeout = 0;
+            if (timeout != 0)
+                _empty = 0;
+            else if (Spins(before))
+                timeout = 1;
             _network.Wait(timeout);
             _network.Wakeup.Awake();
             var now = BootClock.Now();
@@ -121,26 +129,34 @@ internal sealed class EventLoop : IDisposable
             Turns++;
             long end = BootClock.Micros();
             Watch.Latencies.Measure(end);
-            if (Watch.End(now.Micros, end) && !IsStarting) LogSlowTurn(now.Micros, end);
+            if (Watch.End(now.Micros, end) && !IsStarting)
+                LogSlowTurn(now.Micros, end);
         }
     }
 
     /// <summary>Detects code that requests turns without doing work. That is a bug, but it must not consume an entire processor.</summary>
     private bool Spins(long now)
     {
-        if (_empty++ == 0) _emptySince = now;
-        if (_empty < EmptyTurns) return false;
+        if (_empty++ == 0)
+            _emptySince = now;
+        if (_empty < EmptyTurns)
+            return false;
         _empty = 0;
-        if (now - _emptySince > EmptyMicros) return false;
-        _eventLog.Log(LogEvent.SlowTurn, 2,
-            $"this member's event loop had nothing to do for {EmptyTurns} turns in a row: this is a bug, please report it");
+        if (now - _emptySince > EmptyMicros)
+            return false;
+        _eventLog.Log(
+            LogEvent.SlowTurn,
+            2,
+            $"this member's event loop had nothing to do for {EmptyTurns} turns in a row: this is a bug, please report it"
+        );
         return true;
     }
 
     /// <summary>Returns the wait in milliseconds, rounded up, because an early wake-up would find nothing due.</summary>
     private static int Timeout(long wake, long now)
     {
-        if (wake == Instant.Never) return -1;
+        if (wake == Instant.Never)
+            return -1;
         return wake <= now ? 0 : (int)Math.Min((wake - now + 999) / 1000, 3_600_000);
     }
 

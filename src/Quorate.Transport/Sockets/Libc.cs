@@ -5,19 +5,45 @@ namespace Quorate.Transport.Sockets;
 /// <summary>The Linux system calls of the event loop. All arguments are blittable, so no marshaling is needed.</summary>
 internal static unsafe partial class Libc
 {
-    public const int EINTR = 4, EAGAIN = 11, ENOMEM = 12, EMFILE = 24, ENFILE = 23, ENOBUFS = 105, EINPROGRESS = 115;
-    public const uint EPOLLIN = 1, EPOLLOUT = 4, EPOLLERR = 8, EPOLLHUP = 16;
-    public const int EPOLL_CTL_ADD = 1, EPOLL_CTL_DEL = 2, EPOLL_CTL_MOD = 3, EPOLL_CLOEXEC = 0x80000;
-    public const int SOCK_STREAM = 1, SOCK_NONBLOCK = 0x800, SOCK_CLOEXEC = 0x80000, AF_INET = 2, AF_INET6 = 10;
-    public const int SOL_SOCKET = 1, SO_ERROR = 4, IPPROTO_TCP = 6, TCP_NODELAY = 1, TCP_NOTSENT_LOWAT = 25;
-    public const int MSG_PEEK = 2, MSG_DONTWAIT = 0x40, MSG_NOSIGNAL = 0x4000, SHUT_WR = 1;
-    public const int EFD_NONBLOCK = 0x800, EFD_CLOEXEC = 0x80000;
-    public const int CLOCK_BOOTTIME = 7, CLOCK_THREAD_CPUTIME_ID = 3;
+    public const int EINTR = 4,
+        EAGAIN = 11,
+        ENOMEM = 12,
+        EMFILE = 24,
+        ENFILE = 23,
+        ENOBUFS = 105,
+        EINPROGRESS = 115;
+    public const uint EPOLLIN = 1,
+        EPOLLOUT = 4,
+        EPOLLERR = 8,
+        EPOLLHUP = 16;
+    public const int EPOLL_CTL_ADD = 1,
+        EPOLL_CTL_DEL = 2,
+        EPOLL_CTL_MOD = 3,
+        EPOLL_CLOEXEC = 0x80000;
+    public const int SOCK_STREAM = 1,
+        SOCK_NONBLOCK = 0x800,
+        SOCK_CLOEXEC = 0x80000,
+        AF_INET = 2,
+        AF_INET6 = 10;
+    public const int SOL_SOCKET = 1,
+        SO_ERROR = 4,
+        IPPROTO_TCP = 6,
+        TCP_NODELAY = 1,
+        TCP_NOTSENT_LOWAT = 25;
+    public const int MSG_PEEK = 2,
+        MSG_DONTWAIT = 0x40,
+        MSG_NOSIGNAL = 0x4000,
+        SHUT_WR = 1;
+    public const int EFD_NONBLOCK = 0x800,
+        EFD_CLOEXEC = 0x80000;
+    public const int CLOCK_BOOTTIME = 7,
+        CLOCK_THREAD_CPUTIME_ID = 3;
 
     [StructLayout(LayoutKind.Sequential)]
     public struct Timespec
     {
-        public nint Seconds, Nanos;
+        public nint Seconds,
+            Nanos;
     }
 
     [LibraryImport("libc", SetLastError = true)]
@@ -71,13 +97,15 @@ internal static unsafe partial class Libc
     /// <summary>Gets libc's message for an error number.</summary>
     public static string Error(int number) => Marshal.GetPInvokeErrorMessage(number);
 
-    public static void SetOption(int descriptor, int level, int option, int value) => setsockopt(descriptor, level, option, &value, sizeof(int));
+    public static void SetOption(int descriptor, int level, int option, int value) =>
+        setsockopt(descriptor, level, option, &value, sizeof(int));
 }
 
 /// <summary>A file descriptor that is closed exactly once.</summary>
 internal sealed class Descriptor : SafeHandle
 {
-    public Descriptor(int number) : base(-1, true) => SetHandle(number);
+    public Descriptor(int number)
+        : base(-1, true) => SetHandle(number);
 
     public override bool IsInvalid => handle < 0;
 

@@ -10,7 +10,9 @@ namespace Quorate.Transport.Sockets;
 internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLog, new SocketWakeup())
 {
     private readonly Dictionary<Socket, object> _owners = [];
-    private readonly List<Socket> _reads = [], _writes = [], _errors = [];
+    private readonly List<Socket> _reads = [],
+        _writes = [],
+        _errors = [];
     private readonly List<ManagedConnection> _connections = [];
 
     private protected override void Register(SocketListener listener) => _owners.Add(listener.Socket, listener);
@@ -22,13 +24,18 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
         _errors.Clear();
         _reads.Add(((SocketWakeup)Wakeup).Socket);
         foreach (var listener in Listeners)
-            if (listener.ResumeAt == Instant.Never) _reads.Add(listener.Socket);
+            if (listener.ResumeAt == Instant.Never)
+                _reads.Add(listener.Socket);
         foreach (var connection in _connections)
         {
-            if (connection.Socket is not { } socket) continue;
-            if (!connection.Connecting && connection.Reading && !connection.Closing && !connection.AgainAsked) _reads.Add(socket);
-            if (connection.Connecting || connection.WantsWrite) _writes.Add(socket);
-            if (connection.Connecting) _errors.Add(socket);
+            if (connection.Socket is not { } socket)
+                continue;
+            if (!connection.Connecting && connection.Reading && !connection.Closing && !connection.AgainAsked)
+                _reads.Add(socket);
+            if (connection.Connecting || connection.WantsWrite)
+                _writes.Add(socket);
+            if (connection.Connecting)
+                _errors.Add(socket);
         }
         Socket.Select(_reads, _writes, _errors, timeoutMillis < 0 ? -1 : timeoutMillis * 1000);
     }
@@ -36,21 +43,30 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
     protected override void ReadReady()
     {
         foreach (var listener in Listeners)
-            if (listener.ResumeAt <= Now) listener.ResumeAt = Instant.Never;
+            if (listener.ResumeAt <= Now)
+                listener.ResumeAt = Instant.Never;
         foreach (var socket in _errors)
-            if (_owners.TryGetValue(socket, out var owner) && owner is ManagedConnection { Connecting: true } dial) dial.Concluded();
+            if (_owners.TryGetValue(socket, out var owner) && owner is ManagedConnection { Connecting: true } dial)
+                dial.Concluded();
         foreach (var socket in _writes)
         {
-            if (!_owners.TryGetValue(socket, out var owner) || owner is not ManagedConnection connection) continue;
-            if (connection.Connecting) connection.Concluded();
-            else connection.WriteReady();
+            if (!_owners.TryGetValue(socket, out var owner) || owner is not ManagedConnection connection)
+                continue;
+            if (connection.Connecting)
+                connection.Concluded();
+            else
+                connection.WriteReady();
         }
         foreach (var socket in _reads)
         {
-            if (socket == ((SocketWakeup)Wakeup).Socket) Wakeup.Drain();
-            else if (!_owners.TryGetValue(socket, out var owner)) continue;
-            else if (owner is ManagedConnection connection) connection.ReadReady(ReadBuffer);
-            else AcceptAll((SocketListener)owner);
+            if (socket == ((SocketWakeup)Wakeup).Socket)
+                Wakeup.Drain();
+            else if (!_owners.TryGetValue(socket, out var owner))
+                continue;
+            else if (owner is ManagedConnection connection)
+                connection.ReadReady(ReadBuffer);
+            else
+                AcceptAll((SocketListener)owner);
         }
         _reads.Clear();
         _writes.Clear();
@@ -59,7 +75,8 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
 
     private protected override void ForEach(Action<SocketConnection> each)
     {
-        for (int i = _connections.Count - 1; i >= 0; i--) each(_connections[i]);
+        for (int i = _connections.Count - 1; i >= 0; i--)
+            each(_connections[i]);
     }
 
     private protected override SocketConnection NewDial()
@@ -80,6 +97,7 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
     }
 
     internal void Own(Socket socket, ManagedConnection connection) => _owners[socket] = connection;
+
     internal void Disown(Socket socket) => _owners.Remove(socket);
 
     private void Remember(ManagedConnection connection)
@@ -99,14 +117,25 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
             }
             catch (SocketException failed)
             {
-                if (failed.SocketErrorCode is SocketError.WouldBlock or SocketError.ConnectionAborted or SocketError.ConnectionReset or SocketError.Interrupted) return;
+                if (
+                    failed.SocketErrorCode
+                    is SocketError.WouldBlock
+                        or SocketError.ConnectionAborted
+                        or SocketError.ConnectionReset
+                        or SocketError.Interrupted
+                )
+                    return;
                 LogThrottled($"cannot accept connections for {AcceptPauseMicros / 1000} ms: {failed.Message}");
                 listener.ResumeAt = Now + AcceptPauseMicros;
                 return;
             }
             socket.Blocking = false;
             socket.NoDelay = true;
-            var connection = new ManagedConnection(this, socket) { Number = NextNumber(), RemoteAddress = Endpoints.Text(socket.RemoteEndPoint) };
+            var connection = new ManagedConnection(this, socket)
+            {
+                Number = NextNumber(),
+                RemoteAddress = Endpoints.Text(socket.RemoteEndPoint),
+            };
             Remember(connection);
             Own(socket, connection);
             connection.BeginTls = listener.BeginTls;
@@ -134,7 +163,8 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
 
     public void Dial(IPEndPoint[] endPoints)
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         _candidates = endPoints;
         _candidate = -1;
         _failure = "the host name has no address";
@@ -181,7 +211,8 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
 
     protected override void CloseSocket(bool orderly)
     {
-        if (Socket == null) return;
+        if (Socket == null)
+            return;
         if (orderly)
         {
             try
@@ -192,7 +223,7 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
             }
             catch (SocketException gone)
             {
-                _failure = gone.Message;                    // the peer closed first
+                _failure = gone.Message; // the peer closed first
             }
         }
         Drop();
@@ -200,7 +231,8 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
 
     private int Outcome(SocketError error)
     {
-        if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending) return WouldBlock;
+        if (error is SocketError.WouldBlock or SocketError.Interrupted or SocketError.IOPending)
+            return WouldBlock;
         _failure = new SocketException((int)error).Message;
         return Failed;
     }
@@ -224,7 +256,8 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
                 Socket.Connect(endPoint);
                 return;
             }
-            catch (SocketException pending) when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress or SocketError.IOPending)
+            catch (SocketException pending)
+                when (pending.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress or SocketError.IOPending)
             {
                 return;
             }

@@ -48,4 +48,12 @@ internal abstract class NetworkTap
 /// <param name="Begun">Whether its owner has consumed anything.</param>
 /// <param name="Connecting">Whether the dial is still in progress.</param>
 /// <param name="Closing">Whether it closes once its output is sent.</param>
-internal readonly record struct ConnectionState(Connection Connection, ReadOnlyMemory<byte> Held, int Sent, int Tapped, bool Begun, bool Connecting, bool Closing);
+internal readonly record struct ConnectionState(
+    Connection Connection,
+    ReadOnlyMemory<byte> Held,
+    int Sent,
+    int Tapped,
+    bool Begun,
+    bool Connecting,
+    bool Closing
+);

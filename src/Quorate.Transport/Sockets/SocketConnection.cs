@@ -10,7 +10,8 @@ namespace Quorate.Transport.Sockets;
 internal abstract class SocketConnection(SocketNetwork network) : Connection
 {
     /// <summary>The results that Receive and Send can return instead of a byte count.</summary>
-    public const int WouldBlock = -1, Failed = -2;
+    public const int WouldBlock = -1,
+        Failed = -2;
 
     /// <summary>
     /// Unconsumed input up to this size is copied to the shared read buffer. Larger input is extended in its own buffer, so that a large
@@ -20,10 +21,21 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     private readonly SocketNetwork _network = network;
     private ByteWriter? _held;
-    private int _sent, _peak, _tapped, _spare;
-    private bool _dirty, _active, _begun, _reading = true;
+    private int _sent,
+        _peak,
+        _tapped,
+        _spare;
+    private bool _dirty,
+        _active,
+        _begun,
+        _reading = true;
 
-    public bool Connecting, Closing, Closed, AgainAsked, WantsWrite, InterestMarked;
+    public bool Connecting,
+        Closing,
+        Closed,
+        AgainAsked,
+        WantsWrite,
+        InterestMarked;
 
     /// <summary>Whether it was ready after the turn's budget ran out, and the turn in which it was last read.</summary>
     public bool IsLate;
@@ -38,16 +50,19 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     public override int Unsent => Output.Length - _sent;
 
     /// <summary>Gets the state, which is valid only between turns.</summary>
-    public ConnectionState State => new(this, _held is { } held ? held.Array.AsMemory(0, held.Length) : default, _sent, _tapped, _begun, Connecting, Closing);
+    public ConnectionState State =>
+        new(this, _held is { } held ? held.Array.AsMemory(0, held.Length) : default, _sent, _tapped, _begun, Connecting, Closing);
 
     public override bool Reading
     {
         get => _reading;
         set
         {
-            if (_reading == value) return;
+            if (_reading == value)
+                return;
             _reading = value;
-            if (value && _held is { Length: > 0 }) Again();
+            if (value && _held is { Length: > 0 })
+                Again();
             _network.MarkInterest(this);
         }
     }
@@ -69,21 +84,24 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     public override void Flush()
     {
-        if (_dirty || Closed) return;
+        if (_dirty || Closed)
+            return;
         _dirty = true;
         _network.MarkDirty(this);
     }
 
     public override void Again()
     {
-        if (AgainAsked || Closed) return;
+        if (AgainAsked || Closed)
+            return;
         AgainAsked = true;
         _network.MarkAgain(this);
     }
 
     public override void Close()
     {
-        if (Closed || Closing) return;
+        if (Closed || Closing)
+            return;
         Closing = true;
         Owner = null;
         _held = null;
@@ -93,7 +111,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
 
     public override void Abort()
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         Owner = null;
         Shut(false);
     }
@@ -104,13 +123,13 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// </summary>
     public void ReadReady(byte[] buffer)
     {
-        if (Closed || Closing || AgainAsked || !_reading || !_network.MayRead(this)) return;
+        if (Closed || Closing || AgainAsked || !_reading || !_network.MayRead(this))
+            return;
         TurnParts.Enter(Urgent ? TurnPart.Members : TurnPart.Clients);
         _active = true;
-        if (BeginTls is { } begin && !IsPlaintext(begin, buffer)) return;
-        for (int left = Urgent ? SocketNetwork.MemberReads : 1; left > 0 && ReadOnce(buffer); left--)
-        {
-        }
+        if (BeginTls is { } begin && !IsPlaintext(begin, buffer))
+            return;
+        for (int left = Urgent ? SocketNetwork.MemberReads : 1; left > 0 && ReadOnce(buffer); left--) { }
     }
 
     /// <summary>Gets or sets <see cref="SocketListener.BeginTls"/>, until the first byte has arrived.</summary>
@@ -121,9 +140,11 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     {
         var plain = (IDetachable)this;
         int count = plain.Peek(buffer.AsSpan(0, 1));
-        if (count == WouldBlock) return false;
+        if (count == WouldBlock)
+            return false;
         BeginTls = null;
-        if (count <= 0 || buffer[0] != TlsHandshake.HandshakeRecordType) return true;
+        if (count <= 0 || buffer[0] != TlsHandshake.HandshakeRecordType)
+            return true;
         beginTls(plain.Detach(), RemoteAddress);
         Break("");
         NotifyBroken();
@@ -133,7 +154,9 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// <summary>Reads once. Returns true if more data may be available and the owner can accept it.</summary>
     private bool ReadOnce(byte[] buffer)
     {
-        int kept = _held?.Length ?? 0, asked, read;
+        int kept = _held?.Length ?? 0,
+            asked,
+            read;
         if (kept <= CopiedBytes)
         {
             asked = buffer.Length - kept;
@@ -164,8 +187,10 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
                 DeliverHeld();
             }
         }
-        if (read > 0) return read == asked && !Closed && !Closing && !AgainAsked && _reading;
-        if (read != WouldBlock) Break(read == 0 ? "the other end closed" : FailureText);
+        if (read > 0)
+            return read == asked && !Closed && !Closing && !AgainAsked && _reading;
+        if (read != WouldBlock)
+            Break(read == 0 ? "the other end closed" : FailureText);
         return false;
     }
 
@@ -181,7 +206,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         }
         int consumed = Owner?.OnBytes(this, held.Written) ?? held.Length;
         _begun |= consumed > 0;
-        if (ReferenceEquals(held, _held)) held.Consume(consumed);
+        if (ReferenceEquals(held, _held))
+            held.Consume(consumed);
         LimitSpare();
     }
 
@@ -189,7 +215,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     {
         int consumed = Owner?.OnBytes(this, bytes) ?? bytes.Length;
         _begun |= consumed > 0;
-        if (consumed < bytes.Length && !Closed && !Closing) (_held ??= new ByteWriter()).Bytes(bytes[consumed..]);
+        if (consumed < bytes.Length && !Closed && !Closing)
+            (_held ??= new ByteWriter()).Bytes(bytes[consumed..]);
         LimitSpare();
     }
 
@@ -197,11 +224,14 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     private void LimitSpare()
     {
         CountSpare();
-        if (_spare == 0 || _network.SpareBytes <= _network.MaxSpareBytes) return;
-        if (_held is { } held) Shrink(held);
+        if (_spare == 0 || _network.SpareBytes <= _network.MaxSpareBytes)
+            return;
+        if (_held is { } held)
+            Shrink(held);
         Shrink(Output);
         CountSpare();
-        if (Closing && WantsWrite) GiveUp(); // the other end does not read its last responses
+        if (Closing && WantsWrite)
+            GiveUp(); // the other end does not read its last responses
     }
 
     private void CountSpare()
@@ -214,7 +244,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// <summary>A buffer that has just doubled is left alone, so that a growing one is not copied again and again.</summary>
     private static void Shrink(ByteWriter buffer)
     {
-        if (buffer.Capacity <= 3L * buffer.Length + 512) return;
+        if (buffer.Capacity <= 3L * buffer.Length + 512)
+            return;
         var content = buffer.Written;
         buffer.Release();
         buffer.Bytes(content);
@@ -232,17 +263,20 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     public void SendTapped(NetworkTap tap)
     {
         _dirty = false;
-        if (!Closed) tap.Output(this, Output.Written[_tapped..]);
+        if (!Closed)
+            tap.Output(this, Output.Written[_tapped..]);
         SendNow();
         _tapped = Output.Length;
-        if (Unsent > 0) tap.Left(this, Output.Length, Unsent);
+        if (Unsent > 0)
+            tap.Left(this, Output.Length, Unsent);
         LimitSpare();
     }
 
     /// <summary>Sends once. The remainder waits until the socket is writable.</summary>
     private void SendNow()
     {
-        if (Closed || Connecting || WantsWrite || Broken != null) return;
+        if (Closed || Connecting || WantsWrite || Broken != null)
+            return;
         int unsent = Output.Length - _sent;
         if (unsent > 0)
         {
@@ -254,7 +288,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
                 Break(FailureText);
                 return;
             }
-            if (sent > 0) _sent += sent;
+            if (sent > 0)
+                _sent += sent;
             if (_sent < Output.Length)
             {
                 // Moving the rest to the front only when it is the smaller half keeps the cost of a long queue linear.
@@ -270,13 +305,15 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             Output.Clear();
             _sent = 0;
         }
-        if (Closing) Shut(true);
+        if (Closing)
+            Shut(true);
     }
 
     /// <summary>Handles the socket becoming writable.</summary>
     public void WriteReady()
     {
-        if (!WantsWrite) return;
+        if (!WantsWrite)
+            return;
         WantsWrite = false;
         _network.MarkInterest(this);
         if (_network.Tap is { } tap)
@@ -286,7 +323,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
             _tapped = Output.Length;
             tap.Took(this, Output.Length, Unsent);
         }
-        else SendNow();
+        else
+            SendNow();
         LimitSpare();
     }
 
@@ -297,20 +335,23 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         _network.MarkInterest(this);
         _network.Tap?.Connected(this);
         Owner?.OnConnected(this);
-        if (Output.Length > 0 || Closing) Flush();
+        if (Output.Length > 0 || Closing)
+            Flush();
     }
 
     /// <summary>Records a failure. The owner is notified in the read phase of a turn, never from inside its own flush.</summary>
     public void Break(string reason)
     {
-        if (Closed || Broken != null) return;
+        if (Closed || Broken != null)
+            return;
         Broken = reason;
         _network.MarkBroken(this);
     }
 
     public void NotifyBroken()
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         _network.Tap?.Closed(this, Broken!);
         var owner = Owner;
         Owner = null;
@@ -321,7 +362,8 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     /// <summary>Aborts a closing connection on the network's own initiative.</summary>
     public void GiveUp()
     {
-        if (!Closed) _network.Tap?.Dropped(this);
+        if (!Closed)
+            _network.Tap?.Dropped(this);
         Abort();
     }
 
@@ -329,8 +371,10 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
     public bool Sweep()
     {
         int capacity = Output.Capacity;
-        if (capacity > 0 && Output.Length == 0 && (!_active || (capacity > 65_536 && capacity / 4 > _peak))) Output.Release();
-        if (_held is { Length: 0 } && (!_active || _held.Capacity > 65_536)) _held = null;
+        if (capacity > 0 && Output.Length == 0 && (!_active || (capacity > 65_536 && capacity / 4 > _peak)))
+            Output.Release();
+        if (_held is { Length: 0 } && (!_active || _held.Capacity > 65_536))
+            _held = null;
         CountSpare();
         _active = false;
         _peak = 0;

@@ -32,11 +32,19 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     private const long SweepMicros = 5_000_000;
 
     private readonly ConcurrentQueue<Action> _posted = new();
-    private readonly List<SocketConnection> _dirty = [], _urgent = [], _interest = [], _broken = [];
-    private List<SocketConnection> _again = [], _againNow = [], _late = [], _lateNow = [];
+    private readonly List<SocketConnection> _dirty = [],
+        _urgent = [],
+        _interest = [],
+        _broken = [];
+    private List<SocketConnection> _again = [],
+        _againNow = [],
+        _late = [],
+        _lateNow = [];
     private long _turn;
     private int _rest;
-    private long _numbers, _sweepAt = Instant.Never, _loggedAt;
+    private long _numbers,
+        _sweepAt = Instant.Never,
+        _loggedAt;
     private TlsPollSet? _secure;
 
     private protected List<SocketListener> Listeners { get; } = [];
@@ -64,7 +72,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     protected long Now { get; private set; } = BootClock.Micros();
 
     /// <summary>Creates the epoll network on Linux, and the portable one elsewhere.</summary>
-    public static SocketNetwork ForThisPlatform(IEventLog eventLog) => OperatingSystem.IsLinux() ? new EpollNetwork(eventLog) : new ManagedNetwork(eventLog);
+    public static SocketNetwork ForThisPlatform(IEventLog eventLog) =>
+        OperatingSystem.IsLinux() ? new EpollNetwork(eventLog) : new ManagedNetwork(eventLog);
 
     /// <summary>Runs an action on the event loop at the start of its next turn. Any thread may call it.</summary>
     public void Post(Action query)
@@ -96,8 +105,10 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         var (host, port) = Endpoints.Split(address);
         var connection = NewDial();
         BeginDial(connection, owner);
-        if (IPAddress.TryParse(host, out var number)) ((IDial)connection).Dial([new IPEndPoint(number, port)]);
-        else _ = Task.Run(() => ResolveAsync(host, port, connection));
+        if (IPAddress.TryParse(host, out var number))
+            ((IDial)connection).Dial([new IPEndPoint(number, port)]);
+        else
+            _ = Task.Run(() => ResolveAsync(host, port, connection));
         return connection;
     }
 
@@ -131,7 +142,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
 
     public virtual void Dispose()
     {
-        foreach (var listener in Listeners) listener.Socket.Dispose();
+        foreach (var listener in Listeners)
+            listener.Socket.Dispose();
         _secure?.Dispose();
         Wakeup.Dispose();
         GC.SuppressFinalize(this);
@@ -146,7 +158,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         get
         {
             long wake = _sweepAt;
-            foreach (var listener in Listeners) wake = Math.Min(wake, listener.ResumeAt);
+            foreach (var listener in Listeners)
+                wake = Math.Min(wake, listener.ResumeAt);
             return wake;
         }
     }
@@ -168,14 +181,16 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     {
         Now = now;
         TurnParts.Enter(TurnPart.Queries);
-        while (_posted.TryDequeue(out var query)) query();
+        while (_posted.TryDequeue(out var query))
+            query();
         (_againNow, _again) = (_again, _againNow);
         _turn++;
         _rest = TurnBytes;
         ReadLate();
         ReadReadyAfterAgain();
         NotifyBroken();
-        if (now < _sweepAt) return;
+        if (now < _sweepAt)
+            return;
         Sweep();
     }
 
@@ -188,7 +203,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         foreach (var connection in _interest)
         {
             connection.InterestMarked = false;
-            if (!connection.Closed) connection.ApplyInterest();
+            if (!connection.Closed)
+                connection.ApplyInterest();
         }
         _interest.Clear();
         Tap?.Flushed();
@@ -212,15 +228,18 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     internal void MarkDirty(SocketConnection connection)
     {
         (connection.Urgent ? _urgent : _dirty).Add(connection);
-        if (_sweepAt == Instant.Never) _sweepAt = Now + SweepMicros;
+        if (_sweepAt == Instant.Never)
+            _sweepAt = Now + SweepMicros;
     }
 
     internal void MarkAgain(SocketConnection connection) => _again.Add(connection);
+
     internal void MarkBroken(SocketConnection connection) => _broken.Add(connection);
 
     internal void MarkInterest(SocketConnection connection)
     {
-        if (connection.InterestMarked) return;
+        if (connection.InterestMarked)
+            return;
         connection.InterestMarked = true;
         _interest.Add(connection);
     }
@@ -228,8 +247,10 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     internal void Gone(SocketConnection connection)
     {
         Count--;
-        if (connection is SecureConnection secure) _secure!.Remove(secure);
-        else Forget(connection);
+        if (connection is SecureConnection secure)
+            _secure!.Remove(secure);
+        else
+            Forget(connection);
     }
 
     private protected abstract void Forget(SocketConnection connection);
@@ -239,13 +260,15 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         Count++;
         Tap?.Accepted(connection, accept);
         connection.Owner = accept(connection);
-        if (connection.Owner == null) connection.Abort();
+        if (connection.Owner == null)
+            connection.Abort();
     }
 
     /// <summary>Logs a warning at most once in ten seconds.</summary>
     private protected void LogThrottled(string text)
     {
-        if (_loggedAt != 0 && Now - _loggedAt < 10_000_000) return;
+        if (_loggedAt != 0 && Now - _loggedAt < 10_000_000)
+            return;
         _loggedAt = Now;
         eventLog.Log(LogEvent.ConnectionRefused, 2, text);
     }
@@ -261,7 +284,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         foreach (var connection in _againNow)
         {
             connection.AgainAsked = false;
-            if (connection.Closed || connection.Closing) continue;
+            if (connection.Closed || connection.Closing)
+                continue;
             Tap?.Again(connection);
             connection.DeliverHeld();
         }
@@ -274,11 +298,14 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
     /// </summary>
     internal bool MayRead(SocketConnection connection)
     {
-        if (connection.Urgent) return true;
-        if (connection.ReadIn == _turn) return false;
+        if (connection.Urgent)
+            return true;
+        if (connection.ReadIn == _turn)
+            return false;
         if (_rest <= 0)
         {
-            if (!connection.IsLate) _late.Add(connection);
+            if (!connection.IsLate)
+                _late.Add(connection);
             connection.IsLate = true;
             return false;
         }
@@ -288,7 +315,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
 
     internal void WasRead(SocketConnection connection, int bytes)
     {
-        if (!connection.Urgent) _rest -= bytes;
+        if (!connection.Urgent)
+            _rest -= bytes;
     }
 
     private void ReadLate()
@@ -304,16 +332,19 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
 
     private void NotifyBroken()
     {
-        for (int i = 0; i < _broken.Count; i++) _broken[i].NotifyBroken();
+        for (int i = 0; i < _broken.Count; i++)
+            _broken[i].NotifyBroken();
         _broken.Clear();
     }
 
     private void SendAll(List<SocketConnection> marked)
     {
         if (Tap is { } tap)
-            for (int i = 0; i < marked.Count; i++) marked[i].SendTapped(tap);
+            for (int i = 0; i < marked.Count; i++)
+                marked[i].SendTapped(tap);
         else
-            for (int i = 0; i < marked.Count; i++) marked[i].SendMarked();
+            for (int i = 0; i < marked.Count; i++)
+                marked[i].SendMarked();
         marked.Clear();
     }
 
@@ -322,9 +353,12 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         bool more = false;
         Action<SocketConnection> sweep = connection =>
         {
-            if (connection.Closed) return;
-            if (connection.Closing && ++connection.ClosingSweeps >= 2) connection.GiveUp();
-            else more |= connection.Sweep();
+            if (connection.Closed)
+                return;
+            if (connection.Closing && ++connection.ClosingSweeps >= 2)
+                connection.GiveUp();
+            else
+                more |= connection.Sweep();
         };
         ForEach(sweep);
         _secure?.ForEach(sweep);

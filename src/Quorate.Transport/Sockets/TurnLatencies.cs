@@ -21,14 +21,16 @@ internal sealed class TurnLatencies
             _completed[_used - 1].Count++;
             return;
         }
-        if (_used == Slots) Measure(BootClock.Micros());
+        if (_used == Slots)
+            Measure(BootClock.Micros());
         _completed[_used++] = (sinceMicros, 1, operation);
     }
 
     /// <summary>Adds the collected operations to their histograms.</summary>
     public void Measure(long nowMicros)
     {
-        foreach (var (since, count, operation) in _completed.AsSpan(0, _used)) Of(operation).Add(nowMicros - since, count);
+        foreach (var (since, count, operation) in _completed.AsSpan(0, _used))
+            Of(operation).Add(nowMicros - since, count);
         _used = 0;
     }
 }

@@ -14,20 +14,33 @@ internal sealed class TurnWatch : ITurnWatch
     /// <summary>The duration, in microseconds, from which a turn is logged as slow.</summary>
     public const long SlowMicros = 50_000;
 
-    private const long SampleMicros = 5_000, LongestOfMicros = 30_000_000;
+    private const long SampleMicros = 5_000,
+        LongestOfMicros = 30_000_000;
 
     /// <summary>The phase names, indexed by <see cref="TurnPart"/>.</summary>
     private static readonly string[] s_names =
     [
-        "other work", "client requests", "member messages", "operator queries",
-        "proposing and deciding", "writing the journal", "applying entries", "a snapshot", "sending",
+        "other work",
+        "client requests",
+        "member messages",
+        "operator queries",
+        "proposing and deciding",
+        "writing the journal",
+        "applying entries",
+        "a snapshot",
+        "sending",
     ];
 
     private static readonly double s_ticksPerMicro = Stopwatch.Frequency / 1e6;
 
     private readonly long[] _ticks = new long[s_names.Length];
     private TurnPart _part;
-    private long _since, _sampledAt, _ranAt, _longest, _longestBefore, _longestSince;
+    private long _since,
+        _sampledAt,
+        _ranAt,
+        _longest,
+        _longestBefore,
+        _longestSince;
     private TimeSpan _pausedAt;
 
     /// <summary>Gets the number of slow turns since the start.</summary>
@@ -43,7 +56,8 @@ internal sealed class TurnWatch : ITurnWatch
     public TurnPart Enter(TurnPart part)
     {
         var before = _part;
-        if (part == before) return before;
+        if (part == before)
+            return before;
         long now = Stopwatch.GetTimestamp();
         _ticks[(int)before] += now - _since;
         (_since, _part) = (now, part);
@@ -55,7 +69,8 @@ internal sealed class TurnWatch : ITurnWatch
     {
         Array.Clear(_ticks);
         (_since, _part) = (Stopwatch.GetTimestamp(), TurnPart.Other);
-        if (now - _sampledAt < SampleMicros) return;
+        if (now - _sampledAt < SampleMicros)
+            return;
         (_sampledAt, _ranAt, _pausedAt) = (now, BootClock.ThreadMicros(), GC.GetTotalPauseDuration());
     }
 
@@ -63,9 +78,11 @@ internal sealed class TurnWatch : ITurnWatch
     public bool End(long began, long now)
     {
         long took = now - began;
-        if (now - _longestSince > LongestOfMicros) (_longestBefore, _longest, _longestSince) = (_longest, 0, now);
+        if (now - _longestSince > LongestOfMicros)
+            (_longestBefore, _longest, _longestSince) = (_longest, 0, now);
         _longest = Math.Max(_longest, took);
-        if (took < SlowMicros) return false;
+        if (took < SlowMicros)
+            return false;
         SlowTurns++;
         return true;
     }
@@ -74,21 +91,27 @@ internal sealed class TurnWatch : ITurnWatch
     public string Describe(long began, long now)
     {
         Enter(TurnPart.Other);
-        long took = now - began, ran = BootClock.ThreadMicros() - _ranAt;
+        long took = now - began,
+            ran = BootClock.ThreadMicros() - _ranAt;
         long paused = (long)(GC.GetTotalPauseDuration() - _pausedAt).TotalMicroseconds;
         var text = new StringBuilder().Append(CultureInfo.InvariantCulture, $"this member's event loop stalled for {took / 1000} ms");
         string between = ": ";
         foreach (int part in Enumerable.Range(0, _ticks.Length).OrderByDescending(i => _ticks[i]).Take(3))
         {
             long micros = (long)(_ticks[part] / s_ticksPerMicro);
-            if (micros < took / 10) break;
+            if (micros < took / 10)
+                break;
             text.Append(between).Append(CultureInfo.InvariantCulture, $"{s_names[part]} {micros / 1000} ms");
             between = ", ";
         }
-        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused, journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksPerMicro);
-        if (paused >= 1000) text.Append(CultureInfo.InvariantCulture, $"; garbage collection paused it for {paused / 1000} ms");
-        if (waited < took / 2) return text.ToString();
-        if (journal >= took / 2) return text.Append("; its disk is slow").ToString();
+        long waited = ran < 0 ? 0 : now - _sampledAt - ran - paused,
+            journal = (long)(_ticks[(int)TurnPart.Journal] / s_ticksPerMicro);
+        if (paused >= 1000)
+            text.Append(CultureInfo.InvariantCulture, $"; garbage collection paused it for {paused / 1000} ms");
+        if (waited < took / 2)
+            return text.ToString();
+        if (journal >= took / 2)
+            return text.Append("; its disk is slow").ToString();
         text.Append(CultureInfo.InvariantCulture, $"; it waited {Math.Min(waited, took) / 1000} ms for a processor: ");
         return text.Append("the machine is overloaded, or this process was paused").ToString();
     }

@@ -10,12 +10,14 @@ namespace Quorate.Transport.Sockets;
 /// </summary>
 internal abstract class Wakeup : IDisposable
 {
-    private int _signaled, _asleep;
+    private int _signaled,
+        _asleep;
 
     /// <summary>Wakes the event loop. Call it from any thread after queuing work.</summary>
     public void Signal()
     {
-        if (Interlocked.Exchange(ref _signaled, 1) == 0 && Volatile.Read(ref _asleep) == 1) SignalDescriptor();
+        if (Interlocked.Exchange(ref _signaled, 1) == 0 && Volatile.Read(ref _asleep) == 1)
+            SignalDescriptor();
     }
 
     /// <summary>Announces that the event loop is about to wait. Returns false if it was signaled and must not sleep.</summary>
@@ -49,7 +51,8 @@ internal sealed unsafe class EventWakeup : Wakeup
     public EventWakeup()
     {
         _descriptor = new Descriptor(Libc.eventfd(0, Libc.EFD_NONBLOCK | Libc.EFD_CLOEXEC));
-        if (_descriptor.IsInvalid) throw new NetworkException("cannot create an eventfd");
+        if (_descriptor.IsInvalid)
+            throw new NetworkException("cannot create an eventfd");
     }
 
     public int Number => _descriptor.Number;
@@ -60,16 +63,17 @@ internal sealed unsafe class EventWakeup : Wakeup
         bool held = false;
         try
         {
-            _descriptor.DangerousAddRef(ref held);          // a late signal may race with the end of the event loop
+            _descriptor.DangerousAddRef(ref held); // a late signal may race with the end of the event loop
             Libc.write(_descriptor.Number, (byte*)&one, 8);
         }
         catch (ObjectDisposedException)
         {
-            return;                                         // the event loop has ended
+            return; // the event loop has ended
         }
         finally
         {
-            if (held) _descriptor.DangerousRelease();
+            if (held)
+                _descriptor.DangerousRelease();
         }
     }
 
@@ -106,7 +110,7 @@ internal sealed class SocketWakeup : Wakeup
         }
         catch (ObjectDisposedException)
         {
-            return;                                         // the event loop has ended
+            return; // the event loop has ended
         }
     }
 

@@ -25,7 +25,8 @@ internal sealed class HandshakeFailureLog(IEventLog eventLog, bool areMembers)
                 return;
             }
             skipped = before.Skipped;
-            if (_logged.Count >= MaxEntries) _logged.Clear();
+            if (_logged.Count >= MaxEntries)
+                _logged.Clear();
             _logged[reason] = (now + QuietMicros, 0);
         }
         string others = skipped == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" (and {skipped} more since last logged)");

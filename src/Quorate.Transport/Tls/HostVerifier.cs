@@ -19,29 +19,41 @@ internal static class HostVerifier
     /// <param name="host">The name that was dialed, or null if only the address is known.</param>
     public static async Task VerifyAsync(SslStream stream, IPAddress address, string? host, TlsRules rules, CancellationToken timeout)
     {
-        if (stream.RemoteCertificate is not X509Certificate2 certificate) return; // the handshake has decided that none is needed
-        if (await FindMismatchAsync(certificate, address, host, rules, timeout).ConfigureAwait(false) is not { } mismatch) return;
+        if (stream.RemoteCertificate is not X509Certificate2 certificate)
+            return; // the handshake has decided that none is needed
+        if (await FindMismatchAsync(certificate, address, host, rules, timeout).ConfigureAwait(false) is not { } mismatch)
+            return;
         await stream.DisposeAsync().ConfigureAwait(false);
-        throw new TlsException($"the peer's certificate {mismatch}. "
-            + "Add the name to the certificate, or change the host name verification (docs/security.md)");
+        throw new TlsException(
+            $"the peer's certificate {mismatch}. "
+                + "Add the name to the certificate, or change the host name verification (docs/security.md)"
+        );
     }
 
     /// <summary>Completes a sentence about a certificate that is for another machine. Returns null if it names this one.</summary>
     public static async Task<string?> FindMismatchAsync(
-        X509Certificate2 certificate, IPAddress address, string? host, TlsRules rules, CancellationToken timeout)
+        X509Certificate2 certificate,
+        IPAddress address,
+        string? host,
+        TlsRules rules,
+        CancellationToken timeout
+    )
     {
         string number = new IPAddress((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes()).ToString();
         string reason;
         try
         {
-            if (Names(certificate, number)) return null;
+            if (Names(certificate, number))
+                return null;
             if (host is null && rules.UsesReverseDns)
             {
                 // The owner of an address chooses its reverse name, so the name counts only if it resolves back to the address.
                 var entry = await Dns.GetHostEntryAsync(number, timeout).WaitAsync(timeout).ConfigureAwait(false);
-                if (entry.AddressList.Contains(IPAddress.Parse(number))) host = entry.HostName;
+                if (entry.AddressList.Contains(IPAddress.Parse(number)))
+                    host = entry.HostName;
             }
-            if (host is not null && Names(certificate, host)) return null;
+            if (host is not null && Names(certificate, host))
+                return null;
             reason = "it names " + TlsErrors.Names(certificate);
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException or CryptographicException)
@@ -59,14 +71,20 @@ internal static class HostVerifier
         IPAddress[] addresses = [.. alternatives?.EnumerateIPAddresses() ?? []];
         if (names.Length + addresses.Length > 0)
             return IPAddress.TryParse(host, out var address) ? addresses.Contains(address) : names.Any(name => Matches(name, host));
-        return certificate.SubjectName.EnumerateRelativeDistinguishedNames()
-            .FirstOrDefault(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
-            ?.GetSingleElementValue() is { } common && Matches(common, host);
+        return certificate
+                .SubjectName.EnumerateRelativeDistinguishedNames()
+                .FirstOrDefault(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
+                ?.GetSingleElementValue()
+                is { } common
+            && Matches(common, host);
     }
 
     /// <summary>Compares names. One asterisk stands for a label or a part of one.</summary>
-    private static bool Matches(string pattern, string host) => pattern.Split('*', 2) is [var prefix, var suffix]
-        ? host.Length >= prefix.Length + suffix.Length && host.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
-            && host.EndsWith(suffix, StringComparison.OrdinalIgnoreCase) && !host.AsSpan(prefix.Length..^suffix.Length).Contains('.')
-        : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
+    private static bool Matches(string pattern, string host) =>
+        pattern.Split('*', 2) is [var prefix, var suffix]
+            ? host.Length >= prefix.Length + suffix.Length
+                && host.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+                && host.EndsWith(suffix, StringComparison.OrdinalIgnoreCase)
+                && !host.AsSpan(prefix.Length..^suffix.Length).Contains('.')
+            : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
 }

@@ -29,7 +29,8 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
     /// <summary>Signals, from any thread, that reading or writing may be possible.</summary>
     public void Mark()
     {
-        if (Interlocked.Exchange(ref _marked, 1) == 0) side.Marked(this);
+        if (Interlocked.Exchange(ref _marked, 1) == 0)
+            side.Marked(this);
     }
 
     /// <summary>Clears the signal. The event loop must check the stream afterward.</summary>
@@ -38,12 +39,16 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
     /// <summary>Reads and writes as for a ready socket. Returns true if the connection must be polled again without a new signal.</summary>
     public bool Turn(byte[] buffer)
     {
-        if (Closed || _stream is not { } stream) return false;
-        if (WantsWrite) WriteReady();
+        if (Closed || _stream is not { } stream)
+            return false;
+        if (WantsWrite)
+            WriteReady();
         if (stream.IsBroken && (Closing || !Reading))
         {
-            if (Closing) GiveUp();
-            else Break(stream.FailureText);
+            if (Closing)
+                GiveUp();
+            else
+                Break(stream.FailureText);
             return false;
         }
         ReadReady(buffer);
@@ -52,24 +57,29 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
 
     public override void ApplyInterest()
     {
-        if (IsReady) side.List(this);
+        if (IsReady)
+            side.List(this);
     }
 
     protected override int Receive(Span<byte> into)
     {
         int count = _stream!.Read(into);
-        if (count == WouldBlock) return count;
+        if (count == WouldBlock)
+            return count;
         // A peer that rejects the local certificate reports it only after the local handshake has completed, or simply disconnects.
-        if (!_hasReceived && count == Failed) notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
+        if (!_hasReceived && count == Failed)
+            notes.Log(RemoteAddress, FailureText, TlsErrors.IsRefusal(FailureText) ? 2 : 1);
         // Members that dial each other simultaneously close a connection without sending.
-        else if (!_hasReceived && count == 0) notes.Log(RemoteAddress, TlsErrors.ClosedAfterHandshake, notes.AreMembers ? 0 : 1);
+        else if (!_hasReceived && count == 0)
+            notes.Log(RemoteAddress, TlsErrors.ClosedAfterHandshake, notes.AreMembers ? 0 : 1);
         _hasReceived = true;
         return count;
     }
 
     protected override int Send(ReadOnlySpan<byte> bytes)
     {
-        if (SeparatesMessages) _stream!.SeparateMessages();
+        if (SeparatesMessages)
+            _stream!.SeparateMessages();
         return _stream!.Write(bytes);
     }
 

@@ -15,10 +15,10 @@ internal static class SubjectName
         try
         {
             var parts = new Stack<string>();
-            for (var name = new AsnReader(encoded, AsnEncodingRules.DER).ReadSequence(); name.HasData;)
+            for (var name = new AsnReader(encoded, AsnEncodingRules.DER).ReadSequence(); name.HasData; )
             {
                 var attributes = new List<string>();
-                for (var set = name.ReadSetOf(skipSortOrderValidation: true); set.HasData;)
+                for (var set = name.ReadSetOf(skipSortOrderValidation: true); set.HasData; )
                     attributes.Add(FormatAttribute(set.ReadSequence()));
                 parts.Push(string.Join('+', attributes));
             }
@@ -36,22 +36,24 @@ internal static class SubjectName
         string? keyword = KeywordOf(oid);
         var value = attribute.PeekEncodedValue().Span;
         return keyword is not null && Decode((UniversalTagNumber)value[0], attribute.PeekContentBytes().Span) is { } text
-            ? $"{keyword}={Escape(text)}" : $"{keyword ?? oid}=#{Convert.ToHexStringLower(value)}";
+            ? $"{keyword}={Escape(text)}"
+            : $"{keyword ?? oid}=#{Convert.ToHexStringLower(value)}";
     }
 
-    private static string? KeywordOf(string oid) => oid switch
-    {
-        "2.5.4.3" => "CN",
-        "2.5.4.6" => "C",
-        "2.5.4.7" => "L",
-        "2.5.4.8" => "ST",
-        "2.5.4.9" => "STREET",
-        "2.5.4.10" => "O",
-        "2.5.4.11" => "OU",
-        "0.9.2342.19200300.100.1.1" => "UID",
-        "0.9.2342.19200300.100.1.25" => "DC",
-        _ => null,
-    };
+    private static string? KeywordOf(string oid) =>
+        oid switch
+        {
+            "2.5.4.3" => "CN",
+            "2.5.4.6" => "C",
+            "2.5.4.7" => "L",
+            "2.5.4.8" => "ST",
+            "2.5.4.9" => "STREET",
+            "2.5.4.10" => "O",
+            "2.5.4.11" => "OU",
+            "0.9.2342.19200300.100.1.1" => "UID",
+            "0.9.2342.19200300.100.1.25" => "DC",
+            _ => null,
+        };
 
     /// <summary>Returns null unless the value is valid text. Replacement characters would give different subjects one identity.</summary>
     private static string? Decode(UniversalTagNumber tag, ReadOnlySpan<byte> content)
@@ -60,8 +62,10 @@ internal static class SubjectName
         {
             UniversalTagNumber.UTF8String => Encoding.UTF8,
             UniversalTagNumber.BMPString => Encoding.BigEndianUnicode,
-            UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String or UniversalTagNumber.T61String
-                or UniversalTagNumber.GeneralString => Encoding.Latin1,
+            UniversalTagNumber.PrintableString
+            or UniversalTagNumber.IA5String
+            or UniversalTagNumber.T61String
+            or UniversalTagNumber.GeneralString => Encoding.Latin1,
             _ => null,
         };
         return encoding?.GetString(content) is { } text && content.SequenceEqual(encoding.GetBytes(text)) ? text : null;
@@ -69,13 +73,17 @@ internal static class SubjectName
 
     private static string Escape(string text)
     {
-        int first = text.AsSpan().IndexOfAnyExcept(' ', '\r'), last = text.AsSpan().LastIndexOfAnyExcept(' ', '\r');
+        int first = text.AsSpan().IndexOfAnyExcept(' ', '\r'),
+            last = text.AsSpan().LastIndexOfAnyExcept(' ', '\r');
         var escaped = new StringBuilder();
         for (int i = 0; i < text.Length; i++)
         {
-            if (i < first || i > last || text[i] is ',' or '=' or '+' or '<' or '>' or '#' or ';' or '"' or '\\') escaped.Append('\\');
-            if (text[i] == '\0') escaped.Append("\\00");
-            else escaped.Append(text[i]);
+            if (i < first || i > last || text[i] is ',' or '=' or '+' or '<' or '>' or '#' or ';' or '"' or '\\')
+                escaped.Append('\\');
+            if (text[i] == '\0')
+                escaped.Append("\\00");
+            else
+                escaped.Append(text[i]);
         }
         return escaped.ToString();
     }

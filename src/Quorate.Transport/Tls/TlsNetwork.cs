@@ -15,7 +15,8 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
 {
     /// <summary>The maximum number of concurrent handshakes. Each takes a few milliseconds of processor time.</summary>
     internal const int MaxPendingHandshakes = 256;
-    private const int HandshakeTimeoutMillis = 5_000, PauseMillis = 100;
+    private const int HandshakeTimeoutMillis = 5_000,
+        PauseMillis = 100;
 
     /// <summary>Gets whether listening at the bound address of a plaintext listener adds TLS to that port.</summary>
     public bool SharesPorts { get; init; }
@@ -139,7 +140,8 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         string failure = "the host name has no address";
         try
         {
-            var found = IPAddress.TryParse(host, out var number) ? [new IPEndPoint(number, port)]
+            var found = IPAddress.TryParse(host, out var number)
+                ? [new IPEndPoint(number, port)]
                 : await Endpoints.ResolveAsync(host, port, timeout.Token).ConfigureAwait(false);
             foreach (var endPoint in found)
             {
@@ -177,8 +179,12 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {
             socket.Dispose();
-            return (null, failed is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "connection refused"
-                : failed is SocketException ? failed.Message : "no answer");
+            return (
+                null,
+                failed is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "connection refused"
+                : failed is SocketException ? failed.Message
+                : "no answer"
+            );
         }
     }
 

@@ -12,7 +12,8 @@ internal sealed class TlsPollSet : IDisposable
     private readonly ConcurrentQueue<SecureConnection> _marked = new();
     private readonly CancellationTokenSource _end = new();
     private readonly List<SecureConnection> _open = [];
-    private List<SecureConnection> _ready = [], _now = [];
+    private List<SecureConnection> _ready = [],
+        _now = [];
 
     public TlsPollSet(SocketNetwork network)
     {
@@ -35,7 +36,8 @@ internal sealed class TlsPollSet : IDisposable
 
     public void List(SecureConnection connection)
     {
-        if (connection.IsListed) return;
+        if (connection.IsListed)
+            return;
         connection.IsListed = true;
         _ready.Add(connection);
     }
@@ -52,7 +54,8 @@ internal sealed class TlsPollSet : IDisposable
         foreach (var connection in _now)
         {
             connection.IsListed = false;
-            if (connection.Turn(buffer)) List(connection);
+            if (connection.Turn(buffer))
+                List(connection);
         }
         _now.Clear();
     }
@@ -62,7 +65,10 @@ internal sealed class TlsPollSet : IDisposable
     {
         var connection = new SecureConnection(_network, this, notes)
         {
-            Number = _network.NextNumber(), RemoteAddress = remote, Certificate = certificate, ListIndex = _open.Count,
+            Number = _network.NextNumber(),
+            RemoteAddress = remote,
+            Certificate = certificate,
+            ListIndex = _open.Count,
         };
         _open.Add(connection);
         return connection;
@@ -79,7 +85,8 @@ internal sealed class TlsPollSet : IDisposable
 
     public void ForEach(Action<SocketConnection> each)
     {
-        for (int i = _open.Count - 1; i >= 0; i--) each(_open[i]);
+        for (int i = _open.Count - 1; i >= 0; i--)
+            each(_open[i]);
     }
 
     public void Dispose()

@@ -23,7 +23,8 @@ internal sealed class AccessGate
     public AccessGate(IUsers? users = null, IAudit? audit = null)
     {
         (Users, Audit) = (users, audit);
-        if (users is not null) users.Changed += Recheck;
+        if (users is not null)
+            users.Changed += Recheck;
     }
 
     public IUsers? Users { get; }
@@ -36,9 +37,11 @@ internal sealed class AccessGate
     /// <returns>The connection's access, or <see langword="null"/> if its address has too many connections.</returns>
     public ClientAccess? Admit(IGatedClient client, Connection connection, ClientResources shares)
     {
-        if (!shares.Admit(client)) return null;
+        if (!shares.Admit(client))
+            return null;
         var access = new ClientAccess(this, client, connection);
-        if (Users is not null) access.Node = _clients.AddLast(access);
+        if (Users is not null)
+            access.Node = _clients.AddLast(access);
         return access;
     }
 
@@ -47,16 +50,20 @@ internal sealed class AccessGate
     public static Refusal? Authorize(User user, in ClientRequest request)
     {
         if (request.Operation is not { } operation)
-            return new(AnswerCode.Invalid,
-                $"this member's release does not know the operation \"{request.OperationName}\": upgrade the member");
+            return new(
+                AnswerCode.Invalid,
+                $"this member's release does not know the operation \"{request.OperationName}\": upgrade the member"
+            );
         if (operation.Permission == Permission.MemberOnly)
             return new(AnswerCode.NotAllowed, $"only members may send the operation \"{operation.Name}\"");
         Mutants.Swap(Mutant.GossipSkipsGate, ref user, request.Path == RequestPath.Gossip ? User.Unrestricted : user);
         Mutants.Swap(Mutant.MessagesSkipGate, ref user, request.Kind == MessageLimits.Kind ? User.Unrestricted : user);
         Mutants.Swap(Mutant.HttpSkipsGate, ref user, request.Path == RequestPath.Http ? User.Unrestricted : user);
-        if (ReferenceEquals(user, User.Unrestricted)) return null;
+        if (ReferenceEquals(user, User.Unrestricted))
+            return null;
         return PermissionRules.Missing(user.Rights, request) is { } missing
-            ? new(AnswerCode.NotAllowed, $"user {user.Name} lacks the right to {missing}") : null;
+            ? new(AnswerCode.NotAllowed, $"user {user.Name} lacks the right to {missing}")
+            : null;
     }
 
     /// <summary>
@@ -64,13 +71,18 @@ internal sealed class AccessGate
     /// that a data route sends as that user. Every other protected route acts with the member's own authority.
     /// </summary>
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
-    public static Refusal? AuthorizeRoute(User user, Operation route) => route.Permission switch
-    {
-        Permission.Read or Permission.Write or Permission.Hold or Permission.ReadOrHold or Permission.ReadOrWrite or Permission.ReadAndWrite
-            when route.Has(OperationTraits.ServesData) => null,
-        Permission.None or Permission.AdministerAndReadAll or Permission.MemberOnly => Authorize(user, new ClientRequest(route)),
-        _ => Authorize(user, new ClientRequest(route with { Permission = Permission.Administer })),
-    };
+    public static Refusal? AuthorizeRoute(User user, Operation route) =>
+        route.Permission switch
+        {
+            Permission.Read
+            or Permission.Write
+            or Permission.Hold
+            or Permission.ReadOrHold
+            or Permission.ReadOrWrite
+            or Permission.ReadAndWrite when route.Has(OperationTraits.ServesData) => null,
+            Permission.None or Permission.AdministerAndReadAll or Permission.MemberOnly => Authorize(user, new ClientRequest(route)),
+            _ => Authorize(user, new ClientRequest(route with { Permission = Permission.Administer })),
+        };
 
     /// <summary>
     /// Checks whether a request gets a line in the audit log. Every write does. A refused HTTP read does too, because HTTP has no login
@@ -78,22 +90,27 @@ internal sealed class AccessGate
     /// because administrative commands read before they write.
     /// </summary>
     public static bool IsAudited(in ClientRequest request, bool isRefused) =>
-        (request.Operation?.Writes ?? request.Path == RequestPath.Command) || (isRefused && request.Path == RequestPath.Http)
-        || request.Path == RequestPath.Backup || (isRefused && request.Operation?.Permission == Permission.Administer);
+        (request.Operation?.Writes ?? request.Path == RequestPath.Command)
+        || (isRefused && request.Path == RequestPath.Http)
+        || request.Path == RequestPath.Backup
+        || (isRefused && request.Operation?.Permission == Permission.Administer);
 
     /// <summary>Checks a ZooKeeper client's reconfig against the users file. Such a client can be a user only by its certificate.</summary>
     /// <returns>The reason for the refusal, or <see langword="null"/> if the request is allowed.</returns>
     public string? AuthorizeReconfig(string certificate)
     {
-        var user = Users is null ? User.Unrestricted
+        var user =
+            Users is null ? User.Unrestricted
             : Users.Find(certificate) is { Proof: Proof.Certificate } named ? named
-            : Users.Find(IUsers.Anyone) is { Proof: Proof.None } anyone ? anyone : User.Unknown with { Name = IUsers.Anyone };
+            : Users.Find(IUsers.Anyone) is { Proof: Proof.None } anyone ? anyone
+            : User.Unknown with { Name = IUsers.Anyone };
         return Authorize(user, new ClientRequest(OperationTable.Reconfig))?.Reason;
     }
 
     internal void Forget(ClientAccess access)
     {
-        if (access.Node is { } node) _clients.Remove(node);
+        if (access.Node is { } node)
+            _clients.Remove(node);
         access.Node = null;
     }
 
@@ -101,6 +118,7 @@ internal sealed class AccessGate
     {
         var clients = _clients.ToArray();
         Mutants.Swap(Mutant.RevocationSkipsConnections, ref clients, []);
-        foreach (var client in clients) client.Recheck();
+        foreach (var client in clients)
+            client.Recheck();
     }
 }

@@ -17,7 +17,8 @@ internal static class CapacityRules
         bool isLogged = request.Path == RequestPath.Command;
         if (isLogged && !sessions.HasDiskSpace && NeedsDiskSpace(request))
             return new(AnswerCode.NoRoom, "the disks of the members are full");
-        if (sessions.HasMemory) return null;
+        if (sessions.HasMemory)
+            return null;
         return sessions.RefuseForMemory(Max(NeedOf(request), NeedOfRecords(request))) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 
@@ -34,7 +35,8 @@ internal static class CapacityRules
     {
         var need = NeedOfOne(request);
         var parts = request.Parts();
-        for (int left = parts.Int32(); left > 0 && parts.Ok; left--) need = Max(need, NeedOfOne(ClientRequest.ReadPart(ref parts)));
+        for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
+            need = Max(need, NeedOfOne(ClientRequest.ReadPart(ref parts)));
         return parts.Ok ? need : CapacityNeed.Data;
     }
 

@@ -38,15 +38,19 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <returns><see langword="false"/> if the member has no users, so that there is nothing to wait for.</returns>
     public bool BeginLogin(string name, string password, Action<LoginResult> completed)
     {
-        if (gate.Users is not { } users) return name == User.MemberName && !TryLogInAsMember(password, completed);
+        if (gate.Users is not { } users)
+            return name == User.MemberName && !TryLogInAsMember(password, completed);
         var claimed = Find(name, Proof.Password);
         _check = new PasswordCheck(name, claimed, password, result =>
         {
-            if (_check is null) return;
+            if (_check is null)
+                return;
             _check = null;
             var user = Find(name, Proof.Password);
-            if (user?.Secret != claimed?.Secret) result = LoginResult.Busy; // the users changed while the password was verified
-            if (result == LoginResult.Accepted) (_user, _auditName) = (user, name);
+            if (user?.Secret != claimed?.Secret)
+                result = LoginResult.Busy; // the users changed while the password was verified
+            if (result == LoginResult.Accepted)
+                (_user, _auditName) = (user, name);
             completed(result);
         });
         users.Verify(_check);
@@ -72,28 +76,35 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <summary>Verifies a member's password at once, where there is no users file. Only a refusal is passed to the callback.</summary>
     private bool TryLogInAsMember(string password, Action<LoginResult> refused)
     {
-        if (gate.Anonymous?.VerifyMember(password) is not { } result) return true;
-        if (result == LoginResult.Accepted) (_user, _auditName) = (User.Member, User.MemberName);
-        else refused(result);
+        if (gate.Anonymous?.VerifyMember(password) is not { } result)
+            return true;
+        if (result == LoginResult.Accepted)
+            (_user, _auditName) = (User.Member, User.MemberName);
+        else
+            refused(result);
         return result == LoginResult.Accepted;
     }
 
     private string? Identify()
     {
-        if (gate.Users is not { } users || _user is not null) return null;
+        if (gate.Users is not { } users || _user is not null)
+            return null;
         string certificate = connection.Certificate;
         _user = WithoutPassword();
         Mutants.Swap(Mutant.CertificateIsAnyUser, ref _user, users.Find(certificate) ?? _user);
         // it is not that user
-        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null) _auditName = "CN=" + certificate;
-        if (_user is not null) return null;
+        if (_user?.Proof != Proof.Certificate && users.Find(certificate) is not null)
+            _auditName = "CN=" + certificate;
+        if (_user is not null)
+            return null;
         return certificate.Length > 0 ? $": its certificate names {certificate}, which is not a user added with --certificate" : "";
     }
 
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
     public Refusal? Authorize(in ClientRequest request) =>
-        Restrictions?.RefuseRequest(request) is { } reason ? new Refusal(AnswerCode.NotAllowed, reason)
-        : AccessGate.Authorize(gate.Users is null ? User.Unrestricted : _user ?? User.Unknown, request);
+        Restrictions?.RefuseRequest(request) is { } reason
+            ? new Refusal(AnswerCode.NotAllowed, reason)
+            : AccessGate.Authorize(gate.Users is null ? User.Unrestricted : _user ?? User.Unknown, request);
 
     /// <summary>Checks whether an authorized command must be marked with <see cref="TransactionLog.ByReader"/>.</summary>
     public bool HoldsAsReader(in ClientRequest request) => _user is { } user && PermissionRules.HoldsAsReader(user.Rights, request);
@@ -102,7 +113,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// Determines whether the client may resume a session. Without this rule a removed user could return as <see cref="IUsers.Anyone"/>,
     /// and keep its locks forever.
     /// </summary>
-    public bool MayResume(RowStore space, long session) => _user is not { Proof: Proof.None, Rights: var rights }
+    public bool MayResume(RowStore space, long session) =>
+        _user is not { Proof: Proof.None, Rights: var rights }
         || !space.OwnedBy(session).Any((kind, name) => !PermissionRules.MayOwn(rights, kind, name));
 
     /// <inheritdoc cref="UserRights.ReadablePrefixes"/>
@@ -115,9 +127,13 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>
-    public void AuditAccepted(in ClientRequest request) => _audited?.Begin(
-        _auditName, AccessGate.IsAudited(request, isRefused: false) ? request.OperationName
-            : "", request.AuditedName(), request.AuditedTransaction());
+    public void AuditAccepted(in ClientRequest request) =>
+        _audited?.Begin(
+            _auditName,
+            AccessGate.IsAudited(request, isRefused: false) ? request.OperationName : "",
+            request.AuditedName(),
+            request.AuditedTransaction()
+        );
 
     /// <summary>Names the group that the following requests apply to.</summary>
     public void AuditIn(string? group) => _audited?.Group = group;
@@ -128,7 +144,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditLater(long number)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.FenceAuditedEarly)) AuditOutcome(AnswerCode.Unconfirmed, 0);
+        if (Mutants.On(Mutant.FenceAuditedEarly))
+            AuditOutcome(AnswerCode.Unconfirmed, 0);
 #endif
         _audited?.Postpone(number);
     }
@@ -141,14 +158,20 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
         if (refusal.Code != AnswerCode.Busy && refusal != Refusal.SendAgain && AccessGate.IsAudited(request, isRefused: true))
-            _audited?.Refuse(_auditName, request.OperationName, request.AuditedName(), IAudit.Refused + refusal.Reason,
-                request.AuditedTransaction());
+            _audited?.Refuse(
+                _auditName,
+                request.OperationName,
+                request.AuditedName(),
+                IAudit.Refused + refusal.Reason,
+                request.AuditedTransaction()
+            );
     }
 
     /// <summary>Records a gossip write, which is answered at once: with a code, and with a reason unless the code is Done.</summary>
     public void AuditAnswered(in ClientRequest request, ReadOnlySpan<byte> answer)
     {
-        if (_audited is null || !AccessGate.IsAudited(request, isRefused: false)) return;
+        if (_audited is null || !AccessGate.IsAudited(request, isRefused: false))
+            return;
         var r = new ByteReader(answer);
         var code = (AnswerCode)r.Byte();
         if (code != AnswerCode.Done)
@@ -163,7 +186,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <summary>Releases everything that the gate keeps for the connection.</summary>
     public void Leave()
     {
-        if (_check is not null) gate.Users!.Cancel(_check);
+        if (_check is not null)
+            gate.Users!.Cancel(_check);
         _check = null;
         _audited?.Leave();
         gate.Forget(this);
@@ -175,16 +199,19 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// </summary>
     internal void Recheck()
     {
-        if (_user is not { } before || Node is null) return;
+        if (_user is not { } before || Node is null)
+            return;
         var now = before.Proof == Proof.Password ? Find(before.Name, Proof.Password) : WithoutPassword();
         bool stays = now is not null && now.Name == before.Name && now.Secret == before.Secret && now.Rights.Includes(before.Rights);
         _user = stays ? now : before with { Rights = UserRights.None };
-        if (!stays) client.Revoke();
+        if (!stays)
+            client.Revoke();
     }
 
     private static string OutcomeOf(AnswerCode code, string reason) =>
         code != AnswerCode.Busy && reason.Length > 0 ? IAudit.Refused + reason
-        : code == AnswerCode.Done ? IAudit.Done : code.ToString().ToLowerInvariant();
+        : code == AnswerCode.Done ? IAudit.Done
+        : code.ToString().ToLowerInvariant();
 
     private User? WithoutPassword() => Find(connection.Certificate, Proof.Certificate) ?? Find(IUsers.Anyone, Proof.None);
 

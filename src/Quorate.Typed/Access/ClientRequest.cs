@@ -59,7 +59,8 @@ internal readonly ref struct ClientRequest
     /// <summary>Returns a reader of the count and the parts of a transaction. The count is 0 for any other request.</summary>
     public ByteReader Parts()
     {
-        if (Operation?.Has(OperationTraits.HasParts) != true) return new ByteReader("\0\0\0\0"u8);
+        if (Operation?.Has(OperationTraits.HasParts) != true)
+            return new ByteReader("\0\0\0\0"u8);
         var command = new PrimitiveRequest { Operation = _code, Arguments = Arguments };
         var first = TransactionPart.FirstOf(command);
         return new ByteReader(first.Ok ? Arguments[first.Position..] : []);
@@ -74,7 +75,8 @@ internal readonly ref struct ClientRequest
     /// <summary>Collects the actions of a <see cref="DataOperation.Change"/>. Undecodable changes count as every action.</summary>
     public DataActions Actions()
     {
-        if (Operation?.Has(OperationTraits.HasChanges) != true) return default;
+        if (Operation?.Has(OperationTraits.HasChanges) != true)
+            return default;
         var r = new ByteReader(Arguments);
         FenceMark.Read(ref r);
         int bits = 0;
@@ -95,9 +97,14 @@ internal readonly ref struct ClientRequest
     /// <summary>Gets the audit log's <c>transaction</c>: the first two parts of the id that GetIdAsync returns.</summary>
     public string? AuditedTransaction()
     {
-        bool hasId = (TransactionOperation)_code
-            is TransactionOperation.Prepare or TransactionOperation.Decide or TransactionOperation.Finish or TransactionOperation.Ask;
-        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction || !hasId) return null;
+        bool hasId =
+            (TransactionOperation)_code
+            is TransactionOperation.Prepare
+                or TransactionOperation.Decide
+                or TransactionOperation.Finish
+                or TransactionOperation.Ask;
+        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction || !hasId)
+            return null;
         var r = new ByteReader(Arguments);
         var id = TransactionId.Read(ref r);
         return r.Ok ? string.Create(CultureInfo.InvariantCulture, $"{id.Session:x}-{id.Number:x}") : null;
@@ -106,14 +113,16 @@ internal readonly ref struct ClientRequest
     /// <summary>Gets the audit log's <c>name</c>. A transaction is listed under the names of all its parts.</summary>
     public string AuditedName()
     {
-        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction) return DisplayName(Name);
+        if (Path != RequestPath.Command || Kind != PrimitiveKind.Transaction)
+            return DisplayName(Name);
         var names = new List<string>();
         var seen = new HashSet<string>();
         var parts = Parts();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
         {
             string name = DisplayName(ReadPart(ref parts).Name);
-            if (seen.Add(name)) names.Add(name);
+            if (seen.Add(name))
+                names.Add(name);
         }
         return string.Join(", ", names);
     }
@@ -125,12 +134,13 @@ internal readonly record struct DataActions(int Bits, bool HasCondition)
     /// <summary>Whether there are changes, and all of them only test a condition.</summary>
     public bool OnlyCheck => Bits == BitOf(DataAction.Check);
 
-    public CapacityNeed Capacity => (Bits & ~(BitOf(DataAction.Remove) | BitOf(DataAction.RemoveRange) | BitOf(DataAction.Check))) switch
-    {
-        0 => CapacityNeed.None,
-        1 << (int)DataAction.Expire => CapacityNeed.Reserve,
-        _ => CapacityNeed.Data,
-    };
+    public CapacityNeed Capacity =>
+        (Bits & ~(BitOf(DataAction.Remove) | BitOf(DataAction.RemoveRange) | BitOf(DataAction.Check))) switch
+        {
+            0 => CapacityNeed.None,
+            1 << (int)DataAction.Expire => CapacityNeed.Reserve,
+            _ => CapacityNeed.Data,
+        };
 
     public static int BitOf(DataAction action) => 1 << Math.Min((int)action, 30);
 

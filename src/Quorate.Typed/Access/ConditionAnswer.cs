@@ -15,7 +15,8 @@ internal static class ConditionAnswer
     public static bool ShowsEntry(ReadOnlySpan<byte> answer)
     {
         var r = new ByteReader(answer);
-        if ((AnswerCode)r.Byte() != AnswerCode.No) return false;
+        if ((AnswerCode)r.Byte() != AnswerCode.No)
+            return false;
         r.Bytes(BytesBeforeEntry - 1 + sizeof(long));
         r.Sized();
         bool shows = r.Ok && r.AtEnd;
@@ -30,13 +31,16 @@ internal static class ConditionAnswer
     public static void CopyOthers(ReadOnlySpan<byte> answers, ByteWriter into)
     {
         var r = new ByteReader(answers);
-        int at = into.Length, count = 0;
+        int at = into.Length,
+            count = 0;
         into.Int32(0);
         for (int left = r.Int32(); left > 0; left--)
         {
-            long number = r.Int64(), zxid = r.Int64();
+            long number = r.Int64(),
+                zxid = r.Int64();
             var answer = r.Sized();
-            if (ShowsEntry(answer)) continue;
+            if (ShowsEntry(answer))
+                continue;
             into.Int64(number);
             into.Int64(zxid);
             into.Sized(answer);

@@ -12,12 +12,16 @@ internal static class OwnedEntries
     /// </summary>
     public static bool IsRemoval(in ClientRequest request, RowStore space, long session)
     {
-        if (request.Operation?.Has(OperationTraits.HasChanges) != true) return false;
+        if (request.Operation?.Has(OperationTraits.HasChanges) != true)
+            return false;
         var r = new ByteReader(request.Arguments);
-        if (FenceMark.Read(ref r).Kind != default || r.Int32() != 1) return false;
+        if (FenceMark.Read(ref r).Kind != default || r.Int32() != 1)
+            return false;
         var change = DataChange.Read(ref r);
-        return r.Ok && change is { Action: DataAction.Remove, Condition: DataCondition.HasVersion }
+        return r.Ok
+            && change is { Action: DataAction.Remove, Condition: DataCondition.HasVersion }
             && space.TryGetRow(request.Kind, request.Name, change.Key, out var row)
-            && row.Owner == session && row.Version == change.Version;
+            && row.Owner == session
+            && row.Version == change.Version;
     }
 }

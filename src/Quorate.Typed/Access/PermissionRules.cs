@@ -12,10 +12,13 @@ internal static class PermissionRules
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
         {
             var part = ClientRequest.ReadPart(ref parts);
-            if (parts.Failed) break;
-            if (part.Operation?.Has(OperationTraits.InTransaction) != true) return $"use {part.OperationName} in a transaction";
+            if (parts.Failed)
+                break;
+            if (part.Operation?.Has(OperationTraits.InTransaction) != true)
+                return $"use {part.OperationName} in a transaction";
             var needed = request.Operation!.Has(OperationTraits.PartsOnlyName) ? Permission.ReadOrWrite : NeededFor(part);
-            if (Missing(rights, part, needed) is { } missing) return missing;
+            if (Missing(rights, part, needed) is { } missing)
+                return missing;
         }
         return parts.Ok ? Missing(rights, request, request.Operation!.Permission) : "run a transaction that cannot be decoded";
     }
@@ -23,29 +26,35 @@ internal static class PermissionRules
     /// <summary>Checks whether an authorized request holds something for a user that may not write it (access.md §5).</summary>
     public static bool HoldsAsReader(UserRights rights, in ClientRequest request)
     {
-        if (!request.Operation!.Has(OperationTraits.Holds)) return false;
+        if (!request.Operation!.Has(OperationTraits.Holds))
+            return false;
         var parts = request.Parts();
         for (int left = parts.Int32(); left > 0 && parts.Ok; left--)
-            if (!rights.Allows(Right.Write, ClientRequest.ReadPart(ref parts).Name)) return true;
+            if (!rights.Allows(Right.Write, ClientRequest.ReadPart(ref parts).Name))
+                return true;
         return !rights.WritesSomething;
     }
 
     /// <summary>Determines whether a user could have taken a lock, a queue item or an ephemeral entry of this primitive.</summary>
-    public static bool MayOwn(UserRights rights, PrimitiveKind kind, ReadOnlySpan<byte> name) => kind switch
-    {
-        PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Semaphore or PrimitiveKind.Election =>
-            rights.Allows(Right.Hold, name),
-        PrimitiveKind.Transaction => true, // its records are named by the system
-        _ => rights.Allows(Right.Write, name),
-    };
+    public static bool MayOwn(UserRights rights, PrimitiveKind kind, ReadOnlySpan<byte> name) =>
+        kind switch
+        {
+            PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Semaphore or PrimitiveKind.Election => rights.Allows(
+                Right.Hold,
+                name
+            ),
+            PrimitiveKind.Transaction => true, // its records are named by the system
+            _ => rights.Allows(Right.Write, name),
+        };
 
     /// <summary>A check without a condition only carries a fence, and reveals nothing about its entry.</summary>
-    private static Permission NeededFor(in ClientRequest part) => part.Actions() switch
-    {
-        { OnlyCheck: true, HasCondition: true } => Permission.Read,
-        { OnlyCheck: true } => Permission.ReadOrWrite,
-        _ => part.Operation!.Permission,
-    };
+    private static Permission NeededFor(in ClientRequest part) =>
+        part.Actions() switch
+        {
+            { OnlyCheck: true, HasCondition: true } => Permission.Read,
+            { OnlyCheck: true } => Permission.ReadOrWrite,
+            _ => part.Operation!.Permission,
+        };
 
     private static string? Missing(UserRights rights, in ClientRequest request, Permission needed)
     {
@@ -64,7 +73,8 @@ internal static class PermissionRules
                 "administer the cluster (--manage '*')",
             Permission.Administer => null,
             Permission.AdministerAndReadAll => rights.Allows(Right.Read, []) ? null : "read all names (--read '*')",
-            Permission.SomeData => rights.UsesSomeData ? null
+            Permission.SomeData => rights.UsesSomeData
+                ? null
                 : "read or write any name, which a transaction requires if it has an id or spans partitions",
             Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),
             _ => "act as a member",
@@ -75,14 +85,16 @@ internal static class PermissionRules
     /// <summary>An addition answers with the sum, which reveals the stored number. An id generator exists to hand it out.</summary>
     private static string? MissingForSum(UserRights rights, in ClientRequest request) =>
         rights.WritesUnreadNames && request.Kind != PrimitiveKind.IdGenerator && request.Actions().Contains(DataAction.Add)
-            ? Unless(rights, Right.Read, "read", request) : null;
+            ? Unless(rights, Right.Read, "read", request)
+            : null;
 
     /// <summary>A fence shuts out earlier holders of its lock, so only a user that may hold the lock may use it.</summary>
     private static string? MissingForFence(UserRights rights, in FenceMark fence)
     {
         var name = FenceName.LockOf(fence.Name);
         Mutants.Swap(Mutant.FenceNeedsNoPermission, ref rights, UserRights.All);
-        return fence.Kind == default || rights.Allows(Right.Hold, name) ? null
+        return fence.Kind == default || rights.Allows(Right.Hold, name)
+            ? null
             : Describe("hold", OperationTable.NameOf(fence.Kind), name) + ", which its fence names";
     }
 
@@ -94,8 +106,9 @@ internal static class PermissionRules
     }
 
     private static string? Unless(UserRights rights, Right anyOf, string verb, in ClientRequest request) =>
-        rights.Allows(anyOf, request.Name) ? null : request.Name.IsEmpty ? $"{verb} all {OperationTable.NameOf(request.Kind)}"
-            : Describe(verb, KindOf(request), request.Name);
+        rights.Allows(anyOf, request.Name) ? null
+        : request.Name.IsEmpty ? $"{verb} all {OperationTable.NameOf(request.Kind)}"
+        : Describe(verb, KindOf(request), request.Name);
 
     /// <summary>A gossip flag shares its number with a barrier.</summary>
     private static string KindOf(in ClientRequest request) =>

@@ -31,8 +31,13 @@ internal sealed class UserRights
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
         (ReadablePrefixes, LockPrefixes) = (PrefixesWith(Right.Read), PrefixesWith(Right.Read | Right.Hold));
 
-        byte[][] PrefixesWith(Right anyOf) => [.. _granted.Where(g => Has(g.Right, anyOf)).Select(static g => g.Prefix)
-            .Order(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)))];
+        byte[][] PrefixesWith(Right anyOf) =>
+            [
+                .. _granted
+                    .Where(g => Has(g.Right, anyOf))
+                    .Select(static g => g.Prefix)
+                    .Order(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b))),
+            ];
     }
 
     public static UserRights None { get; } = new([]);
@@ -61,7 +66,9 @@ internal sealed class UserRights
 
     /// <summary>A writer of all names manages all groups, as in earlier releases, but that does not make it an administrator.</summary>
     private static Right ImpliedOnAllNames(Right given) =>
-        Has(given, Right.Manage) ? Right.Administer : Has(given, Right.Write) ? Right.Manage : Right.None;
+        Has(given, Right.Manage) ? Right.Administer
+        : Has(given, Right.Write) ? Right.Manage
+        : Right.None;
 
     private static bool Has(Right rights, Right anyOf) => (rights & anyOf) != 0;
 
@@ -69,7 +76,8 @@ internal sealed class UserRights
     {
         var all = Right.None;
         foreach (var (prefix, right) in _granted)
-            if (name.StartsWith(prefix)) all |= right;
+            if (name.StartsWith(prefix))
+                all |= right;
         return all;
     }
 }

@@ -10,16 +10,19 @@ namespace Quorate.Typed.Backup;
 
 /// <summary>A backup client's connection. It authorizes the client, and then answers one <see cref="BackupFrame"/> at a time.</summary>
 internal sealed class BackupConnection(Member member, ClientResources shares, BackupFrontend port, Connection own)
-    : IConnectionOwner, IGatedClient
+    : IConnectionOwner,
+        IGatedClient
 {
     private const int MaxRequestBytes = ConvergentState.MaxKeyBytes + ClientAccess.MaxLoginBytes;
 
-    private const string ProtectedTree = "znodes are protected by ACLs, which a backup bypasses: "
+    private const string ProtectedTree =
+        "znodes are protected by ACLs, which a backup bypasses: "
         + "log in as a user from the users file, or connect to 127.0.0.1 on a member's machine";
 
     private readonly BackupCut _cut = new(member, port.Reads);
     private ClientAccess _access = null!;
-    private bool _isAuthorized, _isClosed;
+    private bool _isAuthorized,
+        _isClosed;
     private long _idleAt;
     private string? _dropReason;
 
@@ -36,13 +39,16 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     private static ClientRequest Request => new(RequestPath.Backup, default, default, (byte)BackupFrame.Hello, default);
 
     /// <summary>Gets whether the client may see the tree. Without a login, znode ACLs may be its only protection (backup.md §5).</summary>
-    private bool MayCopyRoot => _access.HasProvedIdentity || ClientAddress.IsLocal(Address)
+    private bool MayCopyRoot =>
+        _access.HasProvedIdentity
+        || ClientAddress.IsLocal(Address)
         || !((PartitionStateMachine)member.Sessions.Machine).Tree.HasCustomAccessLists;
 
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
     public bool TryAdmit(AccessGate gate)
     {
-        if (gate.Admit(this, own, shares) is not { } access) return false;
+        if (gate.Admit(this, own, shares) is not { } access)
+            return false;
         _access = access;
         return true;
     }
@@ -60,34 +66,42 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        if (_isClosed) return bytes.Length;
+        if (_isClosed)
+            return bytes.Length;
         var frame = TypedFrames.Next(bytes, out bool broken, _isAuthorized ? MaxRequestBytes : ClientAccess.MaxLoginBytes);
-        if (frame.IsEmpty && !broken) return 0;
+        if (frame.IsEmpty && !broken)
+            return 0;
         // A client that does not wait for each response could make the member buffer the whole state.
-        bool isEarly = bytes.Length > 4 + frame.Length || own.Unsent > PartitionCopy.ResponseBytes
-            || _access.IsLoggingIn || _cut.Pending is not null;
+        bool isEarly =
+            bytes.Length > 4 + frame.Length || own.Unsent > PartitionCopy.ResponseBytes || _access.IsLoggingIn || _cut.Pending is not null;
         _idleAt = member.Now.Micros + BackupWire.IdleMillis * Instant.MicrosPerMilli;
-        if (broken || isEarly || !Handle(frame)) Abort(2, ClosingReasons.Undecodable);
+        if (broken || isEarly || !Handle(frame))
+            Abort(2, ClosingReasons.Undecodable);
         return bytes.Length;
     }
 
     public void Poll(Instant now)
     {
-        if (now.Micros >= _idleAt) Abort(2, "its backup made no request in time");
-        if (_cut.Pending is not { } request) return;
+        if (now.Micros >= _idleAt)
+            Abort(2, "its backup made no request in time");
+        if (_cut.Pending is not { } request)
+            return;
         if (request == BackupFrame.FreezeRoot && !MayCopyRoot)
         {
             _access.AuditRefused(Request, new(AnswerCode.NotAllowed, ProtectedTree));
             RefuseAndClose(AnswerCode.NotAllowed, ProtectedTree);
         }
-        else if (_cut.Poll(now) is { } failure) DropCopies(failure);
-        else if (_cut.Pending is null) Respond(response => response.Bytes(_cut.Response.Written));
+        else if (_cut.Poll(now) is { } failure)
+            DropCopies(failure);
+        else if (_cut.Pending is null)
+            Respond(response => response.Bytes(_cut.Response.Written));
     }
 
     /// <summary>Ends the attempt. The client receives the reason as the response to its pending request or its next read.</summary>
     public void DropCopies(string reason)
     {
-        if (_cut.Pending is not null) Refuse(AnswerCode.Busy, reason);
+        if (_cut.Pending is not null)
+            Refuse(AnswerCode.Busy, reason);
         _cut.Clear();
         _dropReason = reason;
     }
@@ -97,36 +111,54 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     {
         var r = new ByteReader(frame);
         var kind = (BackupFrame)r.Byte();
-        if (!_isAuthorized) return kind == BackupFrame.Hello && HandleHello(ref r);
+        if (!_isAuthorized)
+            return kind == BackupFrame.Hello && HandleHello(ref r);
         switch (kind)
         {
-            case BackupFrame.Ping: Respond(static _ => { }); break;
+            case BackupFrame.Ping:
+                Respond(static _ => { });
+                break;
             case BackupFrame.Begin:
                 _cut.Clear();
                 _dropReason = null;
                 Respond(WriteReplicas);
                 break;
-            case BackupFrame.FreezeRoot: _cut.FreezeRoot(Math.Clamp(r.Int32(), 1, BackupWire.MaxHoldMillis)); break;
+            case BackupFrame.FreezeRoot:
+                _cut.FreezeRoot(Math.Clamp(r.Int32(), 1, BackupWire.MaxHoldMillis));
+                break;
             case BackupFrame.Freeze:
                 int[] partitions = new int[r.Count(sizeof(int))];
-                for (int i = 0; i < partitions.Length; i++) partitions[i] = r.Int32();
-                if (partitions.Length > Runtime.Groups.Placement.MaxReplicas || partitions.Contains(0)) return false;
+                for (int i = 0; i < partitions.Length; i++)
+                    partitions[i] = r.Int32();
+                if (partitions.Length > Runtime.Groups.Placement.MaxReplicas || partitions.Contains(0))
+                    return false;
                 _cut.Begin(kind, partitions);
                 break;
-            case BackupFrame.Confirm: _cut.Begin(kind, [0]); break;
-            case BackupFrame.Read: Read(r.Int32()); break;
-            case BackupFrame.ReadGossip: ReadGossip(r.Text(), r.UInt32(), r.Sized().ToArray()); break;
-            case BackupFrame.Complete: return HandleComplete(ref r);
-            default: return false;
+            case BackupFrame.Confirm:
+                _cut.Begin(kind, [0]);
+                break;
+            case BackupFrame.Read:
+                Read(r.Int32());
+                break;
+            case BackupFrame.ReadGossip:
+                ReadGossip(r.Text(), r.UInt32(), r.Sized().ToArray());
+                break;
+            case BackupFrame.Complete:
+                return HandleComplete(ref r);
+            default:
+                return false;
         }
         return r.Ok && r.AtEnd;
     }
 
     private bool HandleComplete(ref ByteReader r)
     {
-        long elapsed = r.Int64(), now = member.Now.WallMillis;
-        if (r.Failed || !r.AtEnd || elapsed < 0) return false;
-        if (!MayCopyRoot) Refuse(AnswerCode.NotAllowed, ProtectedTree);
+        long elapsed = r.Int64(),
+            now = member.Now.WallMillis;
+        if (r.Failed || !r.AtEnd || elapsed < 0)
+            return false;
+        if (!MayCopyRoot)
+            Refuse(AnswerCode.NotAllowed, ProtectedTree);
         else
         {
             member.Loads.Backup.Record(now - elapsed, now);
@@ -139,29 +171,38 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     {
         ushort version = r.UInt16();
         (string user, string password) = (r.Text(), r.Text());
-        if (version != BackupWire.Version) RefuseAndClose(AnswerCode.Invalid, ClosingReasons.OtherVersion, $": {version}");
-        else if (r.Failed) return false;
-        else if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(user, result))) Welcome();
+        if (version != BackupWire.Version)
+            RefuseAndClose(AnswerCode.Invalid, ClosingReasons.OtherVersion, $": {version}");
+        else if (r.Failed)
+            return false;
+        else if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(user, result)))
+            Welcome();
         return true;
     }
 
     private void OnLogin(string user, LoginResult result)
     {
-        if (result == LoginResult.Busy) RefuseAndClose(AnswerCode.Busy, ClosingReasons.LoginsBusy);
-        else if (result == LoginResult.Rejected) RefuseAndClose(AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
-        else Welcome();
+        if (result == LoginResult.Busy)
+            RefuseAndClose(AnswerCode.Busy, ClosingReasons.LoginsBusy);
+        else if (result == LoginResult.Rejected)
+            RefuseAndClose(AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
+        else
+            Welcome();
     }
 
     private void Welcome()
     {
-        if (_access.Authenticate() is { } detail) RefuseAndClose(AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
+        if (_access.Authenticate() is { } detail)
+            RefuseAndClose(AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
         else if (_access.Authorize(Request) is { } refusal)
         {
             _access.AuditRefused(Request, refusal);
             RefuseAndClose(refusal.Code, "a backup was refused", ": " + refusal.Reason);
         }
-        else if (member.Host is null) RefuseAndClose(AnswerCode.Busy, ClosingReasons.NotServing);
-        else if (!port.TryAdd(this)) RefuseAndClose(AnswerCode.Busy, "too many backups are in progress");
+        else if (member.Host is null)
+            RefuseAndClose(AnswerCode.Busy, ClosingReasons.NotServing);
+        else if (!port.TryAdd(this))
+            RefuseAndClose(AnswerCode.Busy, "too many backups are in progress");
         else
         {
             _isAuthorized = true;
@@ -197,19 +238,25 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
         }
     }
 
-    private void Read(int partition) => Respond(response => _cut.TryRead(partition, response),
-        _dropReason ?? $"its replica of partition {partition} was replaced or closed during the backup");
+    private void Read(int partition) =>
+        Respond(
+            response => _cut.TryRead(partition, response),
+            _dropReason ?? $"its replica of partition {partition} was replaced or closed during the backup"
+        );
 
-    private void ReadGossip(string name, uint epoch, byte[] cursor) => Respond(
-        response => member.Groups?.Gossip is GossipGroups groups && groups.Find(name, epoch) is { } core && groups.TryRun(core, () =>
-        {
-            response.Bool(core.IsCaughtUp);
-            int start = response.Length;
-            response.Int32(0);
-            byte[]? next = GossipSnapshot.WriteChunk(core.State, cursor, PartitionCopy.ResponseBytes / 3, response);
-            response.PatchInt32(start, response.Length - start - sizeof(int));
-            response.Sized(next);
-        }), $"it has no replica of the gossip group \"{name}\"");
+    private void ReadGossip(string name, uint epoch, byte[] cursor) =>
+        Respond(
+            response => member.Groups?.Gossip is GossipGroups groups && groups.Find(name, epoch) is { } core && groups.TryRun(core, () =>
+                {
+                    response.Bool(core.IsCaughtUp);
+                    int start = response.Length;
+                    response.Int32(0);
+                    byte[]? next = GossipSnapshot.WriteChunk(core.State, cursor, PartitionCopy.ResponseBytes / 3, response);
+                    response.PatchInt32(start, response.Length - start - sizeof(int));
+                    response.Sized(next);
+                }),
+            $"it has no replica of the gossip group \"{name}\""
+        );
 
     private void Respond(Action<ByteWriter> write, AnswerCode code = AnswerCode.Done)
     {
@@ -221,7 +268,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
     private void Respond(Func<ByteWriter, bool> tryWrite, string refusal)
     {
         int start = TypedFrames.Begin(own.Output, (byte)AnswerCode.Done);
-        if (tryWrite(own.Output)) Send(start);
+        if (tryWrite(own.Output))
+            Send(start);
         else
         {
             own.Output.Length = start;
@@ -247,7 +295,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     private void Abort(int level, string reason)
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, "");
         Leave();
         own.Abort();
@@ -255,7 +304,8 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
 
     private void Leave()
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         _isClosed = true;
         _cut.Clear();
         port.Remove(this);

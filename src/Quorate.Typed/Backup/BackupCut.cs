@@ -12,7 +12,9 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
 {
     private readonly List<PartitionCopy> _copies = [];
     private readonly Queue<Target> _targets = new();
-    private long _hold, _drainUntil, _deadline;
+    private long _hold,
+        _drainUntil,
+        _deadline;
     private bool _hasMoreWork;
 
     private sealed class Target(int number, Partition? partition)
@@ -29,14 +31,19 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     /// <summary>Gets the fields of the response to that request.</summary>
     public ByteWriter Response { get; } = new();
 
-    public long NextWake => Pending is null ? Instant.Never : _hasMoreWork ? 0 : _drainUntil != 0 ? _drainUntil : _deadline;
+    public long NextWake =>
+        Pending is null ? Instant.Never
+        : _hasMoreWork ? 0
+        : _drainUntil != 0 ? _drainUntil
+        : _deadline;
 
     public long Bytes
     {
         get
         {
             long bytes = 0;
-            foreach (var copy in _copies) bytes += copy.BytesAt(member);
+            foreach (var copy in _copies)
+                bytes += copy.BytesAt(member);
             return bytes;
         }
     }
@@ -59,8 +66,10 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     {
         (Pending, _deadline) = (request, member.Now.Micros + BackupWire.SyncMillis * Instant.MicrosPerMilli);
         Response.Clear();
-        foreach (int number in partitions) _targets.Enqueue(new Target(number, member.FindPartition(number)));
-        if (_drainUntil == 0) RequestReadIndexes();
+        foreach (int number in partitions)
+            _targets.Enqueue(new Target(number, member.FindPartition(number)));
+        if (_drainUntil == 0)
+            RequestReadIndexes();
     }
 
     /// <summary>Continues the pending request, which is complete when <see cref="Pending"/> becomes null.</summary>
@@ -70,7 +79,8 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
         _hasMoreWork = false;
         if (_drainUntil != 0)
         {
-            if (now.Micros < _drainUntil && !member.Hold.IsDrained(_hold)) return null;
+            if (now.Micros < _drainUntil && !member.Hold.IsDrained(_hold))
+                return null;
             _drainUntil = 0;
             RequestReadIndexes();
         }
@@ -78,13 +88,18 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
         {
             if (next is not { IsRequested: true, Partition: { Failure: null, Sessions.Serving: true } partition })
                 return $"it does not serve partition {next.Number}";
-            if (now.Micros >= _deadline) return $"the leader of partition {next.Number} did not respond in time";
+            if (now.Micros >= _deadline)
+                return $"the leader of partition {next.Number} did not respond in time";
             _hasMoreWork = bytes >= PartitionCopy.ResponseBytes;
-            if (!next.IsCurrent || partition.Sessions.IsApplying || _hasMoreWork) return null;
-            if (Pending != BackupFrame.Confirm) bytes += Freeze(partition).BytesAt(member);
+            if (!next.IsCurrent || partition.Sessions.IsApplying || _hasMoreWork)
+                return null;
+            if (Pending != BackupFrame.Confirm)
+                bytes += Freeze(partition).BytesAt(member);
         }
-        if (Pending == BackupFrame.FreezeRoot) WriteCatalog();
-        if (Pending == BackupFrame.Confirm) Confirm();
+        if (Pending == BackupFrame.FreezeRoot)
+            WriteCatalog();
+        if (Pending == BackupFrame.Confirm)
+            Confirm();
         Pending = null;
         return null;
     }
@@ -92,8 +107,10 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     /// <summary>Appends the next slices of a frozen partition. Returns false if the partition is not frozen any longer.</summary>
     public bool TryRead(int partition, ByteWriter response)
     {
-        if (Find(partition) is not { IsLost: false } copy) return false;
-        if (copy.Read(response)) _copies.Remove(copy);
+        if (Find(partition) is not { IsLost: false } copy)
+            return false;
+        if (copy.Read(response))
+            _copies.Remove(copy);
         return true;
     }
 
@@ -101,7 +118,8 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     public void Clear()
     {
         member.Hold.Release(_hold);
-        foreach (var copy in _copies) copy.Abandon();
+        foreach (var copy in _copies)
+            copy.Abandon();
         _copies.Clear();
         _targets.Clear();
         (Pending, _drainUntil) = (null, 0);
@@ -115,7 +133,8 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
         {
             target.IsRequested = reads.TryBegin(member.Now, target.Partition, _ => target.IsCurrent = true);
 #if MUTANTS
-            if (Mutants.On(Mutant.BackupFreezesStaleReplica)) target.IsCurrent = true;
+            if (Mutants.On(Mutant.BackupFreezesStaleReplica))
+                target.IsCurrent = true;
 #endif
         }
     }
@@ -143,7 +162,8 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
     private void WriteCatalog()
     {
         var partitions = Groups
-            .SelectMany(static g => g.Partitions.Where(static p => p.State == GroupState.Listed).Select(p => (p.Number, g.Name))).ToList();
+            .SelectMany(static g => g.Partitions.Where(static p => p.State == GroupState.Listed).Select(p => (p.Number, g.Name)))
+            .ToList();
         Response.Int32(partitions.Count);
         foreach (var (number, group) in partitions)
         {
@@ -157,6 +177,7 @@ internal sealed class BackupCut(Member member, PartitionReads reads)
             Response.Text(group.Name);
             Response.UInt32(group.Epoch);
         }
-        if (partitions.Count == 0) member.Hold.Release(_hold);
+        if (partitions.Count == 0)
+            member.Hold.Release(_hold);
     }
 }

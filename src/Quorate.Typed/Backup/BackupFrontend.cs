@@ -32,7 +32,8 @@ internal sealed class BackupFrontend(Member member, AccessGate gate, ClientResou
     /// <summary>Registers an authorized client. Returns false if there are too many.</summary>
     public bool TryAdd(BackupConnection client)
     {
-        if (_clients.Count == MaxConnections) return false;
+        if (_clients.Count == MaxConnections)
+            return false;
         _clients.Add(client);
         return true;
     }
@@ -42,12 +43,16 @@ internal sealed class BackupFrontend(Member member, AccessGate gate, ClientResou
     public void Poll(Instant now)
     {
         Reads.Expire(now);
-        for (int i = _clients.Count - 1; i >= 0; i--) _clients[i].Poll(now);
+        for (int i = _clients.Count - 1; i >= 0; i--)
+            _clients[i].Poll(now);
         while (Bytes > MaxBytes)
         {
-            _clients.MaxBy(static client => client.Bytes)!.DropCopies(
-                $"more than {MemoryLimits.Text(MaxBytes)} of data changed before the backup had read it: "
-                + "write the backup to a faster destination, or raise memoryBudget");
+            _clients
+                .MaxBy(static client => client.Bytes)!
+                .DropCopies(
+                    $"more than {MemoryLimits.Text(MaxBytes)} of data changed before the backup had read it: "
+                        + "write the backup to a faster destination, or raise memoryBudget"
+                );
         }
     }
 

@@ -44,7 +44,9 @@ internal sealed class PartitionCopy
     public bool HasAllDecisions => !IsLost && _firstSlices.Length > 0 && _decisions == _machine.Store.DecisionsWhileFrozen;
 
     /// <summary>Returns the memory that only this copy needs. That is the whole state once the replica was moved or deleted.</summary>
-    public long BytesAt(Member member) => _firstSlices.Length + _state.AheadBytes
+    public long BytesAt(Member member) =>
+        _firstSlices.Length
+        + _state.AheadBytes
         + (_partition.Sessions.Serving || member.FindPartition(Number) == _partition ? 0 : _machine.EncodedBytes);
 
     /// <summary>Appends the next slices to a response. Returns true if they were the last.</summary>

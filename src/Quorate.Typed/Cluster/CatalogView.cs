@@ -16,7 +16,8 @@ internal sealed class CatalogView(RowStore space) : ICatalog
     private IReadOnlyList<GroupRow> _groups = [];
     private readonly SortedDictionary<int, byte[]> _views = [];
     private readonly UnfinishedDecisions _unfinished = new(space);
-    private long _version, _seenChanges;
+    private long _version,
+        _seenChanges;
 
     public long Version
     {
@@ -61,13 +62,16 @@ internal sealed class CatalogView(RowStore space) : ICatalog
 
     private void Refresh()
     {
-        if (_seenChanges == space.Changes) return;
+        if (_seenChanges == space.Changes)
+            return;
         _seenChanges = space.Changes;
-        if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogKey, default, out var row) || row.Version == _version) return;
+        if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogKey, default, out var row) || row.Version == _version)
+            return;
         long version = row.Version;
         var head = CatalogHead.Read(row.Value);
         var groups = CatalogRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey), _groups);
-        if (groups.Count != head.Groups) return; // the remaining rows have not been restored yet
+        if (groups.Count != head.Groups)
+            return; // the remaining rows have not been restored yet
         (_head, _groups, _version) = (head, groups, version);
         ReadViews();
     }
@@ -75,10 +79,12 @@ internal sealed class CatalogView(RowStore space) : ICatalog
     private void ReadViews()
     {
         var rows = space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey);
-        foreach (int gone in _views.Keys.Where(_head.IsGone).ToArray()) _views.Remove(gone);
+        foreach (int gone in _views.Keys.Where(_head.IsGone).ToArray())
+            _views.Remove(gone);
         foreach (var group in _groups)
         {
-            if (group.Protocol != GroupRow.PrimaryBackup) continue;
+            if (group.Protocol != GroupRow.PrimaryBackup)
+                continue;
             foreach (var p in group.Partitions)
                 if (CatalogRows.View(rows, p.Number) is { } view && !view.AsSpan().SequenceEqual(_views.GetValueOrDefault(p.Number)))
                     _views[p.Number] = view;

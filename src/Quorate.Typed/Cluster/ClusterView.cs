@@ -31,11 +31,12 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         {
             foreach (var m in member.Sessions.Configuration.Members)
             {
-                if (IsSelf(m.Id) || member.Facts.Has(m.Id, MemberFeatures.Typed)) continue;
+                if (IsSelf(m.Id) || member.Facts.Has(m.Id, MemberFeatures.Typed))
+                    continue;
                 return member.Facts.IsLinked(m.Id)
                     ? $"member {m.Id.Value} runs a release without typed primitives: upgrade it"
-                    : $"member {m.Id.Value} has not connected since this member started, and may run a release without typed " +
-                      "primitives: start it, or remove it from the cluster";
+                    : $"member {m.Id.Value} has not connected since this member started, and may run a release without typed "
+                        + "primitives: start it, or remove it from the cluster";
             }
             return null;
         }
@@ -71,12 +72,20 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         foreach (var m in member.Sessions.Configuration.Members)
         {
             byte id = m.Id.Value;
-            bool lacks = !IsSelf(m.Id) && member.Facts.IsLinked(m.Id) && (!member.Facts.Has(m.Id, MemberFeatures.Typed)
-                || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups))
-                || !Rules.HasAnnounced(m.Id, Rules.InUse));
-            if (!lacks) (_linkedSince[id], _logged[id]) = (0, false);
-            else if (_linkedSince[id] == 0) _linkedSince[id] = now.Micros;
-            else if (!_logged[id] && now.Micros - _linkedSince[id] > AnnounceTimeoutMicros) LogOutdated(id);
+            bool lacks =
+                !IsSelf(m.Id)
+                && member.Facts.IsLinked(m.Id)
+                && (
+                    !member.Facts.Has(m.Id, MemberFeatures.Typed)
+                    || (hasGroups && !member.Facts.Has(m.Id, MemberFeatures.Groups))
+                    || !Rules.HasAnnounced(m.Id, Rules.InUse)
+                );
+            if (!lacks)
+                (_linkedSince[id], _logged[id]) = (0, false);
+            else if (_linkedSince[id] == 0)
+                _linkedSince[id] = now.Micros;
+            else if (!_logged[id] && now.Micros - _linkedSince[id] > AnnounceTimeoutMicros)
+                LogOutdated(id);
         }
     }
 
@@ -86,20 +95,32 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
         bool knowsTyped = member.Facts.Has(new ReplicaId(id), MemberFeatures.Typed);
         if (knowsTyped && Rules.InUse > RulesLevel.Initial)
         {
-            eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, but this cluster already requires release "
-                + "0.2.0. Typed commands fail when that member is the leader or must execute them. Upgrade that member");
+            eventLog.Log(
+                LogEvent.MemberOutdated,
+                2,
+                $"member {id} runs an older release, but this cluster already requires release "
+                    + "0.2.0. Typed commands fail when that member is the leader or must execute them. Upgrade that member"
+            );
             return;
         }
         if (knowsTyped)
         {
-            eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, which does not support partition " +
-                "groups: it cannot host any, and no group can be created, moved or deleted while it is the leader. " +
-                "Upgrade that member");
+            eventLog.Log(
+                LogEvent.MemberOutdated,
+                2,
+                $"member {id} runs an older release, which does not support partition "
+                    + "groups: it cannot host any, and no group can be created, moved or deleted while it is the leader. "
+                    + "Upgrade that member"
+            );
             return;
         }
-        eventLog.Log(LogEvent.MemberOutdated, 2, $"member {id} runs an older release, and this cluster uses typed primitives, which that " +
-            "release cannot read. Each time that member starts, it stops at the first log entry that uses them. " +
-            $"Upgrade member {id} and restart it with the same data directory");
+        eventLog.Log(
+            LogEvent.MemberOutdated,
+            2,
+            $"member {id} runs an older release, and this cluster uses typed primitives, which that "
+                + "release cannot read. Each time that member starts, it stops at the first log entry that uses them. "
+                + $"Upgrade member {id} and restart it with the same data directory"
+        );
     }
 
     private bool IsSelf(ReplicaId id) => id == member.Options.Self;

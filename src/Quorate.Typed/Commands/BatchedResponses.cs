@@ -8,8 +8,10 @@ internal sealed class BatchedResponses(FramedConnection client, MultiplexedConne
     /// <summary>Sends the session's output after a command was applied, either now or with the batch.</summary>
     public void OnApplied()
     {
-        if (TryDefer(client.Out.Length)) carrier.Activate();
-        else Flush();
+        if (TryDefer(client.Out.Length))
+            carrier.Activate();
+        else
+            Flush();
     }
 
     protected override void Flush() => client.FlushOutput();

@@ -29,9 +29,10 @@ internal sealed class ConnectionCommands(TypedConnection client)
         var rows = client.Frontend.Store;
         LastNumber = rows.LastNumberOf(client.SessionId);
 #if MUTANTS
-        if (Mutants.On(Mutant.TypedNumberUnknown)) LastNumber = 0;
+        if (Mutants.On(Mutant.TypedNumberUnknown))
+            LastNumber = 0;
 #endif
-        for (long number = 0; number < LastNumber && rows.TryFindAnswer(client.SessionId, number + 1, out number, out int bytes);)
+        for (long number = 0; number < LastNumber && rows.TryFindAnswer(client.SessionId, number + 1, out number, out int bytes); )
             _responses.Add(number, UnconfirmedResponses.RowBytes + bytes);
     }
 
@@ -40,7 +41,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         var into = client.Access.WritesUnreadNames ? new ByteWriter() : client.Out;
         client.Frontend.Store.WriteUnconfirmed(client.SessionId, confirmed, into);
-        if (into != client.Out) ConditionAnswer.CopyOthers(into.Written, client.Out);
+        if (into != client.Out)
+            ConditionAnswer.CopyOthers(into.Written, client.Out);
     }
 
     /// <returns><see langword="false"/> if the frame violates the protocol.</returns>
@@ -49,8 +51,10 @@ internal sealed class ConnectionCommands(TypedConnection client)
         var request = client.Frontend.Request;
         request.Clear();
         request.Int32(PrimitiveRequest.MarkerOf(client.Frontend.Cluster.Rules.Level));
-        long number = r.Int64(), confirmed = r.Int64();
-        if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number) return false;
+        long number = r.Int64(),
+            confirmed = r.Int64();
+        if (r.Failed || client.IsEndingSession || number <= LastNumber || confirmed >= number)
+            return false;
         LastNumber = number;
         _responses.Confirm(confirmed);
         request.Int64(number);
@@ -58,8 +62,12 @@ internal sealed class ConnectionCommands(TypedConnection client)
         request.Bytes(r.Bytes(r.Remaining));
         if (!PrimitiveRequest.TryRead(request.Written, out var command))
         {
-            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Invalid,
-                $"a command needs a kind, a name of 1 to {PrimitiveRequest.MaxNameBytes} bytes and an operation");
+            client.RefuseFrame(
+                ClientFrame.Command,
+                number,
+                AnswerCode.Invalid,
+                $"a command needs a kind, a name of 1 to {PrimitiveRequest.MaxNameBytes} bytes and an operation"
+            );
             return true;
         }
         var asked = ClientRequest.Of(command);
@@ -78,13 +86,15 @@ internal sealed class ConnectionCommands(TypedConnection client)
             return true;
         }
         client.Access.AuditAccepted(asked);
-        if (releases || client.Access.WritesUnreadNames) TrackIfWriteOnly(number, asked);
+        if (releases || client.Access.WritesUnreadNames)
+            TrackIfWriteOnly(number, asked);
         if (command.Level >= RulesLevel.V1 && client.Access.HoldsAsReader(asked))
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         KeyPlacement.DivideSizeLimit(client.Frontend.Cluster.Keys, command, request);
         _responses.Add(number, cost);
         client.CountBytes(request.Length);
-        if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier) _batch = new(client, carrier);
+        if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier)
+            _batch = new(client, carrier);
         _batch?.OnWrite();
         client.Sessions.Write(client, request.Written);
         return true;
@@ -95,24 +105,31 @@ internal sealed class ConnectionCommands(TypedConnection client)
     {
         if (command.Kind == PrimitiveKind.Sessions && SessionRequests.Validate(client, command) is { } invalid)
             return new(AnswerCode.Invalid, invalid);
-        if (CheckGroupCommand(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
-        if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced) return misplaced;
-        int max = client.Sessions.MaxRequestBytes, bytes = request.Length;
-        if (bytes > max) return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
+        if (CheckGroupCommand(command) is { } outdated)
+            return new(AnswerCode.Invalid, outdated);
+        if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced)
+            return misplaced;
+        int max = client.Sessions.MaxRequestBytes,
+            bytes = request.Length;
+        if (bytes > max)
+            return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)
             return new(AnswerCode.Busy, $"{MaxUnconfirmed} responses are waiting to be confirmed");
-        if (CapacityRules.Check(asked, client.Sessions) is { } full && !TryForbidGrowth(command, request, full.Reason)) return full;
+        if (CapacityRules.Check(asked, client.Sessions) is { } full && !TryForbidGrowth(command, request, full.Reason))
+            return full;
         bool hasReserve = client.Sessions.HasReserve;
-        if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Store, client.Sessions) is { } noRecord) return noRecord;
-        if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
-        return client.Sessions.HasWindowFor(request.Length) ? null
-            : new(AnswerCode.Busy, "this member has too many commands in progress");
+        if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Store, client.Sessions) is { } noRecord)
+            return noRecord;
+        if (_responses.Check(responseCost, hasReserve) is { } unconfirmed)
+            return unconfirmed;
+        return client.Sessions.HasWindowFor(request.Length) ? null : new(AnswerCode.Busy, "this member has too many commands in progress");
     }
 
     /// <summary>Leaves the refusal of a custom primitive's request to the leader, which learns whether it adds data.</summary>
     private bool TryForbidGrowth(in PrimitiveRequest command, ByteWriter request, string reason)
     {
-        if (command is not { Kind: PrimitiveKind.Own, Operation: (byte)CustomOperation.Ask, Level: >= RulesLevel.V6 }) return false;
+        if (command is not { Kind: PrimitiveKind.Own, Operation: (byte)CustomOperation.Ask, Level: >= RulesLevel.V6 })
+            return false;
         request.Array[request.Length - command.Arguments.Length - 1] = CustomLog.AskWithoutGrowth;
         request.Bool(!client.Sessions.HasDiskSpace);
         request.Text(reason);
@@ -122,11 +139,15 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>
     private string? CheckGroupCommand(in PrimitiveRequest command)
     {
-        if (command.Kind != PrimitiveKind.Groups) return null;
-        if (command.Operation == (byte)GroupOperation.Delete) return CheckForcedDelete(new ByteReader(command.Arguments));
+        if (command.Kind != PrimitiveKind.Groups)
+            return null;
+        if (command.Operation == (byte)GroupOperation.Delete)
+            return CheckForcedDelete(new ByteReader(command.Arguments));
         var cluster = client.Frontend.Cluster;
-        string? outdated = command.Operation != (byte)GroupOperation.Create ? null
-            : cluster.GroupsUnsupportedReason ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.LabelsUnsupportedReason : null);
+        string? outdated =
+            command.Operation != (byte)GroupOperation.Create
+                ? null
+                : cluster.GroupsUnsupportedReason ?? (GroupRow.NamesLabels(command.Arguments) ? cluster.LabelsUnsupportedReason : null);
         return outdated ?? cluster.ValidateGroupCommand((GroupOperation)command.Operation, new ByteReader(command.Arguments));
     }
 
@@ -148,14 +169,22 @@ internal sealed class ConnectionCommands(TypedConnection client)
         }
         TurnParts.Complete(TimedOperation.TypedWrite, client.WriteSubmittedAt);
         var answer = Redact(number, r.Bytes(r.Remaining));
-        if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.Access.AuditLater(number);
-        else client.Access.AuditOutcome((AnswerCode)answer[0], zxid);
-        if ((AnswerCode)answer[0] == AnswerCode.Locked) client.LockWaits.AddCommand(answer[1..], number);
-        else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.FenceWaits.Add(ClientFrame.Command, number, answer[1..]);
+        if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed)
+            client.Access.AuditLater(number);
+        else
+            client.Access.AuditOutcome((AnswerCode)answer[0], zxid);
+        if ((AnswerCode)answer[0] == AnswerCode.Locked)
+            client.LockWaits.AddCommand(answer[1..], number);
+        else if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed)
+            client.FenceWaits.Add(ClientFrame.Command, number, answer[1..]);
         else if ((AnswerCode)answer[0] == AnswerCode.Busy)
         {
-            client.RefuseFrame(ClientFrame.Command, number, AnswerCode.Busy,
-                "the leader ran the command on a state that was never committed");
+            client.RefuseFrame(
+                ClientFrame.Command,
+                number,
+                AnswerCode.Busy,
+                "the leader ran the command on a state that was never committed"
+            );
         }
         else if (AdmitResponse(number, answer.Length))
         {
@@ -163,8 +192,10 @@ internal sealed class ConnectionCommands(TypedConnection client)
             client.Out.Bytes(answer);
             client.EndFrame(start);
         }
-        if (_batch is null) client.FlushOutput();
-        else _batch.OnApplied();
+        if (_batch is null)
+            client.FlushOutput();
+        else
+            _batch.OnApplied();
     }
 
     public void Close() => _batch?.Close();
@@ -179,7 +210,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
     private ReadOnlySpan<byte> Redact(long number, ReadOnlySpan<byte> answer)
     {
         bool isWriteOnly = false;
-        while (_writeOnly is { Count: > 0 } && _writeOnly.Peek() <= number) isWriteOnly = _writeOnly.Dequeue() == number;
+        while (_writeOnly is { Count: > 0 } && _writeOnly.Peek() <= number)
+            isWriteOnly = _writeOnly.Dequeue() == number;
         return isWriteOnly && ConditionAnswer.ShowsEntry(answer) ? answer[..ConditionAnswer.BytesBeforeEntry] : answer;
     }
 
@@ -187,13 +219,15 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <returns><see langword="false"/> if the command was refused.</returns>
     private bool AdmitResponse(long number, int bytes)
     {
-        if (bytes <= LargeAnswers.KeptBytes) return true;
+        if (bytes <= LargeAnswers.KeptBytes)
+            return true;
         if (client.Frontend.Store.TryFindAnswer(client.SessionId, number, out long kept, out _) && kept == number)
         {
             _responses.Correct(number, UnconfirmedResponses.RowBytes + bytes);
             return true;
         }
-        if (client.AcceptsFrames || bytes <= LargeAnswers.UncountedBytes) return true;
+        if (client.AcceptsFrames || bytes <= LargeAnswers.UncountedBytes)
+            return true;
         // It changed nothing, and the client has not read the responses before it.
         client.RefuseFrame(ClientFrame.Command, number, Refusal.SendAgain.Code, Refusal.SendAgain.Reason);
         return false;

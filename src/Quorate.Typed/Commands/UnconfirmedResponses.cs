@@ -32,10 +32,12 @@ internal sealed class UnconfirmedResponses
     /// <summary>Gets the most memory that the response to a command can take. The response of a custom primitive is unknown.</summary>
     public static int CostOf(in ClientRequest command)
     {
-        if (command.Kind == PrimitiveKind.Session) return 0;
+        if (command.Kind == PrimitiveKind.Session)
+            return 0;
         if (command is { Kind: PrimitiveKind.WorkQueue or PrimitiveKind.Queue, Operation.Code: (byte)QueueOperation.Take })
             return RowBytes + TakeBytes;
-        if (command.Operation?.Has(OperationTraits.HasChanges) != true) return RowBytes + LargeAnswers.KeptBytes;
+        if (command.Operation?.Has(OperationTraits.HasChanges) != true)
+            return RowBytes + LargeAnswers.KeptBytes;
         var r = new ByteReader(command.Arguments);
         FenceMark.Read(ref r);
         int changes = r.Count(sizeof(long)); // the response has a number for each
@@ -47,8 +49,10 @@ internal sealed class UnconfirmedResponses
     {
         Confirmed = Math.Max(Confirmed, number);
         int released = 0;
-        while (released < _count && _batches[released].Last <= Confirmed) _bytes -= _batches[released++].Bytes;
-        if (released > 0) _batches.AsSpan(released.._count).CopyTo(_batches);
+        while (released < _count && _batches[released].Last <= Confirmed)
+            _bytes -= _batches[released++].Bytes;
+        if (released > 0)
+            _batches.AsSpan(released.._count).CopyTo(_batches);
         _count -= released;
     }
 
@@ -57,10 +61,12 @@ internal sealed class UnconfirmedResponses
     /// <param name="hasReserve"><see langword="false"/> if a replica has used up its memory budget and its reserve.</param>
     public Refusal? Check(int cost, bool hasReserve)
     {
-        if (cost == 0) return null;
+        if (cost == 0)
+            return null;
         if (hasReserve)
         {
-            return _bytes == 0 || _bytes + cost <= MaxBytes ? null
+            return _bytes == 0 || _bytes + cost <= MaxBytes
+                ? null
                 : new(AnswerCode.Busy, "the unconfirmed responses of this session take 2 MiB: confirm them, and send the command again");
         }
         if (cost > MemoryLimits.ResponseAllowance)
@@ -72,8 +78,10 @@ internal sealed class UnconfirmedResponses
     public void Correct(long number, int bytes)
     {
         int batch = 0;
-        while (batch < _count && _batches[batch].Last < number) batch++;
-        if (batch == _count || bytes <= _batches[batch].Largest) return;
+        while (batch < _count && _batches[batch].Last < number)
+            batch++;
+        if (batch == _count || bytes <= _batches[batch].Largest)
+            return;
         _batches[batch].Bytes += bytes;
         _bytes += bytes;
     }
@@ -81,9 +89,11 @@ internal sealed class UnconfirmedResponses
     /// <summary>Charges bytes until the command with this number is confirmed.</summary>
     public void Add(long number, int bytes)
     {
-        if (bytes == 0 || number <= Confirmed) return;
+        if (bytes == 0 || number <= Confirmed)
+            return;
         _bytes += bytes;
-        if (_count < Batches && (_count == 0 || _batches[_count - 1].Last < number)) _batches[_count++] = default;
+        if (_count < Batches && (_count == 0 || _batches[_count - 1].Last < number))
+            _batches[_count++] = default;
         ref var last = ref _batches[_count - 1];
         last = (Math.Max(last.Last, number), last.Bytes + bytes, Math.Max(last.Largest, bytes));
     }

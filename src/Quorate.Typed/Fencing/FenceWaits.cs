@@ -48,8 +48,10 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         var r = new ByteReader(answer);
         var request = new Request(frame, id, r.Int32(), r.Bool());
         string key = Encoding.Latin1.GetString(answer[r.Position..]);
-        if (_open.TryGetValue(key, out var known)) known.Requests.Add(request);
-        else Begin(key, FenceMark.Read(ref r), request);
+        if (_open.TryGetValue(key, out var known))
+            known.Requests.Add(request);
+        else
+            Begin(key, FenceMark.Read(ref r), request);
     }
 
     /// <summary>Receives the answer to the oldest <see cref="FenceConfirmation"/> that this connection submitted.</summary>
@@ -67,8 +69,10 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         // name may leave no mark, and would have to be confirmed again. All other requests are checked when they are sent again.
         foreach (var (frame, id, part, isMark) in Close(confirmation))
         {
-            if (code == AnswerCode.Fenced || (isMark && code == AnswerCode.Done)) Answer(frame, id, version, code, part);
-            else Refuse(frame, id, AnswerCode.Busy, "the fence had to be confirmed first. Send the request again");
+            if (code == AnswerCode.Fenced || (isMark && code == AnswerCode.Done))
+                Answer(frame, id, version, code, part);
+            else
+                Refuse(frame, id, AnswerCode.Busy, "the fence had to be confirmed first. Send the request again");
         }
     }
 
@@ -79,10 +83,14 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
         var confirmation = new Confirmation(this, key, fence) { Deadline = sessions.Now.Micros + wait, AskedAt = sessions.LastZxid };
         confirmation.Requests.Add(request);
         _open.Add(key, confirmation);
-        if (cluster.Fences?.TryBeginBare(confirmation, sessions) == true) return;
-        if (cluster.HasLock(fence.Name)) Submit(confirmation);
-        else if (cluster.Fences is { } lookups) lookups.Begin(confirmation);
-        else OnResult(confirmation, FenceResult.NoGroup);
+        if (cluster.Fences?.TryBeginBare(confirmation, sessions) == true)
+            return;
+        if (cluster.HasLock(fence.Name))
+            Submit(confirmation);
+        else if (cluster.Fences is { } lookups)
+            lookups.Begin(confirmation);
+        else
+            OnResult(confirmation, FenceResult.NoGroup);
     }
 
     private void OnResult(Confirmation confirmation, FenceResult result)
@@ -97,30 +105,42 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
                 RefuseAll(confirmation, AnswerCode.Invalid, FenceName.NeverIssued(fence));
                 break;
             case FenceResult.NoGroup:
-                RefuseAll(confirmation, AnswerCode.Invalid,
-                    $"cannot use {FenceName.Describe(fence)} as a fence: the group does not exist. Use the fence of a current grant");
+                RefuseAll(
+                    confirmation,
+                    AnswerCode.Invalid,
+                    $"cannot use {FenceName.Describe(fence)} as a fence: the group does not exist. Use the fence of a current grant"
+                );
                 break;
             default:
                 // Clients of all releases report Locked with a reason as "unavailable".
                 var code = AnswerCode.Locked;
                 Mutants.Swap(Mutant.FenceUnreachableIsLost, ref code, AnswerCode.Fenced);
-                RefuseAll(confirmation, code, $"cannot confirm fencing token {fence.Token}: the partition of " +
-                    $"{FenceName.Describe(fence)} did not respond. Nothing was done. Try again when that partition has a quorum");
+                RefuseAll(
+                    confirmation,
+                    code,
+                    $"cannot confirm fencing token {fence.Token}: the partition of "
+                        + $"{FenceName.Describe(fence)} did not respond. Nothing was done. Try again when that partition has a quorum"
+                );
                 break;
         }
     }
 
     private void Submit(Confirmation confirmation)
     {
-        if (!sessions.HasDiskSpace) RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
-        else if (sessions.RefuseForMemory(CapacityNeed.Reserve) is { } full) RefuseAll(confirmation, AnswerCode.NoRoom, full);
-        else if (!sessions.WindowOpen || !IsOpen) RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
+        if (!sessions.HasDiskSpace)
+            RefuseAll(confirmation, AnswerCode.NoRoom, "the fence cannot be recorded because the disks are full");
+        else if (sessions.RefuseForMemory(CapacityNeed.Reserve) is { } full)
+            RefuseAll(confirmation, AnswerCode.NoRoom, full);
+        else if (!sessions.WindowOpen || !IsOpen)
+            RefuseAll(confirmation, AnswerCode.Busy, "the member cannot accept a write now");
         else
         {
             var w = new ByteWriter(128);
             new FenceConfirmation
             {
-                Fence = confirmation.Fence, Floor = confirmation.Floor ?? default, AskedAt = confirmation.AskedAt,
+                Fence = confirmation.Fence,
+                Floor = confirmation.Floor ?? default,
+                AskedAt = confirmation.AskedAt,
                 Group = confirmation.Group,
             }.Write(w);
             _submitted.Enqueue(confirmation);
@@ -131,7 +151,8 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     /// <summary>Answers a command or a read. The part is the index of the transaction part that has the code, or -1.</summary>
     private void Answer(ClientFrame frame, long id, long version, AnswerCode code, int part)
     {
-        if (frame == ClientFrame.Command) access.AuditPostponed(id, code, version);
+        if (frame == ClientFrame.Command)
+            access.AuditPostponed(id, code, version);
         ReleaseCharge();
         int start = client.BeginFrame(frame == ClientFrame.Command ? MemberFrame.Answer : MemberFrame.Reply, id, version);
         if (part >= 0)
@@ -146,7 +167,8 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
 
     private void Refuse(ClientFrame frame, long id, AnswerCode code, string reason)
     {
-        if (frame == ClientFrame.Command) access.AuditPostponed(id, code, 0, reason);
+        if (frame == ClientFrame.Command)
+            access.AuditPostponed(id, code, 0, reason);
         ReleaseCharge();
         client.BeginOutput();
         client.RefuseFrame(frame, id, code, reason);
@@ -161,7 +183,8 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
 
     private void RefuseAll(Confirmation confirmation, AnswerCode code, string reason)
     {
-        foreach (var request in Close(confirmation)) Refuse(request.Frame, request.Id, code, reason);
+        foreach (var request in Close(confirmation))
+            Refuse(request.Frame, request.Id, code, reason);
     }
 
     private List<Request> Close(Confirmation confirmation)
@@ -178,7 +201,8 @@ internal sealed class FenceWaits(FramedConnection client, ClientAccess access, I
     {
         try
         {
-            if (IsOpen) OnResult(confirmation, result);
+            if (IsOpen)
+                OnResult(confirmation, result);
         }
         catch (Exception broken) when (sessions.TryContain(broken))
         {

@@ -18,7 +18,8 @@ internal sealed class ConnectionFollows(FramedConnection client)
     private const int LargeChangeBytes = 4 * 1024;
 
     /// <summary>The number of unrelated changes that are skipped in one step, and the bytes of turn budget that each costs.</summary>
-    private const int SkipsPerStep = 4096, SkipBytes = 32;
+    private const int SkipsPerStep = 4096,
+        SkipBytes = 32;
 
     private readonly SortedDictionary<long, RowFollow> _follows = [];
     private readonly Queue<RowFollow> _late = new();
@@ -36,12 +37,17 @@ internal sealed class ConnectionFollows(FramedConnection client)
         var name = r.Sized();
         var from = r.Sized();
         var to = r.Sized();
-        if (r.Failed || !r.AtEnd) return false;
+        if (r.Failed || !r.AtEnd)
+            return false;
         if (isIdInUse)
             client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid, "the ID is already used by a watch or follow");
         else if (_follows.Count == MaxFollows)
-            client.RefuseFrame(ClientFrame.Follow, id, AnswerCode.Invalid,
-                string.Create(CultureInfo.InvariantCulture, $"a client may follow at most {MaxFollows:N0} ranges"));
+            client.RefuseFrame(
+                ClientFrame.Follow,
+                id,
+                AnswerCode.Invalid,
+                string.Create(CultureInfo.InvariantCulture, $"a client may follow at most {MaxFollows:N0} ranges")
+            );
         else if (client.Charges.TryCharge(ClientFrame.Follow, id, kind, CostOf(name.Length, from.Length, to.Length)))
         {
             long applied = client.Sessions.LastZxid;
@@ -51,11 +57,14 @@ internal sealed class ConnectionFollows(FramedConnection client)
             client.Frontend.Metrics.Watches++;
             bool continues = version >= _feed.Recent.Since && version <= applied;
             bool resumesTopic = kind == PrimitiveKind.Topic && version > 0 && version <= applied; // from the oldest retained message
-            if (!continues) version = resumesTopic ? _feed.Recent.Since : applied;
+            if (!continues)
+                version = resumesTopic ? _feed.Recent.Since : applied;
             WriteFollowing(id, version, continues);
-            if (!continues && !resumesTopic) return true;
+            if (!continues && !resumesTopic)
+                return true;
             long next = _feed.Recent.FirstAfter(version, follow.Range);
-            if (next < _feed.Recent.End) MarkLate(follow, next);
+            if (next < _feed.Recent.End)
+                MarkLate(follow, next);
             SendLate();
         }
         return true;
@@ -63,7 +72,8 @@ internal sealed class ConnectionFollows(FramedConnection client)
 
     public void Remove(long id)
     {
-        if (!_follows.Remove(id, out var follow)) return;
+        if (!_follows.Remove(id, out var follow))
+            return;
         client.Charges.Charge(-CostOf(follow.Range.Scope.Length - 1, follow.Range.From.Length, follow.Range.To.Length));
         _feed.Follows.Remove(follow);
         client.Frontend.Metrics.Watches--;
@@ -72,7 +82,8 @@ internal sealed class ConnectionFollows(FramedConnection client)
     public void Close()
     {
         client.Frontend.Metrics.Watches -= _follows.Count;
-        foreach (var follow in _follows.Values) _feed.Follows.Remove(follow);
+        foreach (var follow in _follows.Values)
+            _feed.Follows.Remove(follow);
     }
 
     /// <summary>Sends a change, or marks the follow as late if the change cannot be written now.</summary>
@@ -81,7 +92,8 @@ internal sealed class ConnectionFollows(FramedConnection client)
     /// <param name="isLast">Whether this is the last change of its version in the range.</param>
     public void Notify(RowFollow follow, long position, ReadOnlySpan<byte> frame, bool isLast)
     {
-        if (!client.IsOpen) return;
+        if (!client.IsOpen)
+            return;
         client.BeginOutput();
         if (frame.IsEmpty || !client.AcceptsFrames || (frame.Length > LargeChangeBytes && client.Shares.Turns.IsOver))
         {
@@ -123,9 +135,11 @@ internal sealed class ConnectionFollows(FramedConnection client)
     {
         while (client.IsOpen && _late.TryPeek(out var follow))
         {
-            if (!follow.IsRemoved && !SendLate(follow)) return false;
+            if (!follow.IsRemoved && !SendLate(follow))
+                return false;
             _late.Dequeue();
-            if (!follow.IsRemoved) _feed.Follows.Resume(follow);
+            if (!follow.IsRemoved)
+                _feed.Follows.Resume(follow);
         }
         return true;
     }
@@ -143,8 +157,10 @@ internal sealed class ConnectionFollows(FramedConnection client)
             int skips = SkipsPerStep;
             follow.Next = recent.Find(follow.Range, follow.Next, ref skips);
             client.Shares.Turns.Spend((SkipsPerStep - skips) * SkipBytes);
-            if (skips == 0) continue;
-            if (follow.Next == recent.End) return true;
+            if (skips == 0)
+                continue;
+            if (follow.Next == recent.End)
+                return true;
             Write(follow, recent.FrameAt(follow.Next), recent.EndsVersion(follow.Range, follow.Next));
             follow.Next = recent.After(follow.Next);
         }

@@ -10,9 +10,11 @@ namespace Quorate.Typed;
 /// </summary>
 internal sealed class FollowFeed(ClientResources shares)
 {
-    private readonly List<FollowedRange> _found = [], _held = [];
+    private readonly List<FollowedRange> _found = [],
+        _held = [];
     private long _version;
-    private bool _isDisconnected, _sharesMemory;
+    private bool _isDisconnected,
+        _sharesMemory;
 
     /// <summary>Whether the member has served this state. Until then, a snapshot may replace it without notice.</summary>
     private bool _hasServed;
@@ -23,17 +25,22 @@ internal sealed class FollowFeed(ClientResources shares)
     public void Add(in RowChange change)
     {
         // A subscriber of another member may resume here, and cannot recover messages by listing. A message has a version to itself.
-        if (_hasServed && change is { Kind: PrimitiveKind.Topic, Exists: true }) KeepChanges(change.Version - 1);
-        if (!Recent.IsEnabled) return;
-        if (change.Version != _version) CompleteVersion();
+        if (_hasServed && change is { Kind: PrimitiveKind.Topic, Exists: true })
+            KeepChanges(change.Version - 1);
+        if (!Recent.IsEnabled)
+            return;
+        if (change.Version != _version)
+            CompleteVersion();
         _version = change.Version;
         long position = Recent.Add(change);
         _found.Clear();
         Follows.Find(change, _found);
         foreach (var range in _found)
         {
-            if (range.Held >= 0) Deliver(range, isLast: false);
-            else _held.Add(range);
+            if (range.Held >= 0)
+                Deliver(range, isLast: false);
+            else
+                _held.Add(range);
             range.Held = position;
         }
     }
@@ -54,11 +61,12 @@ internal sealed class FollowFeed(ClientResources shares)
     {
         // One version may change more rows than the recent changes hold, so the held change may have been dropped.
         var frame = Recent.Has(range.Held) ? Recent.FrameAt(range.Held) : default;
-        for (int i = 0; i < range.Follows.Count;)
+        for (int i = 0; i < range.Follows.Count; )
         {
             var follow = range.Follows[i];
             follow.Client.Notify(follow, range.Held, frame, isLast);
-            if (follow.ListIndex == i) i++; // otherwise it became late, and another follow has moved to this index
+            if (follow.ListIndex == i)
+                i++; // otherwise it became late, and another follow has moved to this index
         }
     }
 
@@ -82,15 +90,18 @@ internal sealed class FollowFeed(ClientResources shares)
     /// <summary>Keeps changes from the specified version on, unless it does so already.</summary>
     public void KeepChanges(long version)
     {
-        if (!Recent.IsEnabled) ShareMemory(true);
+        if (!Recent.IsEnabled)
+            ShareMemory(true);
         Recent.Begin(version);
     }
 
     /// <summary>The partitions that keep recent changes divide the memory for them evenly.</summary>
     private void ShareMemory(bool keepsChanges)
     {
-        if (keepsChanges != _sharesMemory) shares.Memory.FollowedPartitions += keepsChanges ? 1 : -1;
+        if (keepsChanges != _sharesMemory)
+            shares.Memory.FollowedPartitions += keepsChanges ? 1 : -1;
         _sharesMemory = keepsChanges;
-        if (keepsChanges) Recent.Limit(shares.Memory.RecentChangesEach);
+        if (keepsChanges)
+            Recent.Limit(shares.Memory.RecentChangesEach);
     }
 }

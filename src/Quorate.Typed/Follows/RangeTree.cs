@@ -11,7 +11,8 @@ internal sealed class RangeTree
     private sealed class Node(FollowedRange range)
     {
         public FollowedRange Range = range;
-        public Node? Left, Right;
+        public Node? Left,
+            Right;
         public byte[] HighestEnd = range.To;
         public int Height = 1;
     }
@@ -25,7 +26,8 @@ internal sealed class RangeTree
     public FollowedRange? FindEqual(FollowedRange range)
     {
         var node = _root;
-        while (node is not null && Compare(range, node.Range) is not 0 and var order) node = order < 0 ? node.Left : node.Right;
+        while (node is not null && Compare(range, node.Range) is not 0 and var order)
+            node = order < 0 ? node.Left : node.Right;
         return node?.Range;
     }
 
@@ -43,8 +45,10 @@ internal sealed class RangeTree
         {
             Visited++;
             FindContaining(node.Left, key, into);
-            if (key.SequenceCompareTo(node.Range.From) < 0) return;
-            if (node.Range.Contains(key)) into.Add(node.Range);
+            if (key.SequenceCompareTo(node.Range.From) < 0)
+                return;
+            if (node.Range.Contains(key))
+                into.Add(node.Range);
         }
     }
 
@@ -53,22 +57,29 @@ internal sealed class RangeTree
 
     private static Node Add(Node? node, FollowedRange range)
     {
-        if (node is null) return new Node(range);
-        if (Compare(range, node.Range) < 0) node.Left = Add(node.Left, range);
-        else node.Right = Add(node.Right, range);
+        if (node is null)
+            return new Node(range);
+        if (Compare(range, node.Range) < 0)
+            node.Left = Add(node.Left, range);
+        else
+            node.Right = Add(node.Right, range);
         return Balance(node);
     }
 
     private static Node? Remove(Node node, FollowedRange range)
     {
         int order = Compare(range, node.Range);
-        if (order < 0) node.Left = Remove(node.Left!, range);
-        else if (order > 0) node.Right = Remove(node.Right!, range);
-        else if (node.Left is null || node.Right is null) return node.Left ?? node.Right;
+        if (order < 0)
+            node.Left = Remove(node.Left!, range);
+        else if (order > 0)
+            node.Right = Remove(node.Right!, range);
+        else if (node.Left is null || node.Right is null)
+            return node.Left ?? node.Right;
         else
         {
             var next = node.Right;
-            while (next.Left is not null) next = next.Left;
+            while (next.Left is not null)
+                next = next.Left;
             node.Range = next.Range;
             node.Right = Remove(node.Right, next.Range);
         }
@@ -81,11 +92,14 @@ internal sealed class RangeTree
     {
         if (BalanceFactor(node) > 1)
         {
-            if (BalanceFactor(node.Left!) < 0) node.Left = RotateLeft(node.Left!);
+            if (BalanceFactor(node.Left!) < 0)
+                node.Left = RotateLeft(node.Left!);
             return RotateRight(node);
         }
-        if (BalanceFactor(node) >= -1) return Update(node);
-        if (BalanceFactor(node.Right!) > 0) node.Right = RotateRight(node.Right!);
+        if (BalanceFactor(node) >= -1)
+            return Update(node);
+        if (BalanceFactor(node.Right!) > 0)
+            node.Right = RotateRight(node.Right!);
         return RotateLeft(node);
     }
 
@@ -114,6 +128,7 @@ internal sealed class RangeTree
 
     /// <summary>An empty end means that the range has none.</summary>
     private static byte[] Higher(byte[] end, Node? node) =>
-        node is null || end.Length == 0 || (node.HighestEnd.Length > 0 && node.HighestEnd.AsSpan().SequenceCompareTo(end) <= 0) ? end
+        node is null || end.Length == 0 || (node.HighestEnd.Length > 0 && node.HighestEnd.AsSpan().SequenceCompareTo(end) <= 0)
+            ? end
             : node.HighestEnd;
 }

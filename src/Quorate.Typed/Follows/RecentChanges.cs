@@ -16,8 +16,10 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     public const long MaxBytes = 64 * 1024 * 1024;
 
     /// <summary>The offsets in a frame of the follow's ID and of the flag that marks the last change of a version.</summary>
-    public const int IdAt = 5, LastAt = VersionAt + 8;
-    private const int VersionAt = IdAt + 8, KeyAt = LastAt + 1;
+    public const int IdAt = 5,
+        LastAt = VersionAt + 8;
+    private const int VersionAt = IdAt + 8,
+        KeyAt = LastAt + 1;
 
     /// <summary>The size of the header of an entry: its total length, and the length of the kind and name that precede the frame.</summary>
     private const int HeaderBytes = 8;
@@ -32,13 +34,18 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private readonly Queue<Segment> _free = new();
     private Segment[] _segments = [];
     private long[] _lastPositions = [];
-    private long _first, _next, _bytes, _limit = long.MaxValue, _newestPosition = -1;
+    private long _first,
+        _next,
+        _bytes,
+        _limit = long.MaxValue,
+        _newestPosition = -1;
 
     /// <summary>A buffer of consecutive changes, which are dropped together.</summary>
     private sealed class Segment(int capacity)
     {
         public readonly ByteWriter Bytes = new(capacity);
-        public long FirstVersion, LastVersion;
+        public long FirstVersion,
+            LastVersion;
     }
 
     /// <summary>Gets a value indicating whether changes are kept. That begins with the first follow.</summary>
@@ -59,9 +66,11 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <summary>Starts keeping the changes after the specified version.</summary>
     public void Begin(long version)
     {
-        if (IsEnabled) return;
+        if (IsEnabled)
+            return;
         (IsEnabled, Since) = (true, version);
-        if (_segments.Length > 0) return;
+        if (_segments.Length > 0)
+            return;
         _segments = new Segment[(int)BitOperations.RoundUpToPowerOf2((uint)(maxBytes / segmentBytes) + 1)];
         ResizeTable();
     }
@@ -70,7 +79,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private void ResizeTable()
     {
         int size = 1 << BitOperations.Log2((ulong)Math.Clamp(_limit / 8 / sizeof(long), 1_024, MaxTableSize));
-        if (size == _lastPositions.Length) return;
+        if (size == _lastPositions.Length)
+            return;
         _lastPositions = new long[size];
         Array.Fill(_lastPositions, _newestPosition);
     }
@@ -78,7 +88,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <summary>Discards all changes, because the state is about to be replaced.</summary>
     public void Clear()
     {
-        while (_first < _next) Drop();
+        while (_first < _next)
+            Drop();
         IsEnabled = false;
     }
 
@@ -89,17 +100,21 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         {
             _limit = bytes;
             _free.Clear();
-            if (_lastPositions.Length > 0) ResizeTable();
+            if (_lastPositions.Length > 0)
+                ResizeTable();
         }
-        if (_bytes <= bytes) return;
-        while (_bytes > Math.Max(bytes, SegmentBytes)) Drop();
+        if (_bytes <= bytes)
+            return;
+        while (_bytes > Math.Max(bytes, SegmentBytes))
+            Drop();
         _free.Clear();
     }
 
     public long Add(in RowChange change)
     {
         int length = HeaderBytes + 1 + change.Name.Length + KeyAt + 4 + change.Key.Length + 1 + 4 + change.Value.Length;
-        if (_next == _first || Newest.Bytes.Length + length > Newest.Bytes.Capacity) AddSegment(length, change.Version);
+        if (_next == _first || Newest.Bytes.Length + length > Newest.Bytes.Capacity)
+            AddSegment(length, change.Version);
         var segment = Newest;
         segment.LastVersion = change.Version;
         var w = segment.Bytes;
@@ -125,8 +140,10 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     private void AddSegment(int length, long version)
     {
         int bytes = Math.Max(length, SegmentBytes);
-        while (_first < _next && (_bytes + bytes > Math.Min(maxBytes, _limit) || _next - _first == _segments.Length)) Drop();
-        if (bytes > SegmentBytes || !_free.TryDequeue(out var segment)) segment = new Segment(bytes);
+        while (_first < _next && (_bytes + bytes > Math.Min(maxBytes, _limit) || _next - _first == _segments.Length))
+            Drop();
+        if (bytes > SegmentBytes || !_free.TryDequeue(out var segment))
+            segment = new Segment(bytes);
         segment.FirstVersion = version;
         _bytes += segment.Bytes.Capacity;
         _segments[_next++ & (_segments.Length - 1)] = segment;
@@ -139,7 +156,8 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
         _bytes -= segment.Bytes.Capacity;
         Since = segment.LastVersion; // the next segment may hold more of this version, but no longer all of it
         segment.Bytes.Clear();
-        if (segment.Bytes.Capacity == SegmentBytes && _free.Count == 0) _free.Enqueue(segment);
+        if (segment.Bytes.Capacity == SegmentBytes && _free.Count == 0)
+            _free.Enqueue(segment);
     }
 
     // ---- Reading
@@ -159,11 +177,14 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     public long FirstAfter(long version, FollowedRange range)
     {
         long last = LastOf(range.Hash);
-        if (last < 0 || !Has(last) || VersionOf(FrameAt(last)) <= version) return End;
+        if (last < 0 || !Has(last) || VersionOf(FrameAt(last)) <= version)
+            return End;
         long segment = _next - 1;
-        while (segment > _first && Of(segment).FirstVersion > version) segment--;
+        while (segment > _first && Of(segment).FirstVersion > version)
+            segment--;
         long position = segment << OffsetBits;
-        while (position < End && VersionOf(FrameAt(position)) <= version) position = After(position);
+        while (position < End && VersionOf(FrameAt(position)) <= version)
+            position = After(position);
         return position;
     }
 
@@ -171,13 +192,14 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     /// <param name="skips">The number of changes that may be skipped. It is reduced by those that were.</param>
     public long Find(FollowedRange range, long position, ref int skips)
     {
-        for (position = Normalize(position); position < End;)
+        for (position = Normalize(position); position < End; )
         {
             long segment = position >> OffsetBits;
             var bytes = Of(segment).Bytes.Written;
             int at = (int)position;
             for (; at < bytes.Length; at += BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), skips--)
-                if (skips == 0 || IsInRange(range, bytes[at..])) return (segment << OffsetBits) + at;
+                if (skips == 0 || IsInRange(range, bytes[at..]))
+                    return (segment << OffsetBits) + at;
             position = Normalize((segment << OffsetBits) + at);
         }
         return position;
@@ -188,14 +210,16 @@ internal sealed class RecentChanges(long maxBytes = RecentChanges.MaxBytes, int 
     {
         long version = VersionOf(FrameAt(position));
         for (position = After(position); position < End && VersionOf(FrameAt(position)) == version; position = After(position))
-            if (IsInRange(range, EntryAt(position))) return false;
+            if (IsInRange(range, EntryAt(position)))
+                return false;
         return true;
     }
 
     private static bool IsInRange(FollowedRange range, ReadOnlySpan<byte> entry)
     {
         int scope = ScopeLength(entry);
-        if (!entry.Slice(HeaderBytes, scope).SequenceEqual(range.Scope)) return false;
+        if (!entry.Slice(HeaderBytes, scope).SequenceEqual(range.Scope))
+            return false;
         var key = entry[(HeaderBytes + scope + KeyAt)..];
         return range.Contains(key.Slice(4, BinaryPrimitives.ReadInt32LittleEndian(key)));
     }

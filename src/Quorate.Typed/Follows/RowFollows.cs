@@ -25,7 +25,8 @@ internal sealed class FollowedRange(byte[] scope, byte[] from, byte[] to)
 {
     /// <summary>The kind and name of the primitive.</summary>
     public readonly byte[] Scope = scope;
-    public readonly byte[] From = from, To = to;
+    public readonly byte[] From = from,
+        To = to;
 
     public readonly List<RowFollow> Follows = [];
 
@@ -72,7 +73,8 @@ internal sealed class RowFollows
 
     public void Remove(RowFollow follow)
     {
-        if (follow.IsRemoved) return;
+        if (follow.IsRemoved)
+            return;
         follow.IsRemoved = true;
         Count--;
         Suspend(follow);
@@ -82,13 +84,16 @@ internal sealed class RowFollows
     public void Resume(RowFollow follow)
     {
         var wanted = follow.Range;
-        if (!_primitives.TryGetValue(wanted.Scope, out var primitive)) _primitives.Add(wanted.Scope, primitive = new Primitive());
+        if (!_primitives.TryGetValue(wanted.Scope, out var primitive))
+            _primitives.Add(wanted.Scope, primitive = new Primitive());
         var range = wanted.IsKey ? primitive.Keys.GetValueOrDefault(wanted.From) : primitive.Ranges.FindEqual(wanted);
         if (range is null)
         {
             range = wanted;
-            if (range.IsKey) primitive.Keys.Add(range.From, range);
-            else primitive.Ranges.Add(range);
+            if (range.IsKey)
+                primitive.Keys.Add(range.From, range);
+            else
+                primitive.Ranges.Add(range);
         }
         (follow.Range, follow.ListIndex) = (range, range.Follows.Count);
         range.Follows.Add(follow);
@@ -97,26 +102,32 @@ internal sealed class RowFollows
     /// <summary>Hides a follow from changes. A late follow reads the recent changes instead, so it costs a change nothing.</summary>
     public void Suspend(RowFollow follow)
     {
-        if (follow.ListIndex < 0) return;
+        if (follow.ListIndex < 0)
+            return;
         var range = follow.Range;
         var last = range.Follows[^1];
         range.Follows[follow.ListIndex] = last;
         last.ListIndex = follow.ListIndex;
         follow.ListIndex = -1;
         range.Follows.RemoveAt(range.Follows.Count - 1);
-        if (range.Follows.Count > 0) return;
+        if (range.Follows.Count > 0)
+            return;
         var primitive = _primitives[range.Scope];
-        if (range.IsKey) primitive.Keys.Remove(range.From);
-        else primitive.Ranges.Remove(range);
-        if (primitive.Keys.Count + primitive.Ranges.Count == 0) _primitives.Remove(range.Scope);
+        if (range.IsKey)
+            primitive.Keys.Remove(range.From);
+        else
+            primitive.Ranges.Remove(range);
+        if (primitive.Keys.Count + primitive.Ranges.Count == 0)
+            _primitives.Remove(range.Scope);
     }
 
     /// <summary>Adds all ranges that contain the changed row to a list.</summary>
     public void Find(in RowChange change, List<FollowedRange> into)
     {
-        if (Count == 0 || !_find.TryGetValue(Scope(change.Kind, change.Name), out var primitive)) return;
-        if (primitive.Keys.Count > 0
-            && primitive.Keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(change.Key, out var row)) into.Add(row);
+        if (Count == 0 || !_find.TryGetValue(Scope(change.Kind, change.Name), out var primitive))
+            return;
+        if (primitive.Keys.Count > 0 && primitive.Keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(change.Key, out var row))
+            into.Add(row);
         primitive.Ranges.FindContaining(change.Key, into);
     }
 

@@ -7,7 +7,9 @@ namespace Quorate.Typed;
 internal sealed class ConnectionMemory(FramedConnection client)
 {
     /// <summary>The memory of the requests that wait for a read index, a lock and a fence. The holder of each kind updates it.</summary>
-    public int ReadBytes, LockBytes, FenceBytes;
+    public int ReadBytes,
+        LockBytes,
+        FenceBytes;
 
     private long _charged;
     private int _waitingCharged;

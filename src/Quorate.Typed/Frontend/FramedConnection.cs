@@ -9,8 +9,8 @@ namespace Quorate.Typed;
 /// </summary>
 internal abstract class FramedConnection : PacedConnection
 {
-    private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions) : base(frontend.Shares,
-        connection, sessions)
+    private protected FramedConnection(TypedFrontend frontend, Connection connection, ISessions sessions)
+        : base(frontend.Shares, connection, sessions)
     {
         (Frontend, Charges) = (frontend, new ConnectionMemory(this));
         Address = ClientAddress.Expand(ClientAddress.HostOf(connection.RemoteAddress));
@@ -80,7 +80,8 @@ internal abstract class FramedConnection : PacedConnection
     /// <summary>Closes the connection for a protocol violation, and sends the details for the client's developer.</summary>
     internal void Reject(string reason, string detail)
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         WriteClosing(reason + detail);
         Refuse(2, reason, detail);
     }
@@ -88,7 +89,8 @@ internal abstract class FramedConnection : PacedConnection
     /// <summary>Closes the connection. A client that reads its output receives the reason, so that it can log it too.</summary>
     internal override void Disconnect(int level, string reason, string detail = "")
     {
-        if (_stage == Stage.Gone) return;
+        if (_stage == Stage.Gone)
+            return;
         // A revoked session cannot be resumed, so its client needs the responses that are still buffered.
         if ((_connection.Unsent > 0 && reason != ClosingReasons.SessionRevoked) || _stage == Stage.Fresh)
         {

@@ -11,7 +11,8 @@ namespace Quorate.Typed;
 /// frame to the handler for its kind. Requests are answered in any order, and none waits for another (primitives.md §7).
 /// </summary>
 internal sealed class TypedConnection(TypedFrontend frontend, Connection connection, ISessions sessions)
-    : FramedConnection(frontend, connection, sessions), IGatedClient
+    : FramedConnection(frontend, connection, sessions),
+        IGatedClient
 {
     /// <summary>The size limit of the first frame. It covers the fields of a Hello and the client's name.</summary>
     private const int MaxHelloBytes = 1024;
@@ -46,7 +47,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
     internal bool TryAdmit()
     {
-        if (Frontend.Gate.Admit(this, _connection, _shares) is not { } access) return false;
+        if (Frontend.Gate.Admit(this, _connection, _shares) is not { } access)
+            return false;
         (Access, _commands, _reads) = (access, new(this), new(this));
         return true;
     }
@@ -73,8 +75,10 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        if (_stage >= Stage.Ending) return bytes.Length;
-        if (MustWait(bytes.Length)) return 0;
+        if (_stage >= Stage.Ending)
+            return bytes.Length;
+        if (MustWait(bytes.Length))
+            return 0;
         try
         {
             return HandleFrames(bytes);
@@ -93,9 +97,12 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _messages?.Resume();
         _reads.AnswerWaiting();
         int used = 0;
-        while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed)) used += consumed;
-        if (_stage == Stage.Handshaking && used < bytes.Length) Pause(Hold.Handshake);
-        if (Access.MustPause(bytes.Length - used)) Pause(Hold.Handshake);
+        while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed))
+            used += consumed;
+        if (_stage == Stage.Handshaking && used < bytes.Length)
+            Pause(Hold.Handshake);
+        if (Access.MustPause(bytes.Length - used))
+            Pause(Hold.Handshake);
         HoldInput(bytes.Length - used);
         _turnGranted = false;
         Flush();
@@ -106,19 +113,27 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     private bool HandleNextFrame(ReadOnlySpan<byte> bytes, out int consumed)
     {
         consumed = 0;
-        if (_stage == Stage.Handshaking || Access.IsLoggingIn) return false;
+        if (_stage == Stage.Handshaking || Access.IsLoggingIn)
+            return false;
         var frame = TypedFrames.Next(bytes, out bool broken);
-        if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > MaxHelloBytes) broken = true;
-        if (broken) Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.DescribeBytes(bytes));
-        if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayContinue())) return false;
-        bool isFirst = _stage == Stage.Fresh, isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
+        if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > MaxHelloBytes)
+            broken = true;
+        if (broken)
+            Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.DescribeBytes(bytes));
+        if (broken || frame.IsEmpty || (_stage == Stage.Open && !MayContinue()))
+            return false;
+        bool isFirst = _stage == Stage.Fresh,
+            isHandshake = (ClientFrame)frame[0] is ClientFrame.Hello or ClientFrame.Login;
         if (isHandshake != isFirst || !Dispatch(frame, out bool waits))
         {
-            Reject(ClosingReasons.Undecodable,
-                string.Create(CultureInfo.InvariantCulture, $": {frame.Length:N0} bytes of kind {frame[0]}"));
+            Reject(
+                ClosingReasons.Undecodable,
+                string.Create(CultureInfo.InvariantCulture, $": {frame.Length:N0} bytes of kind {frame[0]}")
+            );
             return false;
         }
-        if (waits || _stage >= Stage.Ending) return false;
+        if (waits || _stage >= Stage.Ending)
+            return false;
         consumed = 4 + frame.Length;
         _turnRequests++;
         Frontend.Metrics.Received++;
@@ -137,7 +152,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             waits = true;
             return true;
         }
-        if (_stage == Stage.Open && kind != ClientFrame.Ping) _sessions.Touch(this);
+        if (_stage == Stage.Open && kind != ClientFrame.Ping)
+            _sessions.Touch(this);
         return kind switch
         {
             ClientFrame.Hello => HandleHello(ref r),
@@ -152,8 +168,10 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private bool HandleLogin(ref ByteReader r)
     {
-        string user = r.Text(), password = r.Text();
-        if (r.Failed || !r.AtEnd || user.Length == 0 || Access.IsAuthenticated) return false;
+        string user = r.Text(),
+            password = r.Text();
+        if (r.Failed || !r.AtEnd || user.Length == 0 || Access.IsAuthenticated)
+            return false;
         Access.BeginLogin(user, password, result => OnLogin(user, result));
         return true;
     }
@@ -166,8 +184,10 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             Release(Hold.Handshake);
             _connection.Again();
         }
-        else if (result == LoginResult.Busy) RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.LoginsBusy);
-        else RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.WrongUser, $": {user}");
+        else if (result == LoginResult.Busy)
+            RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.LoginsBusy);
+        else
+            RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.WrongUser, $": {user}");
     }
 
     private bool HandleHello(ref ByteReader r)
@@ -175,8 +195,12 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         ushort version = r.UInt16();
         if (r.Ok && version != TypedFrames.Version)
         {
-            RefuseHello(HandshakeResult.OtherVersion, 2, ClosingReasons.OtherVersion,
-                $": {version}, and this member speaks {TypedFrames.Version}");
+            RefuseHello(
+                HandshakeResult.OtherVersion,
+                2,
+                ClosingReasons.OtherVersion,
+                $": {version}, and this member speaks {TypedFrames.Version}"
+            );
             return true;
         }
         long session = r.Int64();
@@ -184,20 +208,29 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         int timeout = r.Int32();
         _confirmedInHello = r.Int64();
         _clientName = ClientDescription.Truncate(ClientRequest.DisplayName(r.Sized()));
-        if (r.Failed || !r.AtEnd || timeout <= 0) return false;
-        if (!_sessions.Serving) RefuseHello(HandshakeResult.NotServing, 1, _sessions.NotServingReason);
-        else if (session == 0 && !_sessions.AcceptsSessions) RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.DiskFull);
-        else if (Access.Authenticate() is { } unknownUser) RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
-        else if (session != 0 && !Access.MayResume(Frontend.Store, session)) RefuseResumption();
-        else if (UpgradePendingReason is { } reason) RefuseHello(HandshakeResult.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
+        if (r.Failed || !r.AtEnd || timeout <= 0)
+            return false;
+        if (!_sessions.Serving)
+            RefuseHello(HandshakeResult.NotServing, 1, _sessions.NotServingReason);
+        else if (session == 0 && !_sessions.AcceptsSessions)
+            RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.DiskFull);
+        else if (Access.Authenticate() is { } unknownUser)
+            RefuseHello(HandshakeResult.NotAllowed, 2, ClosingReasons.NoUser, unknownUser);
+        else if (session != 0 && !Access.MayResume(Frontend.Store, session))
+            RefuseResumption();
+        else if (UpgradePendingReason is { } reason)
+            RefuseHello(HandshakeResult.NotYet, 2, ClosingReasons.TypedUnavailable, ": " + reason);
         else if (session == 0 && _sessions.RefuseSession(this, _shares.Limits.Negotiate(timeout), IsOperator) is { } full)
             RefuseHello(HandshakeResult.NotServing, 2, full);
-        if (_stage == Stage.Gone) return true;
+        if (_stage == Stage.Gone)
+            return true;
         _stage = Stage.Handshaking;
         Access.AuditIn(Frontend.Cluster.Fences?.GroupOf(_sessions));
         _timeout = _shares.Limits.Negotiate(timeout);
-        if (session == 0) _sessions.Open(this, _timeout);
-        else _sessions.Attach(this, session, password, ResumedTimeout); // a session keeps its first timeout
+        if (session == 0)
+            _sessions.Open(this, _timeout);
+        else
+            _sessions.Attach(this, session, password, ResumedTimeout); // a session keeps its first timeout
         return true;
     }
 
@@ -228,7 +261,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         get
         {
 #if MUTANTS
-            if (Mutants.On(Mutant.TypedBeforeAllKnow)) return null;
+            if (Mutants.On(Mutant.TypedBeforeAllKnow))
+                return null;
 #endif
             return Frontend.Store.WasUsed ? null : Frontend.Cluster.TypedUnsupportedReason;
         }
@@ -240,14 +274,18 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     /// </summary>
     public override void OnHandshake(in AttachResult result)
     {
-        if (_stage != Stage.Handshaking) return;
+        if (_stage != Stage.Handshaking)
+            return;
         BeginTurn();
         if (result.Status != AttachStatus.Attached)
         {
             bool wrong = result.Status == AttachStatus.WrongPassword;
-            if (wrong) RefuseHello(HandshakeResult.WrongPassword, 1, ClosingReasons.WrongPassword);
-            else if (result.Status == AttachStatus.Revoked) RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.SessionRevoked);
-            else RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.UnknownSession);
+            if (wrong)
+                RefuseHello(HandshakeResult.WrongPassword, 1, ClosingReasons.WrongPassword);
+            else if (result.Status == AttachStatus.Revoked)
+                RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.SessionRevoked);
+            else
+                RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.UnknownSession);
             return;
         }
         if (!Access.MayResume(Frontend.Store, result.Session)) // this member's state may have been outdated at the Hello
@@ -270,16 +308,19 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _commands.WriteUnconfirmed(_confirmedInHello);
         Out.Text(Frontend.Cluster.ClientAddresses(IsSecure));
         ClusterIds.Write(Out, Frontend.Cluster.Id);
-        if (_shares.Multiplexing is { } port) Out.Byte(port.Identity.Member);
+        if (_shares.Multiplexing is { } port)
+            Out.Byte(port.Identity.Member);
         EndFrame(start);
         Flush();
-        if (_hold != Hold.None) Release(Hold.Handshake);
+        if (_hold != Hold.None)
+            Release(Hold.Handshake);
     }
 
     private bool HandlePing(ref ByteReader r)
     {
         long id = r.Int64();
-        if (r.Failed || !r.AtEnd) return false;
+        if (r.Failed || !r.AtEnd)
+            return false;
         if (_pings.Count == MaxPings)
         {
             RefuseFrame(ClientFrame.Ping, id, AnswerCode.Busy, "too many pings of this client are waiting for a response");
@@ -292,7 +333,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     public override void OnKept(long token)
     {
-        if (_stage != Stage.Open || !_pings.TryDequeue(out long id)) return;
+        if (_stage != Stage.Open || !_pings.TryDequeue(out long id))
+            return;
         BeginTurn();
         int start = TypedFrames.Begin(Out, (byte)MemberFrame.Pong);
         Out.Int64(id);
@@ -302,28 +344,29 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private bool HandleBye(ref ByteReader r)
     {
-        if (IsEndingSession || !r.AtEnd) return false;
+        if (IsEndingSession || !r.AtEnd)
+            return false;
         IsEndingSession = true;
         _sessions.CloseSession(this);
         return true;
     }
 
     /// <summary>Does nothing: reads have their own read index, so none must be answered before a command is applied.</summary>
-    public override void BeforeApply()
-    {
-    }
+    public override void BeforeApply() { }
 
     /// <summary>Receives the result of a command. An empty result means that the session has ended.</summary>
     public override void OnApplied(long zxid, ReadOnlySpan<byte> result)
     {
-        if (_stage != Stage.Open) return;
+        if (_stage != Stage.Open)
+            return;
         BeginTurn();
         if (result.IsEmpty)
         {
             WriteClosing("");
             End();
         }
-        else _commands.OnApplied(zxid, result);
+        else
+            _commands.OnApplied(zxid, result);
     }
 
     public override void OnSynced(long token) => _reads.OnSynced(token);

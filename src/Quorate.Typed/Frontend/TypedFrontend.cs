@@ -52,7 +52,11 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     /// <summary>Gets the connections that have requests waiting for rows which transactions have locked.</summary>
     internal List<LockWaits> LockWaits { get; } = [];
     internal FollowFeed Feed { get; }
-    internal RecentChanges Recent { get => Feed.Recent; init => Feed.Recent = value; }
+    internal RecentChanges Recent
+    {
+        get => Feed.Recent;
+        init => Feed.Recent = value;
+    }
     internal PeerWatchers PeerWatchers { get; }
     internal RowWatches Watches { get; } = new();
 
@@ -62,15 +66,17 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     public IConnectionOwner? Accept(Connection connection)
     {
         var client = new TypedConnection(this, connection, _sessions) { ListIndex = _clients.Count };
-        if (!client.TryAdmit()) return null;
+        if (!client.TryAdmit())
+            return null;
         _clients.Add(client);
-        if (!client.IsChannel) Metrics.Connections++;
+        if (!client.IsChannel)
+            Metrics.Connections++;
         return client;
     }
 
     public void Changed(in RowChange change)
     {
-        for (var watch = Watches.Find(change.Kind, change.Name, change.Key); watch is not null;)
+        for (var watch = Watches.Find(change.Kind, change.Name, change.Key); watch is not null; )
         {
             var next = watch.Next;
             watch.Client.Notify(watch, change);
@@ -80,36 +86,44 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     }
 
     /// <summary>Does nothing, because typed clients do not receive events of the ZooKeeper tree.</summary>
-    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-    {
-    }
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
 
     public void DisconnectAll(string reason)
     {
-        while (_clients.Count > 0) _clients[^1].Disconnect(reason);
+        while (_clients.Count > 0)
+            _clients[^1].Disconnect(reason);
         Feed.OnAllDisconnected();
         Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontends again
     }
 
     public void Poll(Instant now)
     {
-        if (!_sessions.IsApplying) Feed.CompleteVersion();
-        if (_sessions.Serving) Feed.OnServing();
-        for (int left = RemovalsPerTurn; left > 0 && _watchesToRemove.TryDequeue(out var watch); left--) Watches.Remove(watch);
+        if (!_sessions.IsApplying)
+            Feed.CompleteVersion();
+        if (_sessions.Serving)
+            Feed.OnServing();
+        for (int left = RemovalsPerTurn; left > 0 && _watchesToRemove.TryDequeue(out var watch); left--)
+            Watches.Remove(watch);
         if (LockWaits.Count > 0 && _sessions.Serving)
-            foreach (var waits in LockWaits.ToArray()) waits.Resume(now.Micros);
-        if (Store.WasUsed) Cluster.LogOutdatedMembers(now);
-        if (Store.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest) Cluster.Rules.OnApplied(Store.Level);
+            foreach (var waits in LockWaits.ToArray())
+                waits.Resume(now.Micros);
+        if (Store.WasUsed)
+            Cluster.LogOutdatedMembers(now);
+        if (Store.WasUsed && Cluster.Rules.InUse < RulesLevel.Latest)
+            Cluster.Rules.OnApplied(Store.Level);
         if (_addressesVersion != Cluster.AddressesVersion)
         {
             _addressesVersion = Cluster.AddressesVersion;
-            foreach (var client in _clients.ToArray()) client.OnAddressesChanged();
+            foreach (var client in _clients.ToArray())
+                client.OnAddressesChanged();
         }
         PeerWatchers.Notify(now);
     }
 
-    public long NextWake => _watchesToRemove.Count > 0 ? 0 : Math.Min(PeerWatchers.NextWake,
-        LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never);
+    public long NextWake =>
+        _watchesToRemove.Count > 0
+            ? 0
+            : Math.Min(PeerWatchers.NextWake, LockWaits.Count > 0 ? LockWaits.Min(static waits => waits.Deadline) : Instant.Never);
 
     public void WindowOpened()
     {
@@ -122,13 +136,15 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         _clients[client.ListIndex] = last;
         last.ListIndex = client.ListIndex;
         _clients.RemoveAt(_clients.Count - 1);
-        if (!client.IsChannel) Metrics.Connections--;
+        if (!client.IsChannel)
+            Metrics.Connections--;
     }
 
     /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>
     internal void RemoveLater(IEnumerable<RowWatch> watches)
     {
-        foreach (var watch in watches) _watchesToRemove.Enqueue(watch);
+        foreach (var watch in watches)
+            _watchesToRemove.Enqueue(watch);
         _sessions.OnFrontendWork();
     }
 }

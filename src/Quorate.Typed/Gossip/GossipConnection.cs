@@ -9,20 +9,26 @@ namespace Quorate.Typed.Gossip;
 
 /// <summary>A client's connection to a gossip group. This member's replica answers every request but a watch at once.</summary>
 internal sealed class GossipConnection(Member member, ClientResources shares, GossipFrontend port, Connection own)
-    : IConnectionOwner, IGatedClient
+    : IConnectionOwner,
+        IGatedClient
 {
-    private const int MaxUnsent = 1 << 20, MaxFramesPerTurn = 256;
+    private const int MaxUnsent = 1 << 20,
+        MaxFramesPerTurn = 256;
 
     /// <summary>The size limit of a value. A change to it must fit into one frame between members.</summary>
     private const int MaxValueBytes = 1 << 20;
 
-    private const int MaxWaitMillis = 60_000, MaxWatches = 4_096;
+    private const int MaxWaitMillis = 60_000,
+        MaxWatches = 4_096;
 
     private readonly ByteWriter _key = new(256);
     private ClientAccess _access = null!;
     private string _group = "";
-    private bool _isHandshakeDone, _isClosed;
-    private int _watches, _buffered, _unhandled;
+    private bool _isHandshakeDone,
+        _isClosed;
+    private int _watches,
+        _buffered,
+        _unhandled;
     private bool _isMetered;
 
     /// <summary>Bytes of the entries that this turn has changed. A small request can rewrite a large entry.</summary>
@@ -37,7 +43,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     /// <returns><see langword="false"/> if the gate does not admit the connection.</returns>
     public bool TryAdmit(AccessGate gate)
     {
-        if (gate.Admit(this, own, shares) is not { } access) return false;
+        if (gate.Admit(this, own, shares) is not { } access)
+            return false;
         _access = access;
         return true;
     }
@@ -64,15 +71,21 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
                 break;
             }
             var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (!_isHandshakeDone && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes) broken = true;
-            if (frame.IsEmpty && !broken) break;
+            if (!_isHandshakeDone && new ByteReader(bytes[used..]).Int32() > ClientAccess.MaxLoginBytes)
+                broken = true;
+            if (frame.IsEmpty && !broken)
+                break;
             used += 4 + frame.Length;
-            if (broken || !HandleFrame(connection, frame)) Close();
+            if (broken || !HandleFrame(connection, frame))
+                Close();
         }
         _unhandled = bytes.Length - used;
-        if (ChargeBuffers()) Meter();
-        if (_isClosed) return bytes.Length;
-        if (_access.MustPause(bytes.Length - used)) connection.Reading = false;
+        if (ChargeBuffers())
+            Meter();
+        if (_isClosed)
+            return bytes.Length;
+        if (_access.MustPause(bytes.Length - used))
+            connection.Reading = false;
         connection.Flush();
         return used;
     }
@@ -84,7 +97,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     /// <returns><see langword="true"/> if anything is charged.</returns>
     private bool ChargeBuffers()
     {
-        if (_isClosed || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent)) return _buffered > 0;
+        if (_isClosed || shares.Memory.HoldInput(ref _buffered, _unhandled + own.Unsent))
+            return _buffered > 0;
         Close(2, ClientMemory.InputFull);
         own.Abort();
         return false;
@@ -92,7 +106,8 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
 
     private void Meter()
     {
-        if (!_isMetered) port.Meter(this);
+        if (!_isMetered)
+            port.Meter(this);
         _isMetered = true;
     }
 
@@ -104,9 +119,12 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     {
         var r = new ByteReader(frame);
         var kind = (GossipFrame)(r.Byte() & ~GossipWire.HasDeadline);
-        long id = r.Int64(), deadline = (frame[0] & GossipWire.HasDeadline) != 0 ? r.Int64() : Instant.Never;
-        if (kind == GossipFrame.Hello != !_isHandshakeDone) return false;
-        if (kind == GossipFrame.Hello) return HandleHello(id, ref r);
+        long id = r.Int64(),
+            deadline = (frame[0] & GossipWire.HasDeadline) != 0 ? r.Int64() : Instant.Never;
+        if (kind == GossipFrame.Hello != !_isHandshakeDone)
+            return false;
+        if (kind == GossipFrame.Hello)
+            return HandleHello(id, ref r);
         if ((byte)kind == GossipWire.ClockFrame)
         {
             AnswerClock(id);
@@ -114,13 +132,18 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         }
         var primitive = (PrimitiveKind)r.Byte();
         var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
-        if (request.Operation is null) return false;
+        if (request.Operation is null)
+            return false;
         var refusal = _access.Authorize(request) ?? Validate(kind, request, ref r) ?? CapacityRules.Check(request, member.Sessions);
-        if (deadline <= member.Now.Micros) refusal ??= new(AnswerCode.Busy, "the member read the request after its deadline");
-        if (refusal is null && kind == GossipFrame.Watch) return Watch(id, ref r);
-        if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove) _rewritten += Core!.State.Find(_key.Written).Length;
+        if (deadline <= member.Now.Micros)
+            refusal ??= new(AnswerCode.Busy, "the member read the request after its deadline");
+        if (refusal is null && kind == GossipFrame.Watch)
+            return Watch(id, ref r);
+        if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove)
+            _rewritten += Core!.State.Find(_key.Written).Length;
         var answer = connection.Output;
-        int start = Begin(answer, kind, id), code = answer.Length;
+        int start = Begin(answer, kind, id),
+            code = answer.Length;
         if (refusal is { } refused)
         {
             answer.Byte((byte)refused.Code);
@@ -131,7 +154,19 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             Core!.State.Listing.Answer(r.Bytes(r.Remaining), _access.ReadablePrefixes, answer);
             _rewritten += Limits.TurnBytes / 4; // a short page can have visited many rows
         }
-        else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = ScopeBytes }, ref r, answer))
+        else if (
+            !Groups!.Execute(
+                _group,
+                new GossipRequest
+                {
+                    Kind = kind,
+                    Key = _key.Written,
+                    ScopeBytes = ScopeBytes,
+                },
+                ref r,
+                answer
+            )
+        )
         {
             answer.Length = start;
             return false;
@@ -153,10 +188,18 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     {
         long position = r.Int64();
         int millis = r.Int32();
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         CountWatches(1);
-        port.Begin(new GossipWatch(this, id, _key.Written[..ScopeBytes].ToArray(), position,
-            Groups!.Now.Micros + Math.Clamp(millis, 0, MaxWaitMillis) * 1_000L));
+        port.Begin(
+            new GossipWatch(
+                this,
+                id,
+                _key.Written[..ScopeBytes].ToArray(),
+                position,
+                Groups!.Now.Micros + Math.Clamp(millis, 0, MaxWaitMillis) * 1_000L
+            )
+        );
         return true;
     }
 
@@ -207,17 +250,23 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         _group = r.Text();
         _access.AuditIn(_group);
         (string user, string password) = (r.Text(), r.Text());
-        if (r.Failed) return false;
-        if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(id, user, result))) Welcome(id);
+        if (r.Failed)
+            return false;
+        if (user.Length == 0 || !_access.BeginLogin(user, password, result => OnLogin(id, user, result)))
+            Welcome(id);
         return true;
     }
 
     private void OnLogin(long id, string user, LoginResult result)
     {
-        if (result == LoginResult.Busy) RefuseHello(id, AnswerCode.Busy, ClosingReasons.LoginsBusy, "");
-        else if (result == LoginResult.Rejected) RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
-        else Welcome(id);
-        if (_isClosed) return;
+        if (result == LoginResult.Busy)
+            RefuseHello(id, AnswerCode.Busy, ClosingReasons.LoginsBusy, "");
+        else if (result == LoginResult.Rejected)
+            RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.WrongUser, ": " + user);
+        else
+            Welcome(id);
+        if (_isClosed)
+            return;
         own.Reading = true;
         own.Again();
     }
@@ -229,14 +278,16 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             RefuseHello(id, AnswerCode.NotAllowed, ClosingReasons.NoUser, detail);
             return;
         }
-        var (code, reason) = Groups?.UnavailableReasonOf(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
+        var (code, reason) =
+            Groups?.UnavailableReasonOf(_group) is { } unavailable ? (AnswerCode.Busy, unavailable)
             : Core is not null ? (AnswerCode.Done, "")
             : member.Sessions.Serving
                 ? (AnswerCode.No, $"this member does not know a {GroupRow.Gossip} group named \"{_group}\": see \"quorate groups\"")
-                : (AnswerCode.Busy, $"this member is not serving, so it does not know yet whether the group \"{_group}\" exists");
+            : (AnswerCode.Busy, $"this member is not serving, so it does not know yet whether the group \"{_group}\" exists");
         AnswerHello(id, code, reason);
         _isHandshakeDone = code == AnswerCode.Done;
-        if (!_isHandshakeDone) Close();
+        if (!_isHandshakeDone)
+            Close();
     }
 
     private void RefuseHello(long id, AnswerCode code, string reason, string detail)
@@ -251,8 +302,10 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         own.Output.Byte((byte)code);
         own.Output.Text(reason);
         ClusterIds.Write(own.Output, member.ClusterId);
-        if (code == AnswerCode.Done) own.Output.Int64(member.Now.Micros);
-        if (code == AnswerCode.Done) own.Output.Byte((byte)RulesLevel.Latest);
+        if (code == AnswerCode.Done)
+            own.Output.Int64(member.Now.Micros);
+        if (code == AnswerCode.Done)
+            own.Output.Byte((byte)RulesLevel.Latest);
         TypedFrames.End(own.Output, start);
         own.Flush();
     }
@@ -260,20 +313,23 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     /// <summary>Closes the connection, and logs why.</summary>
     private void Close(int level, string reason, string detail = "")
     {
-        if (!_isClosed) shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, detail);
+        if (!_isClosed)
+            shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, own.RemoteAddress), 0, detail);
         Close();
     }
 
     private void Close()
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         Leave();
         own.Close();
     }
 
     private void Leave()
     {
-        if (_isClosed) return;
+        if (_isClosed)
+            return;
         _isClosed = true;
         port.Forget(this);
         CountWatches(-_watches);
@@ -297,10 +353,14 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         _key.Bytes(r.Sized());
         int cursorBytes = frame == GossipFrame.List ? 1 : 0; // a page begins at the previous page's last key plus a zero byte
         if (_key.Length > ConvergentState.MaxKeyBytes + cursorBytes || r.Remaining > MaxValueBytes)
-            return new(AnswerCode.Invalid,
-                $"a key has at most {ConvergentState.MaxKeyBytes - ScopeBytes} bytes, and a value less than 1 MiB");
-        if (Groups?.UnavailableReasonOf(_group) is { } unavailable) return new(AnswerCode.Busy, unavailable);
-        if (Core is null) return new(AnswerCode.No, Deleted);
+            return new(
+                AnswerCode.Invalid,
+                $"a key has at most {ConvergentState.MaxKeyBytes - ScopeBytes} bytes, and a value less than 1 MiB"
+            );
+        if (Groups?.UnavailableReasonOf(_group) is { } unavailable)
+            return new(AnswerCode.Busy, unavailable);
+        if (Core is null)
+            return new(AnswerCode.No, Deleted);
         if (frame == GossipFrame.Watch && _watches >= MaxWatches)
             return new(AnswerCode.Invalid, $"a client can have at most {MaxWatches} watches and follows in a group at once");
         bool isModest = _watches * ClientMemory.FollowBytes < ClientMemory.ModestBytes;

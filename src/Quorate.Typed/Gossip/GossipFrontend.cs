@@ -28,7 +28,8 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
 
     public void Begin(GossipWatch watch)
     {
-        if (watch.TryAnswer(Groups!, Groups!.Now)) return;
+        if (watch.TryAnswer(Groups!, Groups!.Now))
+            return;
         _watches.Add(watch);
         NextWake = Math.Min(NextWake, watch.Deadline);
     }
@@ -42,15 +43,18 @@ internal sealed class GossipFrontend(Member member, AccessGate gate, ClientResou
     public void Poll(Instant now)
     {
         _metered.RemoveAll(static client => !client.Recharge());
-        if (_watches.Count == 0) NextWake = Instant.Never; // the last watch has left with its connection
-        if (_watches.Count == 0 || Groups is not { } groups || (groups.Changes == _changes && now.Micros < NextWake)) return;
+        if (_watches.Count == 0)
+            NextWake = Instant.Never; // the last watch has left with its connection
+        if (_watches.Count == 0 || Groups is not { } groups || (groups.Changes == _changes && now.Micros < NextWake))
+            return;
         _changes = groups.Changes;
         long next = Instant.Never;
         int waiting = 0;
         for (int i = 0; i < _watches.Count; i++)
         {
             var watch = _watches[i];
-            if (watch.TryAnswer(groups, now)) continue;
+            if (watch.TryAnswer(groups, now))
+                continue;
             _watches[waiting++] = watch;
             next = Math.Min(next, watch.Deadline);
         }

@@ -25,8 +25,12 @@ internal sealed class GossipGroup(string name, uint epoch, ConvergentCore core, 
     public void Close(Exception failure)
     {
         (Core, Failure) = (null, $"{failure.GetType().Name}: {failure.Message.ReplaceLineEndings(" ")}");
-        eventLog.Log(LogEvent.PartitionClosed, 3, $"gossip group {name} is closed at this member after an internal failure ({Failure}). "
-            + "The other members still serve it. Restart this member to fetch the group from them");
+        eventLog.Log(
+            LogEvent.PartitionClosed,
+            3,
+            $"gossip group {name} is closed at this member after an internal failure ({Failure}). "
+                + "The other members still serve it. Restart this member to fetch the group from them"
+        );
         eventLog.Log(LogEvent.PartitionClosed, 0, failure.ToString());
     }
 }

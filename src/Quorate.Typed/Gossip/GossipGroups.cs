@@ -18,11 +18,11 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private GossipSendQueue[] _queues = [];
     private GossipGroup[] _all = []; // the same groups, to be walked in each turn without allocating
     private long _groupChanges;
-    private bool _isRetiring, _isStopped;
+    private bool _isRetiring,
+        _isStopped;
 
-    public GossipGroups(Member member, ICatalog catalog) : this(new MemberGossipHost(member, catalog), GossipLimits.Default)
-    {
-    }
+    public GossipGroups(Member member, ICatalog catalog)
+        : this(new MemberGossipHost(member, catalog), GossipLimits.Default) { }
 
     public Instant Now { get; private set; }
 
@@ -37,8 +37,10 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         get
         {
             long wake = Instant.Never;
-            foreach (var group in _all) wake = Math.Min(wake, group.Core?.NextWake ?? Instant.Never);
-            foreach (var queue in _queues) wake = Math.Min(wake, queue.NextWake);
+            foreach (var group in _all)
+                wake = Math.Min(wake, group.Core?.NextWake ?? Instant.Never);
+            foreach (var queue in _queues)
+                wake = Math.Min(wake, queue.NextWake);
             return wake;
         }
     }
@@ -49,7 +51,8 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         get
         {
             long changes = _groupChanges;
-            foreach (var group in _all) changes = unchecked(changes + (group.Core?.State.Changed.End ?? 0));
+            foreach (var group in _all)
+                changes = unchecked(changes + (group.Core?.State.Changed.End ?? 0));
             return changes;
         }
     }
@@ -58,10 +61,13 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     {
         get
         {
-            long bytes = 0, unused = 0;
+            long bytes = 0,
+                unused = 0;
             foreach (var group in _all)
-                if (group.Core is { } core) (bytes, unused) = (bytes + core.MemoryBytes, unused + core.State.UnusedBytes);
-            foreach (var queue in _queues) bytes += queue.Bytes;
+                if (group.Core is { } core)
+                    (bytes, unused) = (bytes + core.MemoryBytes, unused + core.State.UnusedBytes);
+            foreach (var queue in _queues)
+                bytes += queue.Bytes;
             return new MemoryUse(bytes, bytes + unused, 0);
         }
     }
@@ -72,7 +78,8 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         {
             try
             {
-                if (group.Core?.State.Compact() == true) return true;
+                if (group.Core?.State.Compact() == true)
+                    return true;
             }
             catch (Exception failure) when (GossipGroup.Contains(failure))
             {
@@ -97,7 +104,8 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     public string? CloseReasonOf(string group) => _groups.GetValueOrDefault(group)?.Failure;
 
     /// <summary>Returns why this member does not answer the group's clients now, or null if it does.</summary>
-    public string? UnavailableReasonOf(string group) => _isRetiring ? "this member is stopping: use another member"
+    public string? UnavailableReasonOf(string group) =>
+        _isRetiring ? "this member is stopping: use another member"
         : host.IsRemoved ? "this member was removed from the cluster: use another member"
         : CloseReasonOf(group) is null ? null
         : $"the gossip group \"{group}\" is closed at this member after an internal failure: use another member, and see this one's log";
@@ -142,11 +150,13 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         var r = new ByteReader(body);
         string name = r.Text();
         uint epoch = r.UInt32();
-        if (r.Failed || name.Length > GroupRow.MaxNameBytes) return false;
+        if (r.Failed || name.Length > GroupRow.MaxNameBytes)
+            return false;
         var message = r.Bytes(r.Remaining);
         if (_groups.GetValueOrDefault(name) is not { Core: { } core } group || group.Epoch != epoch)
         {
-            if (PullAnswers.Absent(message) is { } absent) Enqueue(from.Value, name, epoch, absent);
+            if (PullAnswers.Absent(message) is { } absent)
+                Enqueue(from.Value, name, epoch, absent);
             return true;
         }
         try
@@ -163,38 +173,50 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     public void Poll(Instant now)
     {
         Now = now;
-        if (host.TakeChangedGroups() is { } groups) Review(groups);
+        if (host.TakeChangedGroups() is { } groups)
+            Review(groups);
         ReviewPeers();
-        foreach (var group in _all) Poll(group, now);
-        foreach (var queue in _queues) queue.Flush(now.Micros);
+        foreach (var group in _all)
+            Poll(group, now);
+        foreach (var queue in _queues)
+            queue.Flush(now.Micros);
     }
 
     public void Retire()
     {
         _isRetiring = true;
 #if MUTANTS
-        if (Mutants.On(Mutant.GossipStopsWithoutHandOver)) return;
+        if (Mutants.On(Mutant.GossipStopsWithoutHandOver))
+            return;
 #endif
-        foreach (var group in _all) group.Core?.Retire();
+        foreach (var group in _all)
+            group.Core?.Retire();
     }
 
     public void Stop()
     {
-        if (_isStopped) return;
+        if (_isStopped)
+            return;
         _isStopped = true;
         foreach (var group in _all)
             if (group.Core is { MayLoseData: true })
-                host.EventLog.Log(LogEvent.Stopping, 2, $"gossip group {group.Name}: no other member confirmed this member's data in time, "
-                    + "so some of it may be lost. Stop a member only when its status says that it is safe to stop");
+                host.EventLog.Log(
+                    LogEvent.Stopping,
+                    2,
+                    $"gossip group {group.Name}: no other member confirmed this member's data in time, "
+                        + "so some of it may be lost. Stop a member only when its status says that it is safe to stop"
+                );
     }
 
     private void Poll(GossipGroup group, Instant now)
     {
-        if (group.Core is not { } core) return;
+        if (group.Core is not { } core)
+            return;
         try
         {
             core.Poll(now);
-            foreach (var (to, message) in core.Outbox) Enqueue(to, group.Name, group.Epoch, message);
+            foreach (var (to, message) in core.Outbox)
+                Enqueue(to, group.Name, group.Epoch, message);
             core.Outbox.Clear();
         }
         catch (Exception failure) when (GossipGroup.Contains(failure))
@@ -206,17 +228,20 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     private void Enqueue(byte to, string group, uint epoch, byte[] message)
     {
         foreach (var queue in _queues)
-            if (to == 0 || to == queue.Peer) queue.Add(group, epoch, message);
+            if (to == 0 || to == queue.Peer)
+                queue.Add(group, epoch, message);
     }
 
     private void ReviewPeers()
     {
         _linked.Clear();
         host.ListPeers(_linked);
-        if (System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_linked).SequenceEqual(_peers)) return;
+        if (System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_linked).SequenceEqual(_peers))
+            return;
         _peers = [.. _linked];
         _queues = [.. _peers.Select(QueueOf)];
-        foreach (var group in _all) group.Core?.SetPeers(_peers);
+        foreach (var group in _all)
+            group.Core?.SetPeers(_peers);
     }
 
     private GossipSendQueue QueueOf(GossipPeer peer) =>
@@ -226,9 +251,11 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     {
         _groupChanges++;
         foreach (var group in _all)
-            if (!present.Contains((group.Name, group.Epoch))) _groups.Remove(group.Name);
+            if (!present.Contains((group.Name, group.Epoch)))
+                _groups.Remove(group.Name);
         foreach (var (name, epoch) in present)
-            if (!_groups.ContainsKey(name)) _groups.Add(name, Open(name, epoch));
+            if (!_groups.ContainsKey(name))
+                _groups.Add(name, Open(name, epoch));
         _all = [.. _groups.Values];
     }
 

@@ -18,16 +18,31 @@ internal static class GossipRequests
         (AnswerCode Code, string Reason)? refusal = null;
         switch (request.Kind)
         {
-            case GossipFrame.Read: WriteSiblings(core.State.Find(request.Key), core.Limits, answer); break;
-            case GossipFrame.Write: refusal = Write(core, request, ref r); break;
-            case GossipFrame.Remove: refusal = Remove(core, request, ref r); break;
-            case GossipFrame.Add: refusal = Add(core, request, ref r, answer); break;
-            case GossipFrame.List: List(core, request, r.Int32(), answer); break;
-            default: r.Fail(); break;
+            case GossipFrame.Read:
+                WriteSiblings(core.State.Find(request.Key), core.Limits, answer);
+                break;
+            case GossipFrame.Write:
+                refusal = Write(core, request, ref r);
+                break;
+            case GossipFrame.Remove:
+                refusal = Remove(core, request, ref r);
+                break;
+            case GossipFrame.Add:
+                refusal = Add(core, request, ref r, answer);
+                break;
+            case GossipFrame.List:
+                List(core, request, r.Int32(), answer);
+                break;
+            default:
+                r.Fail();
+                break;
         }
-        if (r.Failed || refusal is not null) answer.Length = start;
-        if (r.Failed) return false;
-        if (refusal is not var (code, reason)) return true;
+        if (r.Failed || refusal is not null)
+            answer.Length = start;
+        if (r.Failed)
+            return false;
+        if (refusal is not var (code, reason))
+            return true;
         answer.Byte((byte)code);
         answer.Text(reason);
         return true;
@@ -45,7 +60,7 @@ internal static class GossipRequests
             return;
         }
         var all = new List<(long Stamp, int Start, int Length)>();
-        for (var r = new ByteReader(siblings); !r.AtEnd;)
+        for (var r = new ByteReader(siblings); !r.AtEnd; )
         {
             int start = r.Position;
             all.Add((Sibling.Read(ref r).Stamp, start, r.Position - start));
@@ -53,22 +68,28 @@ internal static class GossipRequests
         int bytes = 0;
         var newest = all.OrderByDescending(static s => s.Stamp).TakeWhile(s => (bytes += s.Length) <= limits.EntryBytes).ToList();
         answer.Int32(newest.Sum(static s => s.Length));
-        foreach (var (_, start, length) in newest.OrderBy(static s => s.Start)) answer.Bytes(siblings.Slice(start, length));
+        foreach (var (_, start, length) in newest.OrderBy(static s => s.Start))
+            answer.Bytes(siblings.Slice(start, length));
     }
 
     private static (AnswerCode, string)? Write(ConvergentCore core, scoped in GossipRequest request, ref ByteReader r)
     {
         var value = r.Sized();
         var over = ReadReplaced(ref r);
-        if (r.Failed) return null;
-        if (ConvergentState.IsCounter(request.Key)) return Invalid("a gossip counter cannot be written: add to it instead");
-        if (ValidateReplaced(core.State, over) is { } refusal) return refusal;
+        if (r.Failed)
+            return null;
+        if (ConvergentState.IsCounter(request.Key))
+            return Invalid("a gossip counter cannot be written: add to it instead");
+        if (ValidateReplaced(core.State, over) is { } refusal)
+            return refusal;
         if (!core.State.CanAddSibling(request.Key, over))
             return Invalid($"the entry has {ConvergentState.MaxSiblings} values that this writer has not seen: read it, and merge them");
         int bytes = core.State.BytesAfterWrite(request.Key, value.Length, over);
         if (bytes > core.Limits.EntryBytes && bytes > core.State.Find(request.Key).Length)
-            return Invalid($"the entry would have {bytes} bytes with the values that this writer has not seen, and the limit is "
-                + $"{core.Limits.EntryBytes}: read it, and merge them");
+            return Invalid(
+                $"the entry would have {bytes} bytes with the values that this writer has not seen, and the limit is "
+                    + $"{core.Limits.EntryBytes}: read it, and merge them"
+            );
         core.Broadcast(core.State.Write(request.Key, value, request.Stamp, over));
         return null;
     }
@@ -76,8 +97,10 @@ internal static class GossipRequests
     private static (AnswerCode, string)? Remove(ConvergentCore core, scoped in GossipRequest request, ref ByteReader r)
     {
         var over = ReadReplaced(ref r);
-        if (r.Failed) return null;
-        if (ValidateReplaced(core.State, over) is { } refusal) return refusal;
+        if (r.Failed)
+            return null;
+        if (ValidateReplaced(core.State, over) is { } refusal)
+            return refusal;
         core.Broadcast(core.State.Remove(request.Key, over));
         return null;
     }
@@ -85,12 +108,17 @@ internal static class GossipRequests
     private static (AnswerCode, string)? Add(ConvergentCore core, scoped in GossipRequest request, ref ByteReader r, ByteWriter answer)
     {
         long amount = r.Int64();
-        if (r.Failed) return null;
-        if (!ConvergentState.IsCounter(request.Key)) return Invalid("only a gossip counter can be added to");
+        if (r.Failed)
+            return null;
+        if (!ConvergentState.IsCounter(request.Key))
+            return Invalid("only a gossip counter can be added to");
         if (!core.State.CanAdd(request.Key, amount))
-            return Invalid($"cannot add {amount} to the gossip counter: its value, or the sum of the additions at this member, would leave "
-                + "the range of a 64-bit integer. Nothing was added");
-        if (amount != 0) core.Broadcast(core.State.Add(request.Key, amount, request.Stamp));
+            return Invalid(
+                $"cannot add {amount} to the gossip counter: its value, or the sum of the additions at this member, would leave "
+                    + "the range of a 64-bit integer. Nothing was added"
+            );
+        if (amount != 0)
+            core.Broadcast(core.State.Add(request.Key, amount, request.Stamp));
         answer.Int64(GossipCounters.Value(core.State.Find(request.Key)));
         return null;
     }
@@ -99,7 +127,8 @@ internal static class GossipRequests
     {
         var scope = request.Key[..request.ScopeBytes];
         var next = new ByteWriter(request.Key.Length + 1);
-        int at = answer.Length, count = 0;
+        int at = answer.Length,
+            count = 0;
         answer.Int32(0);
         bool more = core.State.TryGetFrom(request.Key, out var key, out var siblings) && key.StartsWith(scope);
         while (more && count < max && answer.Length - at < core.Limits.AnswerBytes)
@@ -126,9 +155,12 @@ internal static class GossipRequests
     /// <summary>A replica remembers every replaced dot, so dots that a client makes up must not grow its context without bound.</summary>
     private static (AnswerCode, string)? ValidateReplaced(ConvergentState state, List<Dot>? over)
     {
-        if (over is null) return null;
-        if (over.Count > MaxReplaced) return Invalid($"a change replaces at most {MaxReplaced} values, and this one names {over.Count}");
-        return state.Seen.RangeCount < MaxReplaced || over.TrueForAll(dot => state.Seen.Has(dot)) ? null
+        if (over is null)
+            return null;
+        if (over.Count > MaxReplaced)
+            return Invalid($"a change replaces at most {MaxReplaced} values, and this one names {over.Count}");
+        return state.Seen.RangeCount < MaxReplaced || over.TrueForAll(dot => state.Seen.Has(dot))
+            ? null
             : (AnswerCode.Busy, "this member has not yet received the values that the change replaces: try again, or use another member");
     }
 

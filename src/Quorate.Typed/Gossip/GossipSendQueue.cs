@@ -18,7 +18,10 @@ internal sealed class GossipSendQueue(IGossipHost host, byte peer, GossipLimits 
 
     public long Bytes { get; private set; }
 
-    public long NextWake => _waiting.Count == 0 ? Instant.Never : _waitingSince == Instant.Never ? 0 : _waitingSince + StarvedMicros;
+    public long NextWake =>
+        _waiting.Count == 0 ? Instant.Never
+        : _waitingSince == Instant.Never ? 0
+        : _waitingSince + StarvedMicros;
 
     /// <summary>
     /// Adds a message, or drops it if the queue is full or no frame could carry it. Changes are dropped first, because the requests and
@@ -27,7 +30,8 @@ internal sealed class GossipSendQueue(IGossipHost host, byte peer, GossipLimits 
     public void Add(string group, uint epoch, byte[] message)
     {
         long limit = (GossipMessage)message[0] == GossipMessage.Changes ? limits.QueueBytes : 2L * limits.QueueBytes;
-        if (Bytes >= limit || message.Length + FrameOverhead > Limits.UsualFrameBytes) return;
+        if (Bytes >= limit || message.Length + FrameOverhead > Limits.UsualFrameBytes)
+            return;
         _waiting.Enqueue((group, epoch, message));
         Bytes += message.Length + FrameOverhead;
     }
@@ -37,7 +41,8 @@ internal sealed class GossipSendQueue(IGossipHost host, byte peer, GossipLimits 
         while (_waiting.Count > 0)
         {
             _waitingSince = Math.Min(_waitingSince, now);
-            if (host.IsBusy(peer) && now - _waitingSince < StarvedMicros) return;
+            if (host.IsBusy(peer) && now - _waitingSince < StarvedMicros)
+                return;
             var (group, epoch, message) = _waiting.Dequeue();
             (Bytes, _waitingSince) = (Bytes - message.Length - FrameOverhead, Instant.Never);
             host.Send(peer, group, epoch, message);

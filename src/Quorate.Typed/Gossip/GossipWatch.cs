@@ -41,11 +41,15 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
             changed.Begin();
             _position = changed.End;
         }
-        while (_position < changed.End && !changed[_position].StartsWith(scope)) _position++;
-        if (!isLost && _position == changed.End && now.Micros < Deadline) return false;
+        while (_position < changed.End && !changed[_position].StartsWith(scope))
+            _position++;
+        if (!isLost && _position == changed.End && now.Micros < Deadline)
+            return false;
         var answer = new ByteWriter(256);
-        if (groups.TryRun(core, () => Write(core, isLost, answer))) client.Answer(id, w => w.Bytes(answer.Written));
-        else client.Refuse(id);
+        if (groups.TryRun(core, () => Write(core, isLost, answer)))
+            client.Answer(id, w => w.Bytes(answer.Written));
+        else
+            client.Refuse(id);
         return true;
     }
 
@@ -61,7 +65,8 @@ internal sealed class GossipWatch(GossipConnection client, long id, byte[] scope
         for (; _position < state.Changed.End && into.Length - start < core.Limits.AnswerBytes; _position++)
         {
             var key = state.Changed[_position];
-            if (!key.StartsWith(scope) || !written.Add(key.ToArray())) continue;
+            if (!key.StartsWith(scope) || !written.Add(key.ToArray()))
+                continue;
             into.Sized(key[scope.Length..]);
             GossipRequests.WriteSiblings(state.Find(key), core.Limits, into);
         }

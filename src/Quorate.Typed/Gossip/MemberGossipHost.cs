@@ -29,21 +29,27 @@ internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossi
     public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
     {
         bool beginsToServe = !_hasServed && member.Sessions.Serving;
-        if (_version == catalog.Version && !beginsToServe) return null;
+        if (_version == catalog.Version && !beginsToServe)
+            return null;
         (_version, _hasServed) = (catalog.Version, _hasServed || beginsToServe);
         (string Name, uint Epoch)[] listed =
-            [.. catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip).Select(static g => (g.Name, g.Epoch))];
+        [
+            .. catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip).Select(static g => (g.Name, g.Epoch)),
+        ];
         if (_version < _saved.CatalogVersion)
             return _hasServed ? [.. _saved.Groups.UnionBy(listed, static g => g.Name, StringComparer.OrdinalIgnoreCase)] : _saved.Groups;
-        if (!listed.SequenceEqual(_saved.Groups)) _saved.Save(_version, listed);
+        if (!listed.SequenceEqual(_saved.Groups))
+            _saved.Save(_version, listed);
         return listed;
     }
 
     /// <summary>Until the log is applied, its last configuration is newer than the applied one.</summary>
     public void ListPeers(List<GossipPeer> into)
     {
-        var configuration = member.Host?.Recorded is { } logged && logged.Index > member.Sessions.ConfigurationIndex ? logged.Configuration
-            : member.Sessions.Configuration;
+        var configuration =
+            member.Host?.Recorded is { } logged && logged.Index > member.Sessions.ConfigurationIndex
+                ? logged.Configuration
+                : member.Sessions.Configuration;
         foreach (var m in configuration.Members)
             if (m.Id != Self && member.Mesh.IsUp(m.Id))
                 into.Add(new GossipPeer(m.Id.Value, IsLegacy: !member.Facts.Has(m.Id, MemberFeatures.Of(RulesLevel.V1))));
@@ -54,7 +60,8 @@ internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossi
     public void Send(byte peer, string group, uint epoch, ReadOnlySpan<byte> message)
     {
         var to = new ReplicaId(peer);
-        if (member.Mesh.Begin(to, FrameKind.Convergent) is not { } w) return;
+        if (member.Mesh.Begin(to, FrameKind.Convergent) is not { } w)
+            return;
         w.Text(group);
         w.UInt32(epoch);
         w.Bytes(message);

@@ -23,7 +23,8 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
 
     bool IMessageConnection.TryReserveOutput()
     {
-        if (client.AcceptsFrames) return true;
+        if (client.AcceptsFrames)
+            return true;
         IsLate = true;
         client.Shares.Backlog.Add(client);
         return false;
@@ -48,14 +49,16 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     {
         var name = r.Sized();
         var operation = (MessageOperation)r.Byte();
-        if (r.Failed || name.Length is 0 or > PrimitiveRequest.MaxNameBytes) return false;
+        if (r.Failed || name.Length is 0 or > PrimitiveRequest.MaxNameBytes)
+            return false;
         if (client.Frontend.Cluster.Messages is not { } messenger)
         {
             client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotRelayed);
             return true;
         }
         _state ??= new MessageClient(this);
-        return operation is MessageOperation.Take or MessageOperation.Leave ? HandleSubscription(messenger, id, operation, name, ref r)
+        return operation is MessageOperation.Take or MessageOperation.Leave
+            ? HandleSubscription(messenger, id, operation, name, ref r)
             : HandleSend(messenger, id, operation, Encoding.UTF8.GetString(name), ref r);
     }
 
@@ -64,17 +67,21 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         ulong number = r.UInt64();
         if (operation == MessageOperation.Leave)
         {
-            if (r.Failed || !r.AtEnd) return false;
-            if (_state!.Listeners.ContainsKey(number)) client.Charges.Charge(-ClientMemory.SubscriptionBytes);
+            if (r.Failed || !r.AtEnd)
+                return false;
+            if (_state!.Listeners.ContainsKey(number))
+                client.Charges.Charge(-ClientMemory.SubscriptionBytes);
             messenger.Leave(_state, id, number);
             return true;
         }
         var role = (TopicRole)r.Byte();
         bool begins = r.Bool();
         int max = r.Int32();
-        if (r.Failed || !r.AtEnd || !Enum.IsDefined(role)) return false;
+        if (r.Failed || !r.AtEnd || !Enum.IsDefined(role))
+            return false;
         bool isNew = !_state!.Listeners.ContainsKey(number) && _state.Listeners.Count < MessageClient.MaxListeners;
-        if (isNew && !client.Charges.TryCharge(ClientFrame.Ask, id, MessageLimits.Kind, ClientMemory.SubscriptionBytes)) return true;
+        if (isNew && !client.Charges.TryCharge(ClientFrame.Ask, id, MessageLimits.Kind, ClientMemory.SubscriptionBytes))
+            return true;
         messenger.Take(_state, id, new TopicKey(role, Encoding.UTF8.GetString(topic)), new ReceiveOptions(number, begins, max));
         return true;
     }
@@ -84,13 +91,20 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
         ulong to = operation == MessageOperation.Publish ? 0 : r.UInt64();
         int millis = operation == MessageOperation.Ask ? r.Int32() : 0;
         var end = operation == MessageOperation.Reply ? (MessageOutcome)r.Byte() : default;
-        if (r.Failed) return false;
+        if (r.Failed)
+            return false;
         var message = r.Bytes(r.Remaining);
         switch (operation)
         {
-            case MessageOperation.Publish: messenger.Publish(_state!, id, topic, message); break;
-            case MessageOperation.Send: messenger.Send(_state!, id, new(TopicRole.Subscriber, topic), to, 0, message); break;
-            case MessageOperation.Ask: messenger.Send(_state!, id, new(TopicRole.Answerer, topic), to, millis, message); break;
+            case MessageOperation.Publish:
+                messenger.Publish(_state!, id, topic, message);
+                break;
+            case MessageOperation.Send:
+                messenger.Send(_state!, id, new(TopicRole.Subscriber, topic), to, 0, message);
+                break;
+            case MessageOperation.Ask:
+                messenger.Send(_state!, id, new(TopicRole.Answerer, topic), to, millis, message);
+                break;
             case MessageOperation.Reply when end is MessageOutcome.Taken or MessageOutcome.Failed:
                 messenger.Reply(_state!, id, to, end, message);
                 break;
@@ -104,13 +118,15 @@ internal sealed class ConnectionMessages(FramedConnection client, ConnectionPres
     /// <summary>Continues the delivery of messages that were held back.</summary>
     public void Resume()
     {
-        if (!IsLate) return;
+        if (!IsLate)
+            return;
         IsLate = false;
         client.Frontend.Cluster.Messages!.Resume(_state!);
     }
 
     public void Close()
     {
-        if (_state is not null) client.Frontend.Cluster.Messages!.Forget(_state);
+        if (_state is not null)
+            client.Frontend.Cluster.Messages!.Forget(_state);
     }
 }

@@ -16,7 +16,8 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
 
     private readonly List<(long Id, ulong Table, long Version)> _queries = [];
     private uint _connectedAs;
-    private long? _addressQuery, _addressesSent;
+    private long? _addressQuery,
+        _addressesSent;
 
     /// <summary>Gets the ID under which the client has announced itself, or 0.</summary>
     public ulong PeerId { get; private set; }
@@ -30,26 +31,35 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     {
         r.Sized(); // the name
         var operation = (PeerOperation)r.Byte();
-        if (operation == PeerOperation.Addresses) return r.AtEnd && WatchAddresses(id);
-        if (client.Frontend.Cluster.Peers is null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotTracked);
-        else if (operation == PeerOperation.Say) return Announce(id, ref r);
-        else if (operation == PeerOperation.Watch) return WatchPeers(id, ref r);
-        else client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member does not support the query: upgrade the member");
+        if (operation == PeerOperation.Addresses)
+            return r.AtEnd && WatchAddresses(id);
+        if (client.Frontend.Cluster.Peers is null)
+            client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, NotTracked);
+        else if (operation == PeerOperation.Say)
+            return Announce(id, ref r);
+        else if (operation == PeerOperation.Watch)
+            return WatchPeers(id, ref r);
+        else
+            client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "this member does not support the query: upgrade the member");
         return true;
     }
 
     private bool WatchAddresses(long id)
     {
-        if (_addressQuery is not null) client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "an address query is already waiting");
-        else if (_addressesSent == client.Frontend.Cluster.AddressesVersion) _addressQuery = id;
-        else WriteAddresses(id);
+        if (_addressQuery is not null)
+            client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid, "an address query is already waiting");
+        else if (_addressesSent == client.Frontend.Cluster.AddressesVersion)
+            _addressQuery = id;
+        else
+            WriteAddresses(id);
         return true;
     }
 
     /// <summary>Answers the waiting query for the members' addresses, if there is one.</summary>
     public void SendAddresses()
     {
-        if (!client.IsOpen || _addressQuery is not { } id) return;
+        if (!client.IsOpen || _addressQuery is not { } id)
+            return;
         client.BeginOutput();
         WriteAddresses(id);
         client.FlushOutput();
@@ -66,12 +76,25 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     private bool Announce(long id, ref ByteReader r)
     {
         (ulong peer, uint connection) = (r.UInt64(), r.UInt32());
-        string name = r.Text(), version = r.Text(), labels = r.Text();
+        string name = r.Text(),
+            version = r.Text(),
+            labels = r.Text();
         byte load = r.Byte();
-        if (r.Failed || !r.AtEnd || (PeerId != 0 && PeerId != peer)) return false;
+        if (r.Failed || !r.AtEnd || (PeerId != 0 && PeerId != peer))
+            return false;
         (PeerId, _connectedAs) = (peer, connection);
-        client.Frontend.Cluster.Peers!.Connect(peer, connection, new PeerProperties(PeerKind.Client, remoteAddress,
-            PeerProperties.Fit(version), PeerProperties.Fit(labels), load, PeerProperties.Fit(name)));
+        client.Frontend.Cluster.Peers!.Connect(
+            peer,
+            connection,
+            new PeerProperties(
+                PeerKind.Client,
+                remoteAddress,
+                PeerProperties.Fit(version),
+                PeerProperties.Fit(labels),
+                load,
+                PeerProperties.Fit(name)
+            )
+        );
         client.EndFrame(client.BeginReply(id));
         return true;
     }
@@ -79,15 +102,21 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     private bool WatchPeers(long id, ref ByteReader r)
     {
         (ulong table, long version) = (r.UInt64(), r.Int64());
-        if (r.Failed || !r.AtEnd) return false;
+        if (r.Failed || !r.AtEnd)
+            return false;
         if (_queries.Count == MaxQueries)
         {
-            client.RefuseFrame(ClientFrame.Ask, id, AnswerCode.Invalid,
-                string.Create(CultureInfo.InvariantCulture, $"{MaxQueries} presence queries are already waiting"));
+            client.RefuseFrame(
+                ClientFrame.Ask,
+                id,
+                AnswerCode.Invalid,
+                string.Create(CultureInfo.InvariantCulture, $"{MaxQueries} presence queries are already waiting")
+            );
             return true;
         }
         _queries.Add((id, table, version));
-        if (!SendPeers()) client.Frontend.PeerWatchers.Add(this);
+        if (!SendPeers())
+            client.Frontend.PeerWatchers.Add(this);
         return true;
     }
 
@@ -95,7 +124,8 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     /// <returns><see langword="false"/> if some still wait, because nothing has changed or the client is full.</returns>
     public bool SendPeers()
     {
-        if (!client.IsOpen) return true;
+        if (!client.IsOpen)
+            return true;
         client.BeginOutput();
         _queries.RemoveAll(asked => !IsFull && TryWritePeers(asked.Id, asked.Table, asked.Version));
         client.FlushOutput();
@@ -106,14 +136,18 @@ internal sealed class ConnectionPresence(FramedConnection client, string remoteA
     {
         int start = client.BeginReply(id);
         bool hasChanged = client.Frontend.Cluster.Peers!.TryWrite(table, version, client.Out);
-        if (hasChanged) client.EndFrame(start);
-        else client.Out.Length = start;
+        if (hasChanged)
+            client.EndFrame(start);
+        else
+            client.Out.Length = start;
         return hasChanged;
     }
 
     public void Close()
     {
-        if (_queries.Count > 0) client.Frontend.PeerWatchers.Remove(this);
-        if (PeerId != 0) client.Frontend.Cluster.Peers?.Disconnect(PeerId, _connectedAs, leaves: client.IsEndingSession);
+        if (_queries.Count > 0)
+            client.Frontend.PeerWatchers.Remove(this);
+        if (PeerId != 0)
+            client.Frontend.Cluster.Peers?.Disconnect(PeerId, _connectedAs, leaves: client.IsEndingSession);
     }
 }

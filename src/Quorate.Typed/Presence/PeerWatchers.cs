@@ -7,7 +7,8 @@ internal sealed class PeerWatchers(ICluster cluster)
     private const long PauseMicros = 100_000;
 
     private readonly List<ConnectionPresence> _waiting = [];
-    private long _sentVersion, _notifyAt;
+    private long _sentVersion,
+        _notifyAt;
     private bool _hasFullClient; // it must be tried again even if the table does not change
 
     public long NextWake => HasChanges ? _notifyAt : Instant.Never;
@@ -16,7 +17,8 @@ internal sealed class PeerWatchers(ICluster cluster)
 
     public void Add(ConnectionPresence client)
     {
-        if (!_waiting.Contains(client)) _waiting.Add(client);
+        if (!_waiting.Contains(client))
+            _waiting.Add(client);
         _hasFullClient |= client.IsFull;
     }
 
@@ -24,7 +26,8 @@ internal sealed class PeerWatchers(ICluster cluster)
 
     public void Notify(Instant now)
     {
-        if (!HasChanges || now.Micros < _notifyAt) return;
+        if (!HasChanges || now.Micros < _notifyAt)
+            return;
         _notifyAt = now.Micros + PauseMicros;
         _sentVersion = cluster.Peers!.Version;
         _waiting.RemoveAll(static client => client.SendPeers());

@@ -12,7 +12,9 @@ namespace Quorate.Typed;
 internal sealed class ConnectionReads(TypedConnection client)
 {
     private readonly WaitingReads _waiting = new();
-    private long _token, _synced, _requestedInTurn = -1;
+    private long _token,
+        _synced,
+        _requestedInTurn = -1;
     private ConnectionWatches? _watches;
     private ConnectionFollows? _follows;
 
@@ -24,14 +26,18 @@ internal sealed class ConnectionReads(TypedConnection client)
     {
         var r = new ByteReader(frame);
         var kind = (ClientFrame)r.Byte();
-        long id = r.Int64(), zxid = kind == ClientFrame.Unwatch ? 0 : r.Int64();
+        long id = r.Int64(),
+            zxid = kind == ClientFrame.Unwatch ? 0 : r.Int64();
         bool newest = kind == ClientFrame.Ask && r.Bool();
-        if (r.Failed) return false;
-        if (kind != ClientFrame.Unwatch && !Authorize(kind, id, r)) return true;
+        if (r.Failed)
+            return false;
+        if (kind != ClientFrame.Unwatch && !Authorize(kind, id, r))
+            return true;
         // An Unwatch must not overtake the Watch that it ends.
         bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && !_waiting.IsEmpty);
         Mutants.Swap(Mutant.TypedReadOfOldState, ref waits, false);
-        if (!waits) return Answer(frame, arrivedAt: client.Sessions.Now.Micros);
+        if (!waits)
+            return Answer(frame, arrivedAt: client.Sessions.Now.Micros);
         if (_waiting.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !_waiting.IsEmpty && kind != ClientFrame.Unwatch)
             client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client are already waiting");
         else if (client.Charges.ChargeWaiting(_waiting.GrowthFor(frame.Length)))
@@ -39,8 +45,10 @@ internal sealed class ConnectionReads(TypedConnection client)
             _waiting.Add(RequestReadIndex(), client.Sessions.Now.Micros, frame);
             client.Charges.ReadBytes = _waiting.Capacity;
         }
-        else if (kind == ClientFrame.Unwatch) client.Disconnect(2, ClientMemory.InputFull); // an Unwatch cannot be refused
-        else client.RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
+        else if (kind == ClientFrame.Unwatch)
+            client.Disconnect(2, ClientMemory.InputFull); // an Unwatch cannot be refused
+        else
+            client.RefuseFrame(kind, id, AnswerCode.Busy, ClientMemory.InputFull);
         return true;
     }
 
@@ -48,16 +56,20 @@ internal sealed class ConnectionReads(TypedConnection client)
     /// <param name="r">A reader of the fields that follow those which all reads share.</param>
     private bool Authorize(ClientFrame frame, long id, ByteReader r)
     {
-        if (frame == ClientFrame.Follow) r.Int64();
+        if (frame == ClientFrame.Follow)
+            r.Int64();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         byte code = frame == ClientFrame.Ask ? r.Byte() : default;
-        if (r.Failed) return true; // the frame's decoder reads the same fields, and rejects it
+        if (r.Failed)
+            return true; // the frame's decoder reads the same fields, and rejects it
         var path = frame == ClientFrame.Ask ? RequestPath.Ask : RequestPath.Watch;
         var request = new ClientRequest(path, kind, name, code, r.Bytes(r.Remaining));
-        var denial = (frame == ClientFrame.Watch ? AuthorizeWait(request) : null) ?? client.Access.Authorize(request)
+        var denial = (frame == ClientFrame.Watch ? AuthorizeWait(request) : null)
+            ?? client.Access.Authorize(request)
             ?? KeyPlacement.Check(client.Frontend.Cluster.Keys, frame, request);
-        if (denial is not { } refusal) return true;
+        if (denial is not { } refusal)
+            return true;
         client.Access.AuditRefused(request, refusal);
         client.RefuseFrame(frame, id, refusal.Code, refusal.Reason);
         return false;
@@ -70,7 +82,8 @@ internal sealed class ConnectionReads(TypedConnection client)
     private Refusal? AuthorizeWait(in ClientRequest watch)
     {
         var join = new ClientRequest(RequestPath.Command, watch.Kind, watch.Name, (byte)WaitQueueOperation.Join, default);
-        if (join.Operation?.Has(OperationTraits.HasChanges) != false || client.Access.Authorize(join) is not { } refusal) return null;
+        if (join.Operation?.Has(OperationTraits.HasChanges) != false || client.Access.Authorize(join) is not { } refusal)
+            return null;
         var key = new ByteReader(watch.Arguments).Sized();
         return client.Frontend.Store.TryGetRow(watch.Kind, watch.Name, key, out var row) && row.Owner == client.SessionId ? refusal : null;
     }
@@ -78,20 +91,22 @@ internal sealed class ConnectionReads(TypedConnection client)
     /// <summary>Requests a read index, unless one that was requested in this turn is still outstanding.</summary>
     private long RequestReadIndex()
     {
-        if (_requestedInTurn == client.Shares.Turn && _token > _synced) return _token;
+        if (_requestedInTurn == client.Shares.Turn && _token > _synced)
+            return _token;
         _requestedInTurn = client.Shares.Turn;
         return _token = client.Sessions.Sync(client);
     }
 
     public void OnSynced(long token)
     {
-        if (!client.IsOpen) return;
+        if (!client.IsOpen)
+            return;
         _synced = token;
         client.BeginOutput();
 #if MUTANTS
         if (!Mutants.On(Mutant.TypedReplyPassesChanges))
 #endif
-        client.Frontend.Feed.CompleteVersion();
+            client.Frontend.Feed.CompleteVersion();
         AnswerWaiting();
         client.FlushOutput();
     }
@@ -102,10 +117,12 @@ internal sealed class ConnectionReads(TypedConnection client)
         while (_follows?.SendLate() != false && client.IsOpen && !_waiting.IsEmpty && _waiting.Token <= _synced && client.MayWriteFrames())
         {
             client.CountRequest();
-            if (!Answer(_waiting.Frame, arrivedAt: _waiting.ArrivedAt)) client.Reject(ClosingReasons.Undecodable, "");
+            if (!Answer(_waiting.Frame, arrivedAt: _waiting.ArrivedAt))
+                client.Reject(ClosingReasons.Undecodable, "");
             _waiting.RemoveFirst(keepsBuffer: !client.Shares.Memory.IsInputScarce);
             client.Charges.ReadBytes = _waiting.Capacity;
-            if (_waiting.IsEmpty) client.Charges.ChargeWaiting();
+            if (_waiting.IsEmpty)
+                client.Charges.ChargeWaiting();
         }
     }
 
@@ -121,29 +138,42 @@ internal sealed class ConnectionReads(TypedConnection client)
         long id = r.Int64();
         if (kind == ClientFrame.Unwatch)
         {
-            if (r.AtEnd && _watches?.Remove(id) != true) _follows?.Remove(id);
+            if (r.AtEnd && _watches?.Remove(id) != true)
+                _follows?.Remove(id);
             return r.AtEnd;
         }
         long zxid = r.Int64();
         if (zxid > client.Sessions.LastZxid)
         {
             // Everything that was committed when the read arrived is applied here, so the client has seen a different history.
-            client.Reject(ClosingReasons.ClientAhead, string.Create(CultureInfo.InvariantCulture,
-                $" (the client saw zxid 0x{zxid:x}, but the last one here is 0x{client.Sessions.LastZxid:x})"));
+            client.Reject(
+                ClosingReasons.ClientAhead,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $" (the client saw zxid 0x{zxid:x}, but the last one here is 0x{client.Sessions.LastZxid:x})"
+                )
+            );
             return true;
         }
-        if (kind == ClientFrame.Watch) return (_watches ??= new(client)).Add(id, IsInUse(id), ref r);
-        if (kind == ClientFrame.Follow) return (_follows ??= new(client)).Add(id, IsInUse(id), ref r);
+        if (kind == ClientFrame.Watch)
+            return (_watches ??= new(client)).Add(id, IsInUse(id), ref r);
+        if (kind == ClientFrame.Follow)
+            return (_follows ??= new(client)).Add(id, IsInUse(id), ref r);
         r.Bool();
         var query = r;
         var asked = (PrimitiveKind)query.Byte();
-        if (asked == PrimitiveKind.Sessions && SessionRequests.TryAnswer(client, id, query)) return true;
-        if (asked == PeerRecord.Kind) return client.Presence.Handle(id, ref query);
-        if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
+        if (asked == PrimitiveKind.Sessions && SessionRequests.TryAnswer(client, id, query))
+            return true;
+        if (asked == PeerRecord.Kind)
+            return client.Presence.Handle(id, ref query);
+        if (asked == MessageLimits.Kind)
+            return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
         int code = client.Out.Length;
-        if (asked == PrimitiveKind.Inventory) InventoryRequests.Answer(client, client.Access, query);
-        else client.Frontend.Store.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
+        if (asked == PrimitiveKind.Inventory)
+            InventoryRequests.Answer(client, client.Access, query);
+        else
+            client.Frontend.Store.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
         if (client.Out.Array[code] == (byte)AnswerCode.Unconfirmed)
         {
             byte[] unconfirmed = client.Out.Written[(code + 1)..].ToArray();

@@ -21,7 +21,8 @@ internal static class InventoryRequests
         else if (RowKeys.IsName(name) && CoordinationQuery.Read(r) is { } query && Read(store, access, operation, name, query) is { } page)
         {
             var listSessions = new ClientRequest(RequestPath.Ask, PrimitiveKind.Sessions, name, (byte)SessionOperation.List, default);
-            if (access.Authorize(listSessions) is null) AddSessions(client, page);
+            if (access.Authorize(listSessions) is null)
+                AddSessions(client, page);
             client.Out.Byte((byte)AnswerCode.Done);
             page.Write(client.Out);
             client.CountBytes(page.Examined * BytesPerExamined);
@@ -34,7 +35,12 @@ internal static class InventoryRequests
     }
 
     private static CoordinationPage? Read(
-        RowStore store, ClientAccess access, InventoryOperation operation, ReadOnlySpan<byte> name, CoordinationQuery query)
+        RowStore store,
+        ClientAccess access,
+        InventoryOperation operation,
+        ReadOnlySpan<byte> name,
+        CoordinationQuery query
+    )
     {
         var listing = new CoordinationListing(store, query);
         return (operation, query.Kind) switch
@@ -49,8 +55,10 @@ internal static class InventoryRequests
 
     private static void AddSessions(FramedConnection client, CoordinationPage page)
     {
-        var ids = page.Locks.Select(static one => one.Oldest?.Session ?? 0)
-            .Concat(page.Requests.Select(static one => one.Session)).Concat(page.Items.Select(static one => one.Session));
+        var ids = page
+            .Locks.Select(static one => one.Oldest?.Session ?? 0)
+            .Concat(page.Requests.Select(static one => one.Session))
+            .Concat(page.Items.Select(static one => one.Session));
         foreach (long id in ids.Distinct())
         {
             if (id != 0 && client.Sessions.Inspector!.Find(id) is { } s)

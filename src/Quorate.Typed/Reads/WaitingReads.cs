@@ -47,9 +47,11 @@ internal sealed class WaitingReads
     public void RemoveFirst(bool keepsBuffer)
     {
         _begin += HeaderBytes + FrameLength;
-        if (!IsEmpty) return;
+        if (!IsEmpty)
+            return;
         _begin = 0;
-        if (!keepsBuffer || Capacity > 64 * 1024) _bytes.Release();
+        if (!keepsBuffer || Capacity > 64 * 1024)
+            _bytes.Release();
         _bytes.Clear();
     }
 }

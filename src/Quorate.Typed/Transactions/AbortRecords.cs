@@ -14,13 +14,15 @@ internal static class AbortRecords
     /// </summary>
     public static Refusal? Check(in ClientRequest command, RowStore space, ISessions sessions)
     {
-        if (command is not { Kind: PrimitiveKind.Transaction, Operation.Code: (byte)TransactionOperation.Ask }) return null;
+        if (command is not { Kind: PrimitiveKind.Transaction, Operation.Code: (byte)TransactionOperation.Ask })
+            return null;
         var r = new ByteReader(command.Arguments);
         var id = TransactionId.Read(ref r);
         Span<byte> key = stackalloc byte[Decisions.IdBytes];
         Decisions.WriteKey(key, id);
         bool mayBeDecided = id.Session < 0 || sessions.Knows(id.Session); // the deciders that replace retired ones are negative
-        if (!mayBeDecided || space.TryGetRow(PrimitiveKind.Transaction, TransactionLog.Key, key, out _)) return null;
+        if (!mayBeDecided || space.TryGetRow(PrimitiveKind.Transaction, TransactionLog.Key, key, out _))
+            return null;
         return sessions.RefuseForMemory(CapacityNeed.Reserve) is { } full ? new(AnswerCode.NoRoom, full) : null;
     }
 }

@@ -57,7 +57,8 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
             Refuse(entry, AnswerCode.Busy, ClientMemory.InputFull);
             return;
         }
-        if (!_isRegistered) client.Frontend.LockWaits.Add(this);
+        if (!_isRegistered)
+            client.Frontend.LockWaits.Add(this);
         _isRegistered = true;
         client.Sessions.OnFrontendWork();
         Keep(entry);
@@ -78,32 +79,43 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         client.BeginOutput();
         foreach (var entry in waiting)
         {
-            if (!client.IsOpen) return;
-            if (now - entry.Since >= MaxWaitMicros) RefuseTimedOut(entry);
-            else if (IsBlocked(entry)) Keep(entry);
-            else if (entry.Command != 0) client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
-            else if (client.AcceptsFrames) reads.Answer(entry.Read, entry.Since, entry.Version);
-            else Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
+            if (!client.IsOpen)
+                return;
+            if (now - entry.Since >= MaxWaitMicros)
+                RefuseTimedOut(entry);
+            else if (IsBlocked(entry))
+                Keep(entry);
+            else if (entry.Command != 0)
+                client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
+            else if (client.AcceptsFrames)
+                reads.Answer(entry.Read, entry.Since, entry.Version);
+            else
+                Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
         }
         client.Charges.ChargeWaiting();
         client.FlushOutput();
-        if (_entries.Count == 0) Clear();
+        if (_entries.Count == 0)
+            Clear();
     }
 
-    private bool IsBlocked(in Entry entry) => entry.Key.Length == 0 ? client.Frontend.Cluster.Hold!.IsActive
-        : client.Frontend.Store.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry);
+    private bool IsBlocked(in Entry entry) =>
+        entry.Key.Length == 0
+            ? client.Frontend.Cluster.Hold!.IsActive
+            : client.Frontend.Store.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry);
 
     /// <summary>
     /// Determines whether a command that waits for its turn must be sent again under a new number. The client could otherwise run out of
     /// numbers, and could not send the commit that this command waits for.
     /// </summary>
     private bool BlocksWindow(in Entry entry) =>
-        entry.Command != 0 && commands.LastNumber - entry.Command >= ConnectionCommands.MaxUnconfirmed * 3 / 4
+        entry.Command != 0
+        && commands.LastNumber - entry.Command >= ConnectionCommands.MaxUnconfirmed * 3 / 4
         && entry.Key.AsSpan().StartsWith(RowKeys.Reservations);
 
     public void Clear()
     {
-        if (_isRegistered) client.Frontend.LockWaits.Remove(this);
+        if (_isRegistered)
+            client.Frontend.LockWaits.Remove(this);
         _isRegistered = false;
         _entries.Clear();
         _entries.TrimExcess();

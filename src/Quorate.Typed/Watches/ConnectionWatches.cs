@@ -26,12 +26,17 @@ internal sealed class ConnectionWatches(FramedConnection client)
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         var key = r.Sized();
-        if (r.Failed || !r.AtEnd) return false;
+        if (r.Failed || !r.AtEnd)
+            return false;
         if (isIdInUse)
             client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid, "the ID is already used by a watch or follow");
         else if (_watches.Count == MaxWatches)
-            client.RefuseFrame(ClientFrame.Watch, id, AnswerCode.Invalid,
-                string.Create(CultureInfo.InvariantCulture, $"a client may have at most {MaxWatches:N0} watches"));
+            client.RefuseFrame(
+                ClientFrame.Watch,
+                id,
+                AnswerCode.Invalid,
+                string.Create(CultureInfo.InvariantCulture, $"a client may have at most {MaxWatches:N0} watches")
+            );
         else if (client.Charges.TryCharge(ClientFrame.Watch, id, kind, CostOf(name, key)))
         {
             var watch = client.Frontend.Watches.Add(this, id, kind, name, key);
@@ -45,7 +50,8 @@ internal sealed class ConnectionWatches(FramedConnection client)
     /// <returns><see langword="false"/> if there is no watch with this ID.</returns>
     public bool Remove(long id)
     {
-        if (!_watches.Remove(id, out var watch)) return false;
+        if (!_watches.Remove(id, out var watch))
+            return false;
         client.Charges.Charge(-CostOf(watch.Name, watch.Key));
         client.Frontend.Watches.Remove(watch);
         client.Frontend.Metrics.Watches--;
@@ -55,7 +61,8 @@ internal sealed class ConnectionWatches(FramedConnection client)
     /// <summary>Sends a change that is being applied, or marks the watch as late if the client has too much unread output.</summary>
     public void Notify(RowWatch watch, in RowChange change)
     {
-        if (!client.IsOpen || watch.IsLate) return;
+        if (!client.IsOpen || watch.IsLate)
+            return;
         client.BeginOutput();
         if (client.AcceptsFrames)
         {
@@ -64,7 +71,8 @@ internal sealed class ConnectionWatches(FramedConnection client)
             return;
         }
 #if MUTANTS
-        if (Mutants.On(Mutant.TypedLastStateMissed)) return;
+        if (Mutants.On(Mutant.TypedLastStateMissed))
+            return;
 #endif
         watch.IsLate = true;
         _late.Enqueue(watch);
@@ -77,7 +85,8 @@ internal sealed class ConnectionWatches(FramedConnection client)
         while (client.IsOpen && _late.Count > 0 && client.MayWriteFrames())
         {
             var watch = _late.Dequeue();
-            if (watch.IsRemoved) continue;
+            if (watch.IsRemoved)
+                continue;
             watch.IsLate = false;
             client.CountRequest();
             WriteCurrent(watch);

@@ -13,7 +13,8 @@ internal sealed class RowWatch(ConnectionWatches client, long id, PrimitiveKind 
     public readonly byte[] FullKey = key;
 
     /// <summary>Links to the other watches on the same row.</summary>
-    public RowWatch? Next, Previous;
+    public RowWatch? Next,
+        Previous;
 
     /// <summary>Whether a change was skipped because the client reads slowly. It later receives only the current state.</summary>
     public bool IsLate;
@@ -43,7 +44,8 @@ internal sealed class RowWatches
         var whole = FullKeyOf(kind, name, key);
         _find.TryGetValue(whole, out var first);
         var watch = new RowWatch(client, id, kind, first?.FullKey ?? whole.ToArray(), name.Length) { Next = first };
-        if (first is not null) first.Previous = watch;
+        if (first is not null)
+            first.Previous = watch;
         _first[watch.FullKey] = watch;
         Count++;
         return watch;
@@ -51,13 +53,18 @@ internal sealed class RowWatches
 
     public void Remove(RowWatch watch)
     {
-        if (watch.IsRemoved) return;
+        if (watch.IsRemoved)
+            return;
         watch.IsRemoved = true;
         Count--;
-        if (watch.Next is { } next) next.Previous = watch.Previous;
-        if (watch.Previous is { } previous) previous.Next = watch.Next;
-        else if (watch.Next is { } first) _first[watch.FullKey] = first;
-        else _first.Remove(watch.FullKey);
+        if (watch.Next is { } next)
+            next.Previous = watch.Previous;
+        if (watch.Previous is { } previous)
+            previous.Next = watch.Next;
+        else if (watch.Next is { } first)
+            _first[watch.FullKey] = first;
+        else
+            _first.Remove(watch.FullKey);
     }
 
     /// <summary>Returns the first watch on a row. The others are linked to it.</summary>

@@ -12,7 +12,8 @@ internal sealed class ChannelConnection : Connection
     private readonly ByteWriter _input = new();
 
     /// <summary>The bytes at the start of the output that the socket has taken over, and those of them that it may not have sent.</summary>
-    private int _moved, _inSocket;
+    private int _moved,
+        _inSocket;
 
     /// <summary>The position in the socket's output at which this channel's last frame ends.</summary>
     private long _end;
@@ -21,7 +22,8 @@ internal sealed class ChannelConnection : Connection
     private int _unseen;
 
     private int _spare;
-    private bool _isReading = true, _isDue;
+    private bool _isReading = true,
+        _isDue;
 
     public ChannelConnection() => (Node, SendNode) = (new(this), new(this));
 
@@ -54,7 +56,8 @@ internal sealed class ChannelConnection : Connection
         get => _isReading;
         set
         {
-            if (value && !_isReading) Again();
+            if (value && !_isReading)
+                Again();
             _isReading = value;
         }
     }
@@ -64,23 +67,28 @@ internal sealed class ChannelConnection : Connection
 
     public override void Flush()
     {
-        if (Output.Length > _moved) Multiplexer?.Enqueue(this);
+        if (Output.Length > _moved)
+            Multiplexer?.Enqueue(this);
     }
 
     public override void Again()
     {
-        if (_isDue || Multiplexer is null) return;
+        if (_isDue || Multiplexer is null)
+            return;
         _isDue = true;
         Multiplexer.MarkDue(this);
     }
 
     public override void Close()
     {
-        if (HasEnded || IsClosing) return;
+        if (HasEnded || IsClosing)
+            return;
         (IsClosing, Owner) = (true, null);
         _input.Release();
-        if (Multiplexer is { } multiplexer) multiplexer.CloseAfterOutput(this);
-        else End();
+        if (Multiplexer is { } multiplexer)
+            multiplexer.CloseAfterOutput(this);
+        else
+            End();
     }
 
     public override void Abort()
@@ -100,8 +108,10 @@ internal sealed class ChannelConnection : Connection
     /// <summary>Passes received bytes to the owner, or keeps them while the owner is paused or has a backlog.</summary>
     public void Receive(ReadOnlySpan<byte> bytes)
     {
-        if (Owner is null) return;
-        if (!_isReading || _isDue) Keep(bytes);
+        if (Owner is null)
+            return;
+        if (!_isReading || _isDue)
+            Keep(bytes);
         else if (_input.Length > 0)
         {
             _input.Bytes(bytes);
@@ -110,7 +120,8 @@ internal sealed class ChannelConnection : Connection
         else
         {
             int used = Owner.OnBytes(this, bytes);
-            if (Owner is null) return;
+            if (Owner is null)
+                return;
             _input.Bytes(bytes[used..]);
             OnDelivered();
         }
@@ -120,7 +131,8 @@ internal sealed class ChannelConnection : Connection
     public void DeliverDue()
     {
         _isDue = false;
-        if (Owner is not null) DeliverKept();
+        if (Owner is not null)
+            DeliverKept();
     }
 
     /// <summary>Records that the first pending bytes were appended to the socket's output.</summary>
@@ -129,7 +141,8 @@ internal sealed class ChannelConnection : Connection
         _inSocket = InSocket + count;
         _end = end;
         _moved += count;
-        if (_moved <= Output.Length / 2) return; // moving the rest only when it is the smaller half keeps the cost linear
+        if (_moved <= Output.Length / 2)
+            return; // moving the rest only when it is the smaller half keeps the cost linear
         Output.Consume(_moved);
         _moved = 0;
         LimitSpare();
@@ -146,7 +159,8 @@ internal sealed class ChannelConnection : Connection
     /// <summary>A buffer that has just doubled is left alone, so that a growing one is not copied again and again.</summary>
     private static void Shrink(ByteWriter buffer)
     {
-        if (buffer.Capacity <= 3L * buffer.Length + SpareBuffers.SmallBytes) return;
+        if (buffer.Capacity <= 3L * buffer.Length + SpareBuffers.SmallBytes)
+            return;
         var content = buffer.Written;
         buffer.Release();
         buffer.Bytes(content);
@@ -157,14 +171,17 @@ internal sealed class ChannelConnection : Connection
     private void Keep(ReadOnlySpan<byte> bytes)
     {
         _unseen += bytes.Length;
-        if (Multiplexer!.TryHold(this, _unseen)) _input.Bytes(bytes);
+        if (Multiplexer!.TryHold(this, _unseen))
+            _input.Bytes(bytes);
     }
 
     private void DeliverKept()
     {
-        if (_unseen > 0) Multiplexer!.TryHold(this, _unseen = 0);
+        if (_unseen > 0)
+            Multiplexer!.TryHold(this, _unseen = 0);
         int used = Owner!.OnBytes(this, _input.Written);
-        if (Owner is null) return;
+        if (Owner is null)
+            return;
         _input.Consume(used);
         OnDelivered();
     }
@@ -179,13 +196,15 @@ internal sealed class ChannelConnection : Connection
     private void LimitSpare()
     {
         CountSpare();
-        if (_spare > 0 && Multiplexer!.Spare.Bytes > SpareBuffers.MaxBytes) Trim();
+        if (_spare > 0 && Multiplexer!.Spare.Bytes > SpareBuffers.MaxBytes)
+            Trim();
     }
 
     private void CountSpare()
     {
         int spare = SpareOf(_input) + SpareOf(Output);
-        if (spare != _spare) Multiplexer!.AddSpare(spare - _spare);
+        if (spare != _spare)
+            Multiplexer!.AddSpare(spare - _spare);
         _spare = spare;
     }
 

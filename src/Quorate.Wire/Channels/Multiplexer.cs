@@ -26,7 +26,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     private const int HeaderBytes = 9;
 
     private readonly Dictionary<int, ChannelConnection> _byId = [];
-    private readonly LinkedList<ChannelConnection> _channels = new(), _sending = new();
+    private readonly LinkedList<ChannelConnection> _channels = new(),
+        _sending = new();
     private readonly Queue<ChannelConnection> _due = new();
 
     /// <summary>The channel of the current data frame, or null if it has ended, and the bytes of the frame that are missing.</summary>
@@ -78,14 +79,17 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     /// <summary>Calls the owners that requested it with <see cref="Connection.Again"/>. New requests wait for the next call.</summary>
     public void DeliverDue()
     {
-        for (int left = _due.Count; left > 0; left--) _due.Dequeue().DeliverDue();
+        for (int left = _due.Count; left > 0; left--)
+            _due.Dequeue().DeliverDue();
     }
 
     /// <summary>Releases the unused capacity of all buffers.</summary>
     public void Trim()
     {
-        if (_spareBytes == 0) return;
-        foreach (var channel in _channels) channel.Trim();
+        if (_spareBytes == 0)
+            return;
+        foreach (var channel in _channels)
+            channel.Trim();
     }
 
     /// <summary>
@@ -96,9 +100,12 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
 
     internal void Enqueue(ChannelConnection channel)
     {
-        if (channel.SendNode.List is not null || CreditOf(channel) == 0) return;
-        if (channel is { Id: >= 0, Pending.Length: <= UrgentBytes, InSocket: 0 }) _sending.AddFirst(channel.SendNode);
-        else _sending.AddLast(channel.SendNode);
+        if (channel.SendNode.List is not null || CreditOf(channel) == 0)
+            return;
+        if (channel is { Id: >= 0, Pending.Length: <= UrgentBytes, InSocket: 0 })
+            _sending.AddFirst(channel.SendNode);
+        else
+            _sending.AddLast(channel.SendNode);
         OnWork();
     }
 
@@ -111,21 +118,26 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     /// <summary>Sends at once if the socket has capacity, because a member that stops has no further turn.</summary>
     internal void CloseAfterOutput(ChannelConnection channel)
     {
-        if (Socket.Unsent < MaxSocketBytes || channel.Pending.IsEmpty) SendSlice(channel, SliceBytes);
-        else Enqueue(channel);
-        if (!channel.HasEnded) TryHold(channel, channel.Output.Length);
+        if (Socket.Unsent < MaxSocketBytes || channel.Pending.IsEmpty)
+            SendSlice(channel, SliceBytes);
+        else
+            Enqueue(channel);
+        if (!channel.HasEnded)
+            TryHold(channel, channel.Output.Length);
     }
 
     internal void SendClose(ChannelConnection channel)
     {
-        if (channel.Id >= 0) Write(ChannelFrame.Close, channel.Id, 0);
+        if (channel.Id >= 0)
+            Write(ChannelFrame.Close, channel.Id, 0);
     }
 
     /// <summary>Returns a channel's credit, except for the withheld bytes, when it amounts to a quarter of the window.</summary>
     internal void ReturnCredit(ChannelConnection channel, int withheld)
     {
         int credit = channel.Uncredited - withheld;
-        if (!isMember || credit <= Window / 4) return;
+        if (!isMember || credit <= Window / 4)
+            return;
         channel.Uncredited -= credit;
         Write(ChannelFrame.Credit, channel.Id, credit);
     }
@@ -141,7 +153,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
         TryHold(channel, 0);
         _byId.Remove(channel.Id);
         _channels.Remove(channel.Node);
-        if (channel.SendNode.List is not null) _sending.Remove(channel.SendNode);
+        if (channel.SendNode.List is not null)
+            _sending.Remove(channel.SendNode);
     }
 
     /// <summary>Called when <see cref="Send"/> or <see cref="DeliverDue"/> has new work.</summary>
@@ -161,7 +174,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     {
         (channel.Multiplexer, channel.Id) = (this, id);
         _channels.AddLast(channel.Node);
-        if (id >= 0) _byId.Add(id, channel);
+        if (id >= 0)
+            _byId.Add(id, channel);
         return channel;
     }
 
@@ -177,42 +191,49 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     {
         IsClosed = true;
         Socket.Abort();
-        while (_channels.First is { Value: var channel }) channel.Fail(reason);
+        while (_channels.First is { Value: var channel })
+            channel.Fail(reason);
     }
 
     /// <summary>Handles received frames, and returns the number of bytes consumed.</summary>
     protected int Receive(ReadOnlySpan<byte> bytes)
     {
-        int used = 0, opens = 0;
+        int used = 0,
+            opens = 0;
         while (!IsClosed && used < bytes.Length)
         {
             if (Math.Min(_missing, bytes.Length - used) is > 0 and var count)
             {
                 _missing -= count;
-                if (isMember && _receiving is not null) _receiving.Uncredited += count;
+                if (isMember && _receiving is not null)
+                    _receiving.Uncredited += count;
                 _receiving?.Receive(bytes.Slice(used, count));
                 used += count;
                 continue;
             }
             var r = new ByteReader(bytes[used..]);
             var kind = (ChannelFrame)r.Byte();
-            int id = r.Int32(), value = r.Int32();
+            int id = r.Int32(),
+                value = r.Int32();
             var first = kind == ChannelFrame.Open && value is > 0 and <= MaxOpenBytes ? r.Bytes(value) : [];
-            if (r.Failed) break;
+            if (r.Failed)
+                break;
             if (kind == ChannelFrame.Open && !MayOpen(opens++))
             {
                 Socket.Again();
                 break;
             }
             used += HeaderBytes + first.Length;
-            if (!(kind == ChannelFrame.Open ? TryOpen(id, first) : TryHandle(kind, id, value))) OnInvalidFrame(kind);
+            if (!(kind == ChannelFrame.Open ? TryOpen(id, first) : TryHandle(kind, id, value)))
+                OnInvalidFrame(kind);
         }
         return IsClosed ? bytes.Length : used;
     }
 
     protected void Write(ChannelFrame kind, int id, int value, ReadOnlySpan<byte> bytes = default)
     {
-        if (IsClosed) return;
+        if (IsClosed)
+            return;
         var w = Socket.Output;
         w.Byte((byte)kind);
         w.Int32(id);
@@ -226,38 +247,45 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
 
     private bool TryOpen(int id, ReadOnlySpan<byte> first)
     {
-        if (!isMember || id <= _lastId || first.IsEmpty) return false;
+        if (!isMember || id <= _lastId || first.IsEmpty)
+            return false;
         OnOpen(_lastId = id, first);
         return true;
     }
 
     private bool TryHandle(ChannelFrame kind, int id, int value)
     {
-        if (id < 0 || id > _lastId || value < 0) return false;
+        if (id < 0 || id > _lastId || value < 0)
+            return false;
         _byId.TryGetValue(id, out var channel);
         switch (kind)
         {
             case ChannelFrame.Data:
-                if (isMember && value > Window - (channel?.Uncredited ?? 0)) return false;
+                if (isMember && value > Window - (channel?.Uncredited ?? 0))
+                    return false;
                 (_receiving, _missing) = (channel, value);
                 return true;
             case ChannelFrame.Credit when !isMember:
-                if (channel is null) return true;
-                if (value > channel.Uncredited) return false;
+                if (channel is null)
+                    return true;
+                if (value > channel.Uncredited)
+                    return false;
                 channel.Uncredited -= value;
                 channel.Flush();
                 return true;
             case ChannelFrame.Close:
                 channel?.Fail(isMember ? "the other end closed" : "the member closed the connection");
                 return true;
-            default: return false;
+            default:
+                return false;
         }
     }
 
     /// <summary>Moves some of a channel's output to the socket, and puts the channel at the end of the queue if it has more.</summary>
     private void SendSlice(ChannelConnection channel, int maxBytes)
     {
-        if (channel.SendNode.List is not null) _sending.Remove(channel.SendNode);
+        if (channel.SendNode.List is not null)
+            _sending.Remove(channel.SendNode);
         if (channel.Id < 0 && !channel.Pending.IsEmpty)
         {
             if (_lastId == int.MaxValue)
@@ -269,10 +297,14 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
             Move(ChannelFrame.Open, channel, Math.Min(channel.Pending.Length, MaxOpenBytes));
         }
         int count = Math.Min(Math.Min(channel.Pending.Length, maxBytes), CreditOf(channel));
-        if (count > 0) Move(ChannelFrame.Data, channel, count);
-        if (!isMember) channel.Uncredited += count;
-        if (!channel.Pending.IsEmpty) Enqueue(channel);
-        else if (channel.IsClosing) channel.Abort();
+        if (count > 0)
+            Move(ChannelFrame.Data, channel, count);
+        if (!isMember)
+            channel.Uncredited += count;
+        if (!channel.Pending.IsEmpty)
+            Enqueue(channel);
+        else if (channel.IsClosing)
+            channel.Abort();
     }
 
     private void Move(ChannelFrame kind, ChannelConnection channel, int count)

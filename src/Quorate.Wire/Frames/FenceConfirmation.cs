@@ -65,17 +65,22 @@ internal readonly ref struct FenceConfirmation
         Fence.Write(into);
         Floor.Write(into);
         into.Int64(AskedAt);
-        if (Group is not null) into.Text(Group);
+        if (Group is not null)
+            into.Text(Group);
     }
 
     public static bool TryRead(ReadOnlySpan<byte> request, out FenceConfirmation read)
     {
         var r = new ByteReader(request);
         read = default;
-        if (r.Int32() != PrimitiveRequest.MarkerOf(RulesLevel.V1) || r.Int64() != Number) return false;
+        if (r.Int32() != PrimitiveRequest.MarkerOf(RulesLevel.V1) || r.Int64() != Number)
+            return false;
         read = new FenceConfirmation
         {
-            Fence = FenceMark.Read(ref r), Floor = FenceFloor.Read(ref r), AskedAt = r.Int64(), Group = r.AtEnd ? null : r.Text(),
+            Fence = FenceMark.Read(ref r),
+            Floor = FenceFloor.Read(ref r),
+            AskedAt = r.Int64(),
+            Group = r.AtEnd ? null : r.Text(),
         };
         return r.Ok && r.AtEnd;
     }

@@ -29,15 +29,18 @@ internal static class FenceName
 
     /// <summary>Determines whether the name consists of an optional group name and a lock name.</summary>
     public static bool IsWellFormed(ReadOnlySpan<byte> name) =>
-        name.IndexOf(Separator) is not 0 and <= GroupRow.MaxNameBytes && LockOf(name) is { IsEmpty: false } rest
+        name.IndexOf(Separator) is not 0 and <= GroupRow.MaxNameBytes
+        && LockOf(name) is { IsEmpty: false } rest
         && !rest.Contains(Separator);
 
     /// <summary>Writes the one spelling that identifies the lock: the group in lowercase, and no group for the default group.</summary>
     public static void WriteCanonical(ByteWriter into, ReadOnlySpan<byte> name)
     {
         var group = GroupOf(name);
-        foreach (byte letter in group) into.Byte(char.IsAsciiLetterUpper((char)letter) ? (byte)(letter | 0x20) : letter);
-        if (!group.IsEmpty) into.Byte(Separator);
+        foreach (byte letter in group)
+            into.Byte(char.IsAsciiLetterUpper((char)letter) ? (byte)(letter | 0x20) : letter);
+        if (!group.IsEmpty)
+            into.Byte(Separator);
         into.Bytes(LockOf(name));
     }
 

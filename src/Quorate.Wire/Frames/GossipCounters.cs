@@ -15,13 +15,15 @@ internal static class GossipCounters
     public static Int128 ExactValue(ReadOnlySpan<byte> siblings)
     {
         Int128 sum = 0;
-        long previousReplica = 0, previousShare = 0;
-        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok;)
+        long previousReplica = 0,
+            previousShare = 0;
+        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok; )
         {
             long replica = r.Int64();
             r.Bytes(2 * sizeof(long)); // the dot's number and the stamp
             long share = Share(r.Sized());
-            if (replica == previousReplica) sum -= previousShare;
+            if (replica == previousReplica)
+                sum -= previousShare;
             sum += share;
             (previousReplica, previousShare) = (replica, share);
         }

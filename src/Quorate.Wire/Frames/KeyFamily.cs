@@ -17,7 +17,9 @@ internal enum KeyPart : byte
 internal readonly record struct KeyFamily
 {
     public const int MaxParts = 14;
-    private const int Tag = 0xCB, TagShift = 56, PartBits = 4;
+    private const int Tag = 0xCB,
+        TagShift = 56,
+        PartBits = 4;
 
     public static KeyFamily String { get; } = Of([KeyPart.String]);
 
@@ -30,7 +32,8 @@ internal readonly record struct KeyFamily
         get
         {
             var parts = new List<KeyPart>();
-            for (long rest = Code & ((1L << TagShift) - 1); rest != 0; rest >>= PartBits) parts.Add((KeyPart)(rest & 15));
+            for (long rest = Code & ((1L << TagShift) - 1); rest != 0; rest >>= PartBits)
+                parts.Add((KeyPart)(rest & 15));
             return parts;
         }
     }
@@ -38,7 +41,8 @@ internal readonly record struct KeyFamily
     public static KeyFamily Of(IReadOnlyList<KeyPart> parts)
     {
         long code = 0;
-        for (int i = parts.Count - 1; i >= 0; i--) code = code << PartBits | (long)parts[i];
+        for (int i = parts.Count - 1; i >= 0; i--)
+            code = code << PartBits | (long)parts[i];
         return new() { Code = code | (long)Tag << TagShift };
     }
 

@@ -15,7 +15,8 @@ internal readonly record struct Label(string Key, string Value)
 internal static class Labels
 {
     /// <summary>Keys by which replicas are spread (partitions.md §6).</summary>
-    public const string Zone = "zone", Rack = "rack";
+    public const string Zone = "zone",
+        Rack = "rack";
 
     public const int MaxCount = 32;
 
@@ -33,7 +34,8 @@ internal static class Labels
         foreach (string part in PartsOf(text))
         {
             int equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (equals >= 0) key = part[..equals].ToLowerInvariant();
+            if (equals >= 0)
+                key = part[..equals].ToLowerInvariant();
             var label = new Label(key, part[(equals + 1)..].ToLowerInvariant());
             if (equals < 0 && (!isChoice || key.Length == 0))
             {
@@ -42,7 +44,8 @@ internal static class Labels
             }
             if (!IsValidPart(label.Key) || !IsValidPart(label.Value))
             {
-                reason = $"'{part}' is not a valid label: keys and values need 1 to {MaxChars} letters, digits, "
+                reason =
+                    $"'{part}' is not a valid label: keys and values need 1 to {MaxChars} letters, digits, "
                     + "\"-\", \"_\", \".\" or \"/\", as in zone=a";
                 return null;
             }
@@ -65,19 +68,22 @@ internal static class Labels
     public static string ValueOf(IReadOnlyList<Label> labels, string key)
     {
         foreach (var label in labels)
-            if (label.Key == key) return label.Value;
+            if (label.Key == key)
+                return label.Value;
         return "";
     }
 
     /// <summary>Determines whether the member has one of the wanted values for each wanted key.</summary>
     public static bool Matches(IReadOnlyList<Label> wanted, IReadOnlyList<Label> member)
     {
-        for (int i = 0; i < wanted.Count;)
+        for (int i = 0; i < wanted.Count; )
         {
             string key = wanted[i].Key;
             bool isThere = false;
-            for (; i < wanted.Count && wanted[i].Key == key; i++) isThere |= member.Contains(wanted[i]);
-            if (!isThere) return false;
+            for (; i < wanted.Count && wanted[i].Key == key; i++)
+                isThere |= member.Contains(wanted[i]);
+            if (!isThere)
+                return false;
         }
         return true;
     }
@@ -100,20 +106,22 @@ internal static class Labels
         for (int i = 0; i < labels.Length; i++)
         {
             labels[i] = new Label(r.Text(), r.Text());
-            isList &= IsValidPart(labels[i].Key) && IsValidPart(labels[i].Value)
-                && (i == 0 || s_order.Compare(labels[i - 1], labels[i]) < 0);
+            isList &=
+                IsValidPart(labels[i].Key) && IsValidPart(labels[i].Value) && (i == 0 || s_order.Compare(labels[i - 1], labels[i]) < 0);
         }
         return r.Ok && isList ? labels : null;
     }
 
-    private static readonly Comparer<Label> s_order = Comparer<Label>.Create(static (a, b) =>
-        string.CompareOrdinal(a.Key, b.Key) is not 0 and var order ? order : string.CompareOrdinal(a.Value, b.Value));
+    private static readonly Comparer<Label> s_order = Comparer<Label>.Create(
+        static (a, b) => string.CompareOrdinal(a.Key, b.Key) is not 0 and var order ? order : string.CompareOrdinal(a.Value, b.Value)
+    );
 
     /// <summary>Splits the input into labels. Spaces around "=" are ignored, and all other spaces are separators.</summary>
     private static string[] PartsOf(string text) =>
         string.Join('=', text.Split('=').Select(static side => side.Trim()))
             .Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    private static bool IsValidPart([NotNullWhen(true)] string? text) => text is { Length: > 0 and <= MaxChars }
+    private static bool IsValidPart([NotNullWhen(true)] string? text) =>
+        text is { Length: > 0 and <= MaxChars }
         && text.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.' or '/');
 }

@@ -84,13 +84,19 @@ internal readonly ref struct PrimitiveRequest
     {
         var r = new ByteReader(request);
         int marker = r.Int32();
-        long number = r.Int64(), confirmed = r.Int64();
+        long number = r.Int64(),
+            confirmed = r.Int64();
         var kind = (PrimitiveKind)r.Byte();
         var name = r.Sized();
         byte operation = r.Byte();
         read = new PrimitiveRequest
         {
-            Number = number, Confirmed = confirmed, Kind = kind, Name = name, Operation = operation, Arguments = r.Bytes(r.Remaining),
+            Number = number,
+            Confirmed = confirmed,
+            Kind = kind,
+            Name = name,
+            Operation = operation,
+            Arguments = r.Bytes(r.Remaining),
             Level = (RulesLevel)(Marker - marker),
         };
         return IsMarker(marker) && r.Ok && number > 0 && name.Length <= MaxNameBytes && name.IsEmpty == (kind == PrimitiveKind.Session);

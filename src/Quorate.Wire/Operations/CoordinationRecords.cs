@@ -43,19 +43,39 @@ internal sealed record CoordinationQuery(PrimitiveKind Kind, byte[] From, int Ma
     {
         var query = new CoordinationQuery((PrimitiveKind)r.Byte(), r.Sized().ToArray(), r.Int32())
         {
-            Search = r.Text(), IsContended = r.Bool(), GrantedBy = r.Int64(), View = (ItemView)r.Byte(),
+            Search = r.Text(),
+            IsContended = r.Bool(),
+            GrantedBy = r.Int64(),
+            View = (ItemView)r.Byte(),
         };
-        return r.Ok && r.AtEnd && query is
-        {
-            Max: > 0 and <= MaxPage, From.Length: <= 1 + PrimitiveRequest.MaxNameBytes, Search.Length: <= PrimitiveRequest.MaxNameBytes,
-            View: <= ItemView.Taken,
-        } ? query : null;
+        return
+            r.Ok
+            && r.AtEnd
+            && query
+                is {
+                    Max: > 0 and <= MaxPage,
+                    From.Length: <= 1 + PrimitiveRequest.MaxNameBytes,
+                    Search.Length: <= PrimitiveRequest.MaxNameBytes,
+                    View: <= ItemView.Taken,
+                }
+            ? query
+            : null;
     }
 }
 
 /// <summary>A holder, or a waiter if the token is 0. A lease has no session. The first waiter has place 1.</summary>
-internal sealed record RequestRecord(long Arrival,
-    string Name, long Session, long Token, long SinceMillis, int Permits, bool IsShared, long LeaseMillis, EntryFlags Flags, long Place)
+internal sealed record RequestRecord(
+    long Arrival,
+    string Name,
+    long Session,
+    long Token,
+    long SinceMillis,
+    int Permits,
+    bool IsShared,
+    long LeaseMillis,
+    EntryFlags Flags,
+    long Place
+)
 {
     public static RequestRecord Read(ref ByteReader r) =>
         new(r.Int64(), r.Text(), r.Int64(), r.Int64(), r.Int64(), r.Int32(), r.Bool(), r.Int64(), (EntryFlags)r.Byte(), r.Int64());
@@ -77,7 +97,14 @@ internal sealed record RequestRecord(long Arrival,
 
 /// <summary>The counters of a lock, a semaphore or an election, its oldest holder, and the target of a pending transfer.</summary>
 internal sealed record LockRecord(
-    PrimitiveKind Kind, string Name, long Holders, long Waiters, long Capacity, string Successor, RequestRecord? Oldest)
+    PrimitiveKind Kind,
+    string Name,
+    long Holders,
+    long Waiters,
+    long Capacity,
+    string Successor,
+    RequestRecord? Oldest
+)
 {
     public static LockRecord Read(ref ByteReader r) =>
         new((PrimitiveKind)r.Byte(), r.Text(), r.Int64(), r.Int64(), r.Int64(), r.Text(), r.Bool() ? RequestRecord.Read(ref r) : null);
@@ -150,12 +177,17 @@ internal sealed class CoordinationPage
     /// <summary>Gets or sets the number of primitives or rows that the member has examined for this page.</summary>
     public int Examined { get; set; }
 
-    public static CoordinationPage Read(ref ByteReader r) => new()
-    {
-        Locks = ReadList(ref r, LockRecord.Read), Requests = ReadList(ref r, RequestRecord.Read),
-        Queues = ReadList(ref r, QueueRecord.Read), Items = ReadList(ref r, ItemRecord.Read),
-        Sessions = ReadList(ref r, SessionRecord.Read), Next = r.Sized().ToArray(), Examined = r.Int32(),
-    };
+    public static CoordinationPage Read(ref ByteReader r) =>
+        new()
+        {
+            Locks = ReadList(ref r, LockRecord.Read),
+            Requests = ReadList(ref r, RequestRecord.Read),
+            Queues = ReadList(ref r, QueueRecord.Read),
+            Items = ReadList(ref r, ItemRecord.Read),
+            Sessions = ReadList(ref r, SessionRecord.Read),
+            Next = r.Sized().ToArray(),
+            Examined = r.Int32(),
+        };
 
     public void Write(ByteWriter into)
     {
@@ -177,7 +209,8 @@ internal sealed class CoordinationPage
     private static List<T> ReadList<T>(ref ByteReader r, Decoder<T> decode)
     {
         var records = new List<T>();
-        for (int left = r.Count(sizeof(long)); left > 0; left--) records.Add(decode(ref r));
+        for (int left = r.Count(sizeof(long)); left > 0; left--)
+            records.Add(decode(ref r));
         return records;
     }
 }

@@ -70,7 +70,8 @@ internal readonly ref struct FenceMark
     public void Write(ByteWriter into)
     {
         into.Byte((byte)Kind);
-        if (Kind == default) return;
+        if (Kind == default)
+            return;
         into.Sized(Name);
         into.Int64(Token);
     }
@@ -78,7 +79,14 @@ internal readonly ref struct FenceMark
     public static FenceMark Read(scoped ref ByteReader r)
     {
         var kind = (PrimitiveKind)r.Byte();
-        return kind == default ? default : new FenceMark { Kind = kind, Name = r.Sized(), Token = r.Int64() };
+        return kind == default
+            ? default
+            : new FenceMark
+            {
+                Kind = kind,
+                Name = r.Sized(),
+                Token = r.Int64(),
+            };
     }
 }
 
@@ -161,9 +169,15 @@ internal readonly ref struct DataChange
         Write(into);
     }
 
-    public static DataChange Read(scoped ref ByteReader r) => new()
-    {
-        Action = (DataAction)r.Byte(), Condition = (DataCondition)r.Byte(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
-        TtlMillis = r.Int64(), IsOwned = r.Bool(),
-    };
+    public static DataChange Read(scoped ref ByteReader r) =>
+        new()
+        {
+            Action = (DataAction)r.Byte(),
+            Condition = (DataCondition)r.Byte(),
+            Version = r.Int64(),
+            Key = r.Sized(),
+            Value = r.Sized(),
+            TtlMillis = r.Int64(),
+            IsOwned = r.Bool(),
+        };
 }

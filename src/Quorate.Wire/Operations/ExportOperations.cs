@@ -36,11 +36,22 @@ internal sealed record ExportEntry
 
     /// <summary>Gets the kinds that support <see cref="ExportOperation"/>.</summary>
     public static ReadOnlySpan<PrimitiveKind> Kinds =>
-    [
-        PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator, PrimitiveKind.Set,
-        PrimitiveKind.Multimap, PrimitiveKind.Tree, PrimitiveKind.Countdown, PrimitiveKind.CounterMap, PrimitiveKind.WorkQueue,
-        PrimitiveKind.Queue, PrimitiveKind.Log, PrimitiveKind.Own, PrimitiveKind.List,
-    ];
+        [
+            PrimitiveKind.Map,
+            PrimitiveKind.Variable,
+            PrimitiveKind.Counter,
+            PrimitiveKind.IdGenerator,
+            PrimitiveKind.Set,
+            PrimitiveKind.Multimap,
+            PrimitiveKind.Tree,
+            PrimitiveKind.Countdown,
+            PrimitiveKind.CounterMap,
+            PrimitiveKind.WorkQueue,
+            PrimitiveKind.Queue,
+            PrimitiveKind.Log,
+            PrimitiveKind.Own,
+            PrimitiveKind.List,
+        ];
 
     public byte[] Key { get; init; } = [];
     public byte[] Value { get; init; } = [];
@@ -76,9 +87,17 @@ internal sealed record ExportEntry
         into.Bool(IsDeadLetter);
     }
 
-    public static ExportEntry Read(ref ByteReader r) => new()
-    {
-        Key = r.Sized().ToArray(), KeyLength = r.Int32(), Value = r.Sized().ToArray(), Error = r.Sized().ToArray(), TtlMillis = r.Int64(),
-        RemainingMillis = r.Int64(), Attempts = r.Int32(), IsOwned = r.Bool(), IsDeadLetter = r.Bool(),
-    };
+    public static ExportEntry Read(ref ByteReader r) =>
+        new()
+        {
+            Key = r.Sized().ToArray(),
+            KeyLength = r.Int32(),
+            Value = r.Sized().ToArray(),
+            Error = r.Sized().ToArray(),
+            TtlMillis = r.Int64(),
+            RemainingMillis = r.Int64(),
+            Attempts = r.Int32(),
+            IsOwned = r.Bool(),
+            IsDeadLetter = r.Bool(),
+        };
 }

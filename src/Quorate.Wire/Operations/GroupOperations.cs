@@ -221,18 +221,22 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     public bool IsSettledBy(ClusterConfiguration configuration)
     {
         var wanted = Wanted;
-        if (configuration.Members.Length != wanted.Members.Length) return false;
+        if (configuration.Members.Length != wanted.Members.Length)
+            return false;
         foreach (var m in configuration.Members)
-            if (wanted.Find(m.Id) is null || m is { Voter: false, Returning: false }) return false;
+            if (wanted.Find(m.Id) is null || m is { Voter: false, Returning: false })
+                return false;
         return Incoming is null || configuration.IsVoter(Incoming.Id, Incoming.Directory);
     }
 
     /// <summary>Determines whether a configuration ends a move, or changes a member's vote or directory id.</summary>
     public bool IsChangedBy(ClusterConfiguration configuration)
     {
-        if (IsMoving) return true;
+        if (IsMoving)
+            return true;
         foreach (var m in configuration.Members)
-            if (Present.Find(m.Id) is not { } known || (known.Directory, known.Voter) != (m.Directory, m.Voter)) return true;
+            if (Present.Find(m.Id) is not { } known || (known.Directory, known.Voter) != (m.Directory, m.Voter))
+                return true;
         return false;
     }
 
@@ -240,7 +244,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     public bool Names(ReplicaId id) => Present.Find(id) is not null || Incoming?.Id == id || Outgoing?.Id == id;
 
     /// <summary>Determines whether a member holds the partition under this directory id, or is about to.</summary>
-    public bool Names(ReplicaId id, ulong directory) => Present.Names(id, directory)
+    public bool Names(ReplicaId id, ulong directory) =>
+        Present.Names(id, directory)
         || (Incoming is { } coming && (coming.Id, coming.Directory) == (id, directory))
         || (Outgoing is { } going && (going.Id, going.Directory) == (id, directory));
 
@@ -249,8 +254,10 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     {
         get
         {
-            if (!MajorityReported(Present)) return false;
-            if (!IsMoving) return true;
+            if (!MajorityReported(Present))
+                return false;
+            if (!IsMoving)
+                return true;
             var all = Outgoing is null ? Present : Present.With(Outgoing);
             return MajorityReported(Wanted) && MajorityReported(Incoming is null ? all : all.With(Incoming));
         }
@@ -264,9 +271,11 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     {
         get
         {
-            if (HasMajorityReport) return true;
+            if (HasMajorityReport)
+                return true;
             foreach (var m in Present.Members)
-                if (!HasReportedOver(m.Id)) return false;
+                if (!HasReportedOver(m.Id))
+                    return false;
             return (Incoming is null || HasReportedOver(Incoming.Id)) && (Outgoing is null || HasReportedOver(Outgoing.Id));
         }
     }
@@ -279,7 +288,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     public bool HasLeft(ReplicaId id, ulong directory)
     {
         foreach (var left in Left)
-            if (left == (id, directory)) return true;
+            if (left == (id, directory))
+                return true;
         return false;
     }
 
@@ -289,7 +299,8 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     /// </summary>
     public ulong DirectoryOf(ReplicaId id, ulong directory)
     {
-        while (HasLeft(id, directory)) directory++;
+        while (HasLeft(id, directory))
+            directory++;
         return directory;
     }
 
@@ -315,12 +326,16 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     internal bool HasLifecycle => State != GroupState.Listed || Emptied.Count > 0 || Epoch != 0 || LastEpoch != 0;
 
     /// <summary>Gets the partition as ended, with all members treated as having lost their data.</summary>
-    public GroupPartition Abandoned => this with
-    {
-        State = GroupState.Leaving, Reported = [],
-        Emptied = [.. Present.Members.Append(Incoming).Append(Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id.Value)
-            .Distinct()],
-    };
+    public GroupPartition Abandoned =>
+        this with
+        {
+            State = GroupState.Leaving,
+            Reported = [],
+            Emptied =
+            [
+                .. Present.Members.Append(Incoming).Append(Outgoing).OfType<ConfiguredMember>().Select(static m => m.Id.Value).Distinct(),
+            ],
+        };
 
     internal void WriteLifecycle(ByteWriter w)
     {
@@ -331,7 +346,13 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
     }
 
     internal GroupPartition WithLifecycle(ref ByteReader r) =>
-        this with { State = (GroupState)r.Byte(), Emptied = r.Sized().ToArray(), Epoch = r.UInt32(), LastEpoch = r.UInt32() };
+        this with
+        {
+            State = (GroupState)r.Byte(),
+            Emptied = r.Sized().ToArray(),
+            Epoch = r.UInt32(),
+            LastEpoch = r.UInt32(),
+        };
 
     /// <summary>Reads a partition, or returns null if the bytes are malformed.</summary>
     internal static GroupPartition? Read(ref ByteReader r)
@@ -342,13 +363,21 @@ internal sealed record GroupPartition(int Number, ClusterConfiguration Formed, I
         int moves = r.Int32();
         long at = r.Int64();
         var present = r.Sized();
-        ReadOnlySpan<byte> coming = r.Sized(), going = r.Sized();
+        ReadOnlySpan<byte> coming = r.Sized(),
+            going = r.Sized();
         var left = new (ReplicaId, ulong)[r.Count(9)];
-        for (int i = 0; i < left.Length; i++) left[i] = (new ReplicaId(r.Byte()), r.UInt64());
-        if (r.Failed || formed is null || (at == 0 ? formed : ClusterConfiguration.Decode(present)) is not { } now) return null;
+        for (int i = 0; i < left.Length; i++)
+            left[i] = (new ReplicaId(r.Byte()), r.UInt64());
+        if (r.Failed || formed is null || (at == 0 ? formed : ClusterConfiguration.Decode(present)) is not { } now)
+            return null;
         return new GroupPartition(number, formed, reported)
         {
-            Present = now, PresentAt = at, Moves = moves, Incoming = One(coming), Outgoing = One(going), Left = left,
+            Present = now,
+            PresentAt = at,
+            Moves = moves,
+            Incoming = One(coming),
+            Outgoing = One(going),
+            Left = left,
         };
     }
 
@@ -376,13 +405,16 @@ internal sealed record GroupRow
     public const string Gossip = "gossip";
 
     /// <summary>The levels of <see cref="Storage"/>.</summary>
-    public const string Disk = "disk", Mapped = "mapped", Memory = "memory";
+    public const string Disk = "disk",
+        Mapped = "mapped",
+        Memory = "memory";
 
     /// <summary><see cref="CatalogName"/> as UTF-8.</summary>
     public static ReadOnlySpan<byte> CatalogKey => "groups"u8;
 
     /// <summary>The maximum number of partitions per group, and the number of hash slots that map names to partitions.</summary>
-    public const int MaxPartitions = 256, Slots = 1024;
+    public const int MaxPartitions = 256,
+        Slots = 1024;
 
     /// <summary>Gets the maximum number of partitions per group under a level of rules.</summary>
     public static int MaxPartitionsAt(RulesLevel level) => level >= RulesLevel.V6 ? MaxPartitions : 64;
@@ -477,8 +509,10 @@ internal sealed record GroupRow
     /// <summary>Writes the optional fields that end both a row and the arguments of <see cref="GroupOperation.Create"/>.</summary>
     public static void WriteOptions(ByteWriter w, IReadOnlyList<Label> labels, bool isByKey)
     {
-        if (labels.Count > 0 || isByKey) Wire.Labels.Write(w, labels);
-        if (isByKey) w.Bool(true);
+        if (labels.Count > 0 || isByKey)
+            Wire.Labels.Write(w, labels);
+        if (isByKey)
+            w.Bool(true);
     }
 
     /// <summary>Reads the arguments of <see cref="GroupOperation.Create"/> without validating them.</summary>
@@ -487,9 +521,14 @@ internal sealed record GroupRow
     {
         var wanted = new GroupRow
         {
-            Name = r.Text(), Protocol = r.Text().ToLowerInvariant(), PartitionCount = r.Int32(), Replicas = r.Int32(),
-            Storage = r.AtEnd ? Disk : r.Text().ToLowerInvariant(), IsAsynchronous = !r.AtEnd && r.Bool(),
-            State = GroupState.Wanted, Epoch = 0,
+            Name = r.Text(),
+            Protocol = r.Text().ToLowerInvariant(),
+            PartitionCount = r.Int32(),
+            Replicas = r.Int32(),
+            Storage = r.AtEnd ? Disk : r.Text().ToLowerInvariant(),
+            IsAsynchronous = !r.AtEnd && r.Bool(),
+            State = GroupState.Wanted,
+            Epoch = 0,
         };
         var labels = r.AtEnd ? [] : Wire.Labels.Read(ref r);
         bool isByKey = !r.AtEnd && r.Bool();
@@ -540,13 +579,15 @@ internal sealed record GroupRow
         w.UInt32(Epoch);
         w.Text(Trouble);
         w.Int32(Partitions.Count);
-        foreach (var p in Partitions) p.Write(w);
+        foreach (var p in Partitions)
+            p.Write(w);
         w.Sized([.. Drained]);
         w.Bool(Balances);
         if (Storage != Disk || IsAsynchronous || IsForced || Labels.Count > 0 || IsByKey || Partitions.Any(static p => p.HasLifecycle))
         {
             w.Text(Storage);
-            foreach (var p in Partitions) p.WriteLifecycle(w);
+            foreach (var p in Partitions)
+                p.WriteLifecycle(w);
             w.Bool(IsAsynchronous);
             w.Bool(IsForced);
         }
@@ -560,25 +601,33 @@ internal sealed record GroupRow
         var r = new ByteReader(bytes);
         var row = new GroupRow
         {
-            Name = r.Text(), State = (GroupState)r.Byte(), Protocol = r.Text(), PartitionCount = r.Int32(), Replicas = r.Int32(),
-            Epoch = r.UInt32(), Trouble = r.Text(),
+            Name = r.Text(),
+            State = (GroupState)r.Byte(),
+            Protocol = r.Text(),
+            PartitionCount = r.Int32(),
+            Replicas = r.Int32(),
+            Epoch = r.UInt32(),
+            Trouble = r.Text(),
         };
         var partitions = new GroupPartition[r.Count(32)];
         for (int i = 0; i < partitions.Length; i++)
         {
-            if (GroupPartition.Read(ref r) is not { } partition) return null;
+            if (GroupPartition.Read(ref r) is not { } partition)
+                return null;
             partitions[i] = partition;
         }
         row = row with { Partitions = partitions, Drained = r.Sized().ToArray(), Balances = r.Bool() };
         if (!r.AtEnd)
         {
             row = row with { Storage = r.Text() };
-            for (int i = 0; i < partitions.Length; i++) partitions[i] = partitions[i].WithLifecycle(ref r);
+            for (int i = 0; i < partitions.Length; i++)
+                partitions[i] = partitions[i].WithLifecycle(ref r);
             row = row with { IsAsynchronous = r.Bool(), IsForced = r.Bool() };
         }
         if (!r.AtEnd)
         {
-            if (Wire.Labels.Read(ref r) is not { } labels) return null;
+            if (Wire.Labels.Read(ref r) is not { } labels)
+                return null;
             row = row with { Labels = labels, IsByKey = !r.AtEnd && r.Bool() };
         }
         return r.Ok && r.AtEnd ? row : null;

@@ -124,17 +124,25 @@ internal enum OperationTraits : ushort
 /// operators search for it, so it never changes. The capacity does not count the operation's changes and parts.
 /// </summary>
 internal sealed record Operation(
-    RequestPath Path, PrimitiveKind Kind, byte Code, string Name, Permission Permission, CapacityNeed Capacity, OperationTraits Traits)
+    RequestPath Path,
+    PrimitiveKind Kind,
+    byte Code,
+    string Name,
+    Permission Permission,
+    CapacityNeed Capacity,
+    OperationTraits Traits
+)
 {
     /// <summary>Whether it can change stored data. These operations appear in the audit log.</summary>
-    public bool Writes { get; } = Path switch
-    {
-        RequestPath.Command => Kind != PrimitiveKind.Session,
-        RequestPath.ZooKeeper => true,
-        RequestPath.Gossip => Permission != Permission.Read,
-        RequestPath.Http => (HttpVerb)Code is not (HttpVerb.Get or HttpVerb.Head),
-        _ => false,
-    };
+    public bool Writes { get; } =
+        Path switch
+        {
+            RequestPath.Command => Kind != PrimitiveKind.Session,
+            RequestPath.ZooKeeper => true,
+            RequestPath.Gossip => Permission != Permission.Read,
+            RequestPath.Http => (HttpVerb)Code is not (HttpVerb.Get or HttpVerb.Head),
+            _ => false,
+        };
 
     /// <summary>The template of an HTTP route, below the prefix at which the member is mapped. It is empty for other requests.</summary>
     public string Route { get; init; } = "";

@@ -8,7 +8,8 @@ namespace Quorate.Wire;
 /// </summary>
 internal static class OperationTable
 {
-    private const int Paths = (int)RequestPath.Http + 1, Codes = byte.MaxValue + 1;
+    private const int Paths = (int)RequestPath.Http + 1,
+        Codes = byte.MaxValue + 1;
 
     public static Operation Reconfig { get; } = new(RequestPath.ZooKeeper, default, 16, "reconfig", Permission.Administer, default, None);
 
@@ -16,8 +17,8 @@ internal static class OperationTable
 
     private static readonly Operation?[]?[] s_index = Index();
 
-    private static readonly ILookup<string, Operation> s_routes =
-        All.Where(static row => row.Path == RequestPath.Http).ToLookup(static row => row.Route, StringComparer.Ordinal);
+    private static readonly ILookup<string, Operation> s_routes = All.Where(static row => row.Path == RequestPath.Http)
+        .ToLookup(static row => row.Route, StringComparer.Ordinal);
 
     /// <summary>Gets the rows of an HTTP route, one for each method. There are none if this release has no such route.</summary>
     public static IEnumerable<Operation> OfRoute(string route) => s_routes[route];
@@ -28,7 +29,9 @@ internal static class OperationTable
 
     /// <summary>Gets the name of a kind of primitive in audit lines and refusals.</summary>
     public static string NameOf(PrimitiveKind kind) =>
-        kind == MessageLimits.Kind ? "topic" : kind == PeerRecord.Kind ? "peers" : kind.ToString().ToLowerInvariant();
+        kind == MessageLimits.Kind ? "topic"
+        : kind == PeerRecord.Kind ? "peers"
+        : kind.ToString().ToLowerInvariant();
 
     private static int SlotOf(RequestPath path, PrimitiveKind kind) => (int)path * Codes + (path == RequestPath.Gossip ? 0 : (int)kind);
 
@@ -52,12 +55,23 @@ internal static class OperationTable
             Of(Leases, PrimitiveKind.Lock);
             Of(Elections, PrimitiveKind.Election);
             Of(() => Command((byte)WaitQueueOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
-            Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
-                PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree, PrimitiveKind.CounterMap);
+            Of(
+                () => Data(InTransaction),
+                PrimitiveKind.Map,
+                PrimitiveKind.Variable,
+                PrimitiveKind.Counter,
+                PrimitiveKind.IdGenerator,
+                PrimitiveKind.Set,
+                PrimitiveKind.Multimap,
+                PrimitiveKind.Tree,
+                PrimitiveKind.CounterMap
+            );
             Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
             Of(() => Ask((byte)DataOperation.Browse, "browse", Permission.Read, Fenced), PrimitiveKind.Map);
-            Of(() => Command((byte)DataOperation.SetBounded, "setbounded", Permission.Write, CapacityNeed.Data, Fenced | HasChanges),
-                PrimitiveKind.Map);
+            Of(
+                () => Command((byte)DataOperation.SetBounded, "setbounded", Permission.Write, CapacityNeed.Data, Fenced | HasChanges),
+                PrimitiveKind.Map
+            );
             Of(Countdowns, PrimitiveKind.Countdown);
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);
@@ -298,13 +312,16 @@ internal static class OperationTable
                 Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
             Http("/api/overview", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
             string[] others = ["/", "/health/safe-to-stop", "/api/status", "/api/members", "/api/groups", "/api/openapi.json"];
-            foreach (string route in others) Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+            foreach (string route in others)
+                Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
         }
 
         /// <summary>Space is not checked here: the member's own typed request for the same change has a row that does.</summary>
         private void HttpData()
         {
-            const string maps = "/api/maps/{**key}", counters = "/api/counters/{**key}", locks = "/api/locks/{**key}";
+            const string maps = "/api/maps/{**key}",
+                counters = "/api/counters/{**key}",
+                locks = "/api/locks/{**key}";
             Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
             Http("/api/entries/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);

@@ -30,12 +30,24 @@ internal enum PeerOperation : byte
 /// the member to which the client is connected.
 /// </summary>
 internal sealed record PeerRecord(
-    ulong Id, byte State, bool IsMember, byte Load, ulong ViaMember, string Name, string Address, string Version, string Labels)
+    ulong Id,
+    byte State,
+    bool IsMember,
+    byte Load,
+    ulong ViaMember,
+    string Name,
+    string Address,
+    string Version,
+    string Labels
+)
 {
     /// <summary>The pseudo-kind of membership requests. It never appears in a log.</summary>
     public const PrimitiveKind Kind = (PrimitiveKind)250;
 
-    public const byte Alive = 1, Suspected = 2, Dead = 3, Left = 4;
+    public const byte Alive = 1,
+        Suspected = 2,
+        Dead = 3,
+        Left = 4;
 
     private const int MinBytes = 2 * 8 + 3 + 4 * 4;
 

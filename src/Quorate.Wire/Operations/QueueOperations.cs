@@ -146,7 +146,14 @@ internal readonly ref struct ListedItem
     }
 
     public static ListedItem Read(scoped ref ByteReader r) =>
-        new() { Id = r.Int64(), Status = (ItemStatus)r.Byte(), Attempts = r.Int32(), Error = r.Sized(), Value = r.Sized() };
+        new()
+        {
+            Id = r.Int64(),
+            Status = (ItemStatus)r.Byte(),
+            Attempts = r.Int32(),
+            Error = r.Sized(),
+            Value = r.Sized(),
+        };
 }
 
 /// <summary>The parts of a queue. Each has its own items and waiters.</summary>
@@ -214,10 +221,16 @@ internal readonly ref struct TakenItem
     public static TakenItem Read(scoped ref ByteReader r) => ReadAfterToken(r.Int64(), ref r);
 
     /// <summary>Reads the fields that follow the token.</summary>
-    public static TakenItem ReadAfterToken(long token, scoped ref ByteReader r) => new()
-    {
-        Token = token, Id = r.Int64(), Attempt = r.Int32(), HasValue = r.Bool(), Value = r.Sized(), Terms = TakeTerms.Read(ref r),
-    };
+    public static TakenItem ReadAfterToken(long token, scoped ref ByteReader r) =>
+        new()
+        {
+            Token = token,
+            Id = r.Int64(),
+            Attempt = r.Int32(),
+            HasValue = r.Bool(),
+            Value = r.Sized(),
+            Terms = TakeTerms.Read(ref r),
+        };
 }
 
 /// <summary>Operations on barriers. A participant is identified by its session and the number of its Arrive command.</summary>

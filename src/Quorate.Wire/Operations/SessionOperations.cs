@@ -42,7 +42,10 @@ internal enum SessionOperation : byte
 /// <summary>The limits of one answer to a <see cref="SessionOperation"/>.</summary>
 internal static class SessionLimits
 {
-    public const int SessionsPerPage = 256, ResourcesPerPage = 1_000, ResourcesPerSession = 3, Holders = 100;
+    public const int SessionsPerPage = 256,
+        ResourcesPerPage = 1_000,
+        ResourcesPerSession = 3,
+        Holders = 100;
 
     /// <summary>A page ends with the item that exceeds this size.</summary>
     public const int PageBytes = 256 * 1024;
@@ -64,10 +67,14 @@ internal readonly record struct SessionId(long Number, int? Partition)
         id = default;
         string[] parts = text.Split('@', 2);
         var invariant = CultureInfo.InvariantCulture;
-        if (!parts[0].StartsWith("0x", StringComparison.OrdinalIgnoreCase)
-            || !long.TryParse(parts[0].AsSpan(2), NumberStyles.AllowHexSpecifier, invariant, out long number)) return false;
+        if (
+            !parts[0].StartsWith("0x", StringComparison.OrdinalIgnoreCase)
+            || !long.TryParse(parts[0].AsSpan(2), NumberStyles.AllowHexSpecifier, invariant, out long number)
+        )
+            return false;
         int partition = 0;
-        if (parts.Length == 2 && !int.TryParse(parts[1], NumberStyles.None, invariant, out partition)) return false;
+        if (parts.Length == 2 && !int.TryParse(parts[1], NumberStyles.None, invariant, out partition))
+            return false;
         id = new(number, parts.Length == 2 ? partition : null);
         return true;
     }
@@ -117,7 +124,8 @@ internal sealed record ResourcePage(IReadOnlyList<ResourceRecord> Items, byte[] 
     public static ResourcePage Read(ref ByteReader r)
     {
         var items = new ResourceRecord[r.Count(18)];
-        for (int i = 0; i < items.Length; i++) items[i] = new((PrimitiveKind)r.Byte(), r.Text(), r.Text(), r.Bool(), r.Int64());
+        for (int i = 0; i < items.Length; i++)
+            items[i] = new((PrimitiveKind)r.Byte(), r.Text(), r.Text(), r.Bool(), r.Int64());
         return new(items, r.Sized().ToArray());
     }
 

@@ -112,10 +112,14 @@ internal readonly ref struct TransactionPart
         }
     }
 
-    public static TransactionPart Read(scoped ref ByteReader r) => new()
-    {
-        Kind = (PrimitiveKind)r.Byte(), Name = r.Sized(), Operation = r.Byte(), Arguments = r.Sized(),
-    };
+    public static TransactionPart Read(scoped ref ByteReader r) =>
+        new()
+        {
+            Kind = (PrimitiveKind)r.Byte(),
+            Name = r.Sized(),
+            Operation = r.Byte(),
+            Arguments = r.Sized(),
+        };
 }
 
 /// <summary>A committed transaction, and one partition that has not finished it.</summary>
@@ -140,7 +144,8 @@ internal static class TransactionLog
     /// <summary>Determines whether a client's command is a Decide that names partitions other than the root.</summary>
     public static bool DecidesForPartitions(in PrimitiveRequest command)
     {
-        if (command is not { Kind: PrimitiveKind.Transaction, Operation: (byte)TransactionOperation.Decide }) return false;
+        if (command is not { Kind: PrimitiveKind.Transaction, Operation: (byte)TransactionOperation.Decide })
+            return false;
         var r = new ByteReader(command.Arguments);
         TransactionId.Read(ref r);
         r.Bool();

@@ -112,9 +112,15 @@ internal readonly ref struct WaiterEntry
         return (EntryFlags)r.Byte();
     }
 
-    public static WaiterEntry Read(scoped ref ByteReader r) => new()
-    {
-        Token = r.Int64(), Permits = r.Int32(), Shared = r.Bool(), Session = r.Int64(), Number = r.Int64(), SinceMillis = r.Int64(),
-        Description = r.Sized(),
-    };
+    public static WaiterEntry Read(scoped ref ByteReader r) =>
+        new()
+        {
+            Token = r.Int64(),
+            Permits = r.Int32(),
+            Shared = r.Bool(),
+            Session = r.Int64(),
+            Number = r.Int64(),
+            SinceMillis = r.Int64(),
+            Description = r.Sized(),
+        };
 }

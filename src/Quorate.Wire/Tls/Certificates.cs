@@ -11,7 +11,9 @@ internal sealed class Certificates
     private readonly TlsFiles _files;
     private readonly Action<int, string> _log;
     private readonly Lock _reading = new();
-    private string _read, _seen, _reported = "";
+    private string _read,
+        _seen,
+        _reported = "";
     private volatile TlsIdentity _current;
 
     /// <summary>Loads the files, or throws <see cref="TlsException"/>. Log levels are 1 (information) and 2 (warning).</summary>
@@ -20,7 +22,8 @@ internal sealed class Certificates
         (_files, _log) = (files, log);
         _read = _seen = Stamps();
         _current = TlsIdentity.Read(files);
-        if (Expired(_current) is { } expiry) log(2, $"{files.Certificate}: {expiry}, so members and clients will reject it");
+        if (Expired(_current) is { } expiry)
+            log(2, $"{files.Certificate}: {expiry}, so members and clients will reject it");
     }
 
     public TlsIdentity Current => _current;
@@ -36,40 +39,55 @@ internal sealed class Certificates
             string stamps = Stamps();
             bool isStable = stamps == _seen;
             _seen = stamps;
-            if (isStable) ReadIfChanged(stamps);
+            if (isStable)
+                ReadIfChanged(stamps);
         }
     }
 
     /// <summary>Reads changed files at once and returns the result. For callers without a timer, before each handshake.</summary>
     public TlsIdentity Refresh()
     {
-        lock (_reading) ReadIfChanged(Stamps());
+        lock (_reading)
+            ReadIfChanged(Stamps());
         return _current;
     }
 
     /// <summary>Files that failed are read again each time, because a repaired permission does not change their stamps.</summary>
     private void ReadIfChanged(string stamps)
     {
-        if (stamps == _read) return;
+        if (stamps == _read)
+            return;
         try
         {
             var next = TlsIdentity.Read(_files);
-            if (Expired(next) is { } expiry) throw new TlsException($"{_files.Certificate}: {expiry}");
+            if (Expired(next) is { } expiry)
+                throw new TlsException($"{_files.Certificate}: {expiry}");
             (_current, _read) = (next, stamps);
-            _log(1, "the certificates were reloaded" + (next.Certificate is { } own
-                ? string.Create(CultureInfo.InvariantCulture, $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
-                    : ""));
+            _log(
+                1,
+                "the certificates were reloaded"
+                    + (
+                        next.Certificate is { } own
+                            ? string.Create(
+                                CultureInfo.InvariantCulture,
+                                $": {own.Subject}, valid until {own.NotAfter.ToUniversalTime():yyyy-MM-dd}"
+                            )
+                            : ""
+                    )
+            );
         }
         catch (TlsException error)
         {
-            if (_reported != stamps) _log(2, $"a new certificate cannot be used, so the previous one stays in use: {error.Message}");
+            if (_reported != stamps)
+                _log(2, $"a new certificate cannot be used, so the previous one stays in use: {error.Message}");
             _reported = stamps;
         }
     }
 
     private static string? Expired(TlsIdentity identity) =>
         identity.Certificate is { } own && own.NotAfter < DateTime.Now && !identity.IsPinned(own)
-        ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}") : null;
+            ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}")
+            : null;
 
     /// <summary>Describes the files' state. It follows symbolic links, which orchestrators replace to rotate certificates.</summary>
     private string Stamps() => string.Join('|', _files.Paths.Select(Stamp));
@@ -81,7 +99,8 @@ internal sealed class Certificates
             var file = new FileInfo(path);
             var target = file.Exists ? file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file : file;
             return target.Exists
-                ? string.Create(CultureInfo.InvariantCulture, $"{target.FullName} {target.Length} {target.LastWriteTimeUtc.Ticks}") : "-";
+                ? string.Create(CultureInfo.InvariantCulture, $"{target.FullName} {target.Length} {target.LastWriteTimeUtc.Ticks}")
+                : "-";
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

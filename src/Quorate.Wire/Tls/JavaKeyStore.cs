@@ -14,11 +14,17 @@ namespace Quorate.Wire.Tls;
 [SuppressMessage("Security", "CA5350", Justification = "The file format prescribes SHA-1.")]
 internal sealed class JavaKeyStore
 {
-    private const int KeyEntry = 1, TrustedEntry = 2, HashBytes = 20, DateBytes = 8;
-    private const string KeyProtection = "1.3.6.1.4.1.42.2.17.1.1", Rsa = "1.2.840.113549.1.1.1", EllipticCurve = "1.2.840.10045.2.1";
+    private const int KeyEntry = 1,
+        TrustedEntry = 2,
+        HashBytes = 20,
+        DateBytes = 8;
+    private const string KeyProtection = "1.3.6.1.4.1.42.2.17.1.1",
+        Rsa = "1.2.840.113549.1.1.1",
+        EllipticCurve = "1.2.840.10045.2.1";
 
     private readonly string _path;
-    private readonly byte[] _bytes, _password;
+    private readonly byte[] _bytes,
+        _password;
     private readonly List<(byte[] Key, X509Certificate2[] Chain)> _keys = [];
     private int _offset = 4;
 
@@ -27,8 +33,10 @@ internal sealed class JavaKeyStore
     {
         (_path, _bytes, _password) = (path, bytes, Encoding.BigEndianUnicode.GetBytes(password));
         int version = ReadCount();
-        if (version is not (1 or 2)) throw Damaged();
-        for (int left = ReadCount(); left > 0; left--) ReadEntry(version);
+        if (version is not (1 or 2))
+            throw Damaged();
+        for (int left = ReadCount(); left > 0; left--)
+            ReadEntry(version);
         byte[] checksum = SHA1.HashData([.. _password, .. "Mighty Aphrodite"u8, .. bytes.AsSpan(0, _offset)]);
         if (!Take(HashBytes).SequenceEqual(checksum) && password.Length > 0)
             throw new TlsException($"{path}: the password of this Java key store is wrong, or the file was altered");
@@ -48,12 +56,16 @@ internal sealed class JavaKeyStore
         {
             if (Decrypt(encrypted) is not { } key)
             {
-                reason = _password.Length == 0 ? "specify its password"
-                    : "the key's password differs from the store's; change it with keytool -keypasswd";
+                reason =
+                    _password.Length == 0
+                        ? "specify its password"
+                        : "the key's password differs from the store's; change it with keytool -keypasswd";
                 continue;
             }
-            if (WithKey(chain[0], key) is { } own) all.AddRange(chain.Skip(1).Prepend(own).ToArray());
-            else reason = "only RSA and EC keys are supported";
+            if (WithKey(chain[0], key) is { } own)
+                all.AddRange(chain.Skip(1).Prepend(own).ToArray());
+            else
+                reason = "only RSA and EC keys are supported";
             CryptographicOperations.ZeroMemory(key);
         }
         return all.Count > 0 ? all : throw new TlsException($"{_path}: cannot read a key from this Java key store: {reason}");
@@ -67,7 +79,8 @@ internal sealed class JavaKeyStore
             rsa.ImportPkcs8PrivateKey(key, out _);
             return certificate.CopyWithPrivateKey(rsa);
         }
-        if (certificate.GetKeyAlgorithm() != EllipticCurve) return null;
+        if (certificate.GetKeyAlgorithm() != EllipticCurve)
+            return null;
         using var curve = ECDsa.Create();
         curve.ImportPkcs8PrivateKey(key, out _);
         return certificate.CopyWithPrivateKey(curve);
@@ -86,11 +99,14 @@ internal sealed class JavaKeyStore
         {
             throw Damaged(error);
         }
-        if (data.Length <= 2 * HashBytes) throw Damaged();
-        byte[] mask = data[..HashBytes], key = data[HashBytes..^HashBytes];
+        if (data.Length <= 2 * HashBytes)
+            throw Damaged();
+        byte[] mask = data[..HashBytes],
+            key = data[HashBytes..^HashBytes];
         for (int i = 0; i < key.Length; i++)
         {
-            if (i % HashBytes == 0) mask = SHA1.HashData([.. _password, .. mask]);
+            if (i % HashBytes == 0)
+                mask = SHA1.HashData([.. _password, .. mask]);
             key[i] ^= mask[i % HashBytes];
         }
         return data.AsSpan(^HashBytes).SequenceEqual(SHA1.HashData([.. _password, .. key])) ? key : null;
@@ -99,7 +115,8 @@ internal sealed class JavaKeyStore
     private void ReadEntry(int version)
     {
         int kind = ReadCount();
-        if (kind is not (KeyEntry or TrustedEntry)) throw Damaged();
+        if (kind is not (KeyEntry or TrustedEntry))
+            throw Damaged();
         SkipText(); // the alias
         Take(DateBytes);
         if (kind == TrustedEntry)
@@ -109,15 +126,18 @@ internal sealed class JavaKeyStore
         }
         byte[] key = Take(ReadCount()).ToArray();
         var chain = new List<X509Certificate2>();
-        for (int left = ReadCount(); left > 0; left--) chain.Add(ReadCertificate(version));
-        if (chain.Count == 0) return;
+        for (int left = ReadCount(); left > 0; left--)
+            chain.Add(ReadCertificate(version));
+        if (chain.Count == 0)
+            return;
         _keys.Add((key, [.. chain]));
         Trusted.Add(chain[0]);
     }
 
     private X509Certificate2 ReadCertificate(int version)
     {
-        if (version == 2) SkipText(); // the type, which is always X.509
+        if (version == 2)
+            SkipText(); // the type, which is always X.509
         try
         {
             return Take(ReadCount()) is { IsEmpty: false } data ? X509CertificateLoader.LoadCertificate(data) : throw Damaged();
@@ -134,7 +154,8 @@ internal sealed class JavaKeyStore
 
     private ReadOnlySpan<byte> Take(int count)
     {
-        if (count > _bytes.Length - _offset) throw Damaged();
+        if (count > _bytes.Length - _offset)
+            throw Damaged();
         _offset += count;
         return _bytes.AsSpan(_offset - count, count);
     }

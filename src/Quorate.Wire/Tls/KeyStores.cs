@@ -13,14 +13,17 @@ internal static class KeyStores
     /// <summary>Returns the trusted certificates of a trust store, and adds the CAs that it leaves out to a collection.</summary>
     public static X509Certificate2Collection ReadTrusted(TlsFiles files, byte[] bytes, X509Certificate2Collection ignored)
     {
-        if (JavaKeyStore.Matches(bytes)) return new JavaKeyStore(files.Authority, bytes, files.AuthorityPassword).Trusted;
+        if (JavaKeyStore.Matches(bytes))
+            return new JavaKeyStore(files.Authority, bytes, files.AuthorityPassword).Trusted;
         var all = ReadPkcs12(files.Authority, bytes, files.AuthorityPassword);
-        if (!files.Rules.TrustsAsJava) return all;
+        if (!files.Rules.TrustsAsJava)
+            return all;
         // Java does not trust the chain of a key entry. The framework does not show which entry a certificate belongs to, but keytool
         // stores one copy for each entry, so a CA that is also a trusted entry is left over.
         var trusted = new X509Certificate2Collection(all);
         foreach (var issuer in all.Where(static c => c.HasPrivateKey).Distinct().SelectMany(own => IssuersOf(own, all)))
-            if (trusted.Contains(issuer)) trusted.Remove(issuer);
+            if (trusted.Contains(issuer))
+                trusted.Remove(issuer);
         ignored.AddRange(all.Except(trusted).Where(c => !IssuersOf(c, all).Any(trusted.Contains)).ToArray());
         return trusted;
     }
@@ -36,8 +39,10 @@ internal static class KeyStores
     {
         if (UnsupportedType(bytes) is { } type)
         {
-            throw new TlsException($"{path}: {type} key stores are not supported; convert the file with: "
-                + $"keytool -importkeystore -srckeystore OLD -srcstoretype {type} -destkeystore NEW -deststoretype PKCS12");
+            throw new TlsException(
+                $"{path}: {type} key stores are not supported; convert the file with: "
+                    + $"keytool -importkeystore -srckeystore OLD -srcstoretype {type} -destkeystore NEW -deststoretype PKCS12"
+            );
         }
 #if NET9_0_OR_GREATER
         // A trust store that extends the JDK's own can exceed the default limit of 200 certificates.
@@ -50,11 +55,14 @@ internal static class KeyStores
     /// <summary>Recognizes JCEKS by its magic number, and BCFKS by three nested sequences around the identifier of PBES2.</summary>
     private static string? UnsupportedType(ReadOnlySpan<byte> bytes)
     {
-        if (bytes is [0xce, 0xce, 0xce, 0xce, ..]) return "JCEKS";
+        if (bytes is [0xce, 0xce, 0xce, 0xce, ..])
+            return "JCEKS";
         for (int depth = 0; depth < 3; depth++)
         {
-            if (bytes is not [0x30, not 0x80, ..]) return null;
-            if (!AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.BER, out _, out int offset, out int length, out _)) return null;
+            if (bytes is not [0x30, not 0x80, ..])
+                return null;
+            if (!AsnDecoder.TryReadEncodedValue(bytes, AsnEncodingRules.BER, out _, out int offset, out int length, out _))
+                return null;
             bytes = bytes.Slice(offset, length);
         }
         return bytes is [0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x05, 0x0d, ..] ? "BCFKS" : null;

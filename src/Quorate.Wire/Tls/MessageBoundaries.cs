@@ -12,12 +12,14 @@ internal sealed class MessageBoundaries
         int taken = 0;
         for (; _headerBytes < sizeof(int); _headerBytes++)
         {
-            if (taken == bytes.Length) return taken;
+            if (taken == bytes.Length)
+                return taken;
             _remaining = (_remaining << 8) | bytes[taken++];
         }
         uint body = Math.Min(_remaining, (uint)(bytes.Length - taken));
         _remaining -= body;
-        if (_remaining == 0) _headerBytes = 0;
+        if (_remaining == 0)
+            _headerBytes = 0;
         return taken + (int)body;
     }
 }

@@ -13,17 +13,24 @@ namespace Quorate.Wire.Tls;
 internal sealed class SecureStream
 {
     /// <summary>The results that Read and Write can return instead of a byte count.</summary>
-    public const int WouldBlock = -1, Failed = -2;
+    public const int WouldBlock = -1,
+        Failed = -2;
 
-    private const int PipeCapacity = 128 * 1024, RecordBytes = 16 * 1024;
-    private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10), s_drainTimeout = TimeSpan.FromSeconds(1);
+    private const int PipeCapacity = 128 * 1024,
+        RecordBytes = 16 * 1024;
+    private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(10),
+        s_drainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly SslStream _stream;
     private readonly Action _ready;
+
     // The output pipe has no limit of its own; _waiting counts its bytes.
-    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)), _out = new(PipeOptionsFor(0));
-    private Task _receiving = Task.CompletedTask, _sending = Task.CompletedTask;
-    private int _waiting, _wantsCapacity;
+    private readonly Pipe _in = new(PipeOptionsFor(PipeCapacity)),
+        _out = new(PipeOptionsFor(0));
+    private Task _receiving = Task.CompletedTask,
+        _sending = Task.CompletedTask;
+    private int _waiting,
+        _wantsCapacity;
     private volatile string? _failure;
     private volatile MessageBoundaries? _boundaries;
 
@@ -53,7 +60,8 @@ internal sealed class SecureStream
     public int Read(Span<byte> into)
     {
         IsDrained = !_in.Reader.TryRead(out var got);
-        if (IsDrained) return WouldBlock;
+        if (IsDrained)
+            return WouldBlock;
         int count = (int)Math.Min(into.Length, got.Buffer.Length);
         var taken = got.Buffer.Slice(0, count);
         taken.CopyTo(into);
@@ -64,22 +72,27 @@ internal sealed class SecureStream
             return count;
         }
         IsDrained = !got.IsCompleted;
-        return IsDrained ? WouldBlock : _failure is null ? 0 : Failed;
+        return IsDrained ? WouldBlock
+            : _failure is null ? 0
+            : Failed;
     }
 
     /// <summary>Returns a byte count, WouldBlock or Failed. After a partial write, the ready callback signals free capacity.</summary>
     public int Write(ReadOnlySpan<byte> bytes)
     {
-        if (_failure is not null) return Failed;
+        if (_failure is not null)
+            return Failed;
         int count = Math.Min(bytes.Length, PipeCapacity - Volatile.Read(ref _waiting));
         if (count > 0)
         {
             _out.Writer.Write(bytes[..count]);
             Interlocked.Add(ref _waiting, count);
             var flushed = _out.Writer.FlushAsync(); // it has no bound of its own, so it never waits
-            if (flushed.IsCompletedSuccessfully) _ = flushed.Result;
+            if (flushed.IsCompletedSuccessfully)
+                _ = flushed.Result;
         }
-        if (count >= bytes.Length) return count;
+        if (count >= bytes.Length)
+            return count;
         Interlocked.Exchange(ref _wantsCapacity, 1);
         NotifyWritable(Volatile.Read(ref _waiting)); // the sender may have been faster than the line above
         return count > 0 ? count : WouldBlock;
@@ -90,8 +103,10 @@ internal sealed class SecureStream
     {
         _in.Reader.Complete();
         _out.Writer.Complete();
-        if (orderly) _ = EndAsync();
-        else _stream.Dispose();
+        if (orderly)
+            _ = EndAsync();
+        else
+            _stream.Dispose();
     }
 
     private async Task ReceiveAsync()
@@ -102,11 +117,13 @@ internal sealed class SecureStream
             {
                 await _stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false); // an idle connection holds no buffer
                 int count = await _stream.ReadAsync(_in.Writer.GetMemory(RecordBytes)).ConfigureAwait(false);
-                if (count == 0) break;
+                if (count == 0)
+                    break;
                 _in.Writer.Advance(count);
                 var flushed = _in.Writer.FlushAsync();
                 _ready();
-                if (!(await flushed.ConfigureAwait(false)).IsCompleted) continue;
+                if (!(await flushed.ConfigureAwait(false)).IsCompleted)
+                    continue;
                 await DrainAsync().ConfigureAwait(false);
                 break;
             }
@@ -126,9 +143,7 @@ internal sealed class SecureStream
     private async Task DrainAsync()
     {
         byte[] drop = new byte[RecordBytes];
-        while (await _stream.ReadAsync(drop).ConfigureAwait(false) > 0)
-        {
-        }
+        while (await _stream.ReadAsync(drop).ConfigureAwait(false) > 0) { }
     }
 
     private async Task SendAsync()
@@ -149,7 +164,8 @@ internal sealed class SecureStream
                 }
                 _out.Reader.AdvanceTo(filled.Buffer.End);
                 NotifyWritable(Interlocked.Add(ref _waiting, -count));
-                if (filled.IsCompleted) break;
+                if (filled.IsCompleted)
+                    break;
             }
             await _stream.ShutdownAsync().ConfigureAwait(false);
         }
@@ -164,12 +180,18 @@ internal sealed class SecureStream
         }
     }
 
-    private static PipeOptions PipeOptionsFor(int bytes) => new(
-        pauseWriterThreshold: bytes, resumeWriterThreshold: bytes / 2, minimumSegmentSize: RecordBytes, useSynchronizationContext: false);
+    private static PipeOptions PipeOptionsFor(int bytes) =>
+        new(
+            pauseWriterThreshold: bytes,
+            resumeWriterThreshold: bytes / 2,
+            minimumSegmentSize: RecordBytes,
+            useSynchronizationContext: false
+        );
 
     private void NotifyWritable(int waiting)
     {
-        if (waiting <= PipeCapacity / 2 && Interlocked.Exchange(ref _wantsCapacity, 0) == 1) _ready();
+        if (waiting <= PipeCapacity / 2 && Interlocked.Exchange(ref _wantsCapacity, 0) == 1)
+            _ready();
     }
 
     /// <summary>

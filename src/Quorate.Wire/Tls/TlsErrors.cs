@@ -36,7 +36,8 @@ internal static class TlsErrors
     /// <summary>Returns why a certificate is rejected, or null if it is trusted. An empty host means that any name is accepted.</summary>
     public static string? DescribeRejection(SslPolicyErrors errors, X509Certificate? shown, X509ChainStatusFlags found, string host)
     {
-        if (errors == SslPolicyErrors.None) return null;
+        if (errors == SslPolicyErrors.None)
+            return null;
         if (shown is not X509Certificate2 certificate || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
             return "the peer presented no certificate";
         const X509ChainStatusFlags Foreign =
@@ -44,8 +45,10 @@ internal static class TlsErrors
         if ((found & X509ChainStatusFlags.NotValidForUsage) != 0)
             return "the peer's certificate is not valid for this use: "
                 + $"its extended key usage needs {(host is "" ? "clientAuth" : "serverAuth")}";
-        if ((found & Foreign) != 0) return $"the peer's certificate was issued by an untrusted CA: {certificate.Issuer}";
-        if ((found & X509ChainStatusFlags.NotTimeValid) != 0) return Time(certificate);
+        if ((found & Foreign) != 0)
+            return $"the peer's certificate was issued by an untrusted CA: {certificate.Issuer}";
+        if ((found & X509ChainStatusFlags.NotTimeValid) != 0)
+            return Time(certificate);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             return $"the peer's certificate is not for {host}: it names {Names(certificate)}";
         return $"the peer's certificate is refused: {found}";
@@ -55,9 +58,11 @@ internal static class TlsErrors
     public static string Of(Exception failed)
     {
         string all = "";
-        for (var e = failed; e is not null; e = e.InnerException) all += e.Message + " ";
+        for (var e = failed; e is not null; e = e.InnerException)
+            all += e.Message + " ";
         foreach (var (fragment, means) in s_alerts)
-            if (all.Contains(fragment, StringComparison.OrdinalIgnoreCase)) return means;
+            if (all.Contains(fragment, StringComparison.OrdinalIgnoreCase))
+                return means;
         return failed.GetBaseException().Message.ReplaceLineEndings(" ");
     }
 
@@ -67,17 +72,22 @@ internal static class TlsErrors
     private static string Time(X509Certificate2 certificate)
     {
         var (from, until, now) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime(), DateTime.UtcNow);
-        if (until < now) return string.Create(CultureInfo.InvariantCulture, $"the peer's certificate expired on {until:yyyy-MM-dd}");
+        if (until < now)
+            return string.Create(CultureInfo.InvariantCulture, $"the peer's certificate expired on {until:yyyy-MM-dd}");
         return from > now
-            ? string.Create(CultureInfo.InvariantCulture,
-                $"the peer's certificate is not valid until {from:yyyy-MM-dd HH:mm} UTC: check the clock")
+            ? string.Create(
+                CultureInfo.InvariantCulture,
+                $"the peer's certificate is not valid until {from:yyyy-MM-dd HH:mm} UTC: check the clock"
+            )
             : "the certificate of the peer's CA has expired";
     }
 
     public static string Names(X509Certificate2 certificate)
     {
-        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-            .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString()))).ToArray();
+        var names = certificate
+            .Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString())))
+            .ToArray();
         return names.Length == 0 ? certificate.Subject + " but no host name or IP address" : string.Join(", ", names);
     }
 }

@@ -6,8 +6,13 @@ namespace Quorate.Wire.Tls;
 /// <param name="Password">The password of the key or of the key store.</param>
 /// <param name="Authority">A PEM, PKCS12 or JKS file of trusted CA certificates, or empty to use the system's trust store.</param>
 /// <param name="AuthorityPassword">The password of a PKCS12 or JKS CA file.</param>
-internal sealed record TlsFiles(string Certificate, string Key = "", string Password = "", string Authority = "",
-    string AuthorityPassword = "")
+internal sealed record TlsFiles(
+    string Certificate,
+    string Key = "",
+    string Password = "",
+    string Authority = "",
+    string AuthorityPassword = ""
+)
 {
     public TlsRules Rules { get; init; } = new();
 

@@ -22,15 +22,21 @@ internal static class TlsHandshake
     public const byte HandshakeRecordType = 0x16;
 
     /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, ClientCertificatePolicy policy,
-        CancellationToken timeout)
+    public static async Task<SslStream> AcceptAsync(
+        Socket socket,
+        Certificates certificates,
+        ClientCertificatePolicy policy,
+        CancellationToken timeout
+    )
     {
         try
         {
             byte[] first = new byte[1];
             int count = await socket.ReceiveAsync(first, SocketFlags.Peek, timeout).ConfigureAwait(false);
-            if (count == 0) throw new TlsException(TlsErrors.ClosedBeforeHandshake);
-            if (first[0] != HandshakeRecordType) throw new TlsException(TlsErrors.Plaintext);
+            if (count == 0)
+                throw new TlsException(TlsErrors.ClosedBeforeHandshake);
+            if (first[0] != HandshakeRecordType)
+                throw new TlsException(TlsErrors.Plaintext);
         }
         catch (Exception failed)
         {
@@ -41,26 +47,38 @@ internal static class TlsHandshake
     }
 
     /// <summary>Performs the server handshake over any stream. The stream is closed on failure.</summary>
-    public static async Task<SslStream> AcceptAsync(Stream wire, Certificates certificates, ClientCertificatePolicy policy,
-        CancellationToken timeout)
+    public static async Task<SslStream> AcceptAsync(
+        Stream wire,
+        Certificates certificates,
+        ClientCertificatePolicy policy,
+        CancellationToken timeout
+    )
     {
         var stream = new SslStream(wire);
         string? refused = null;
         try
         {
             var identity = certificates.Current;
-            await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
-            {
-                ServerCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy(),
-                EnabledSslProtocols = identity.Versions, CipherSuitesPolicy = identity.CipherSuites,
-                ClientCertificateRequired = policy != ClientCertificatePolicy.None,
-                    CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-                RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
-                {
-                    if (shown is null && policy != ClientCertificatePolicy.Need) return true;
-                    return (refused = TlsTrust.Validate(errors, shown, chain, "", identity)) is null;
-                },
-            }, timeout).ConfigureAwait(false);
+            await stream
+                .AuthenticateAsServerAsync(
+                    new SslServerAuthenticationOptions
+                    {
+                        ServerCertificateContext = identity.Context,
+                        CertificateChainPolicy = identity.Policy(),
+                        EnabledSslProtocols = identity.Versions,
+                        CipherSuitesPolicy = identity.CipherSuites,
+                        ClientCertificateRequired = policy != ClientCertificatePolicy.None,
+                        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                        RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
+                        {
+                            if (shown is null && policy != ClientCertificatePolicy.Need)
+                                return true;
+                            return (refused = TlsTrust.Validate(errors, shown, chain, "", identity)) is null;
+                        },
+                    },
+                    timeout
+                )
+                .ConfigureAwait(false);
             return stream;
         }
         catch (Exception failed)
@@ -74,26 +92,49 @@ internal static class TlsHandshake
     /// Performs the client handshake, and closes the stream on failure. The server's certificate must name the host. The options are
     /// copied, and a validation callback in them decides whether the server is trusted.
     /// </summary>
-    public static Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
-        CancellationToken timeout) => options is TlsFileOptions files
-        ? ConnectAsync(wire, host, files.Certificates.Refresh(), timeout) : ConnectAsync(wire, host, options, null, timeout);
+    public static Task<SslStream> ConnectAsync(
+        Stream wire,
+        string host,
+        SslClientAuthenticationOptions options,
+        CancellationToken timeout
+    ) =>
+        options is TlsFileOptions files
+            ? ConnectAsync(wire, host, files.Certificates.Refresh(), timeout)
+            : ConnectAsync(wire, host, options, null, timeout);
 
-    public static Task<SslStream> ConnectAsync(Socket socket, string host, SslClientAuthenticationOptions options,
-        CancellationToken timeout) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, timeout);
+    public static Task<SslStream> ConnectAsync(
+        Socket socket,
+        string host,
+        SslClientAuthenticationOptions options,
+        CancellationToken timeout
+    ) => ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, options, timeout);
 
     /// <summary>Performs the client handshake with an identity that was loaded from files.</summary>
     public static Task<SslStream> ConnectAsync(Socket socket, string host, TlsIdentity identity, CancellationToken timeout) =>
         ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, timeout);
 
     private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken timeout) =>
-        ConnectAsync(wire, host, new SslClientAuthenticationOptions
-        {
-            ClientCertificateContext = identity.ClientContext, CertificateChainPolicy = identity.Policy(),
-            EnabledSslProtocols = identity.Versions, CipherSuitesPolicy = identity.CipherSuites,
-        }, identity, timeout);
+        ConnectAsync(
+            wire,
+            host,
+            new SslClientAuthenticationOptions
+            {
+                ClientCertificateContext = identity.ClientContext,
+                CertificateChainPolicy = identity.Policy(),
+                EnabledSslProtocols = identity.Versions,
+                CipherSuitesPolicy = identity.CipherSuites,
+            },
+            identity,
+            timeout
+        );
 
-    private static async Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
-        TlsIdentity? local, CancellationToken timeout)
+    private static async Task<SslStream> ConnectAsync(
+        Stream wire,
+        string host,
+        SslClientAuthenticationOptions options,
+        TlsIdentity? local,
+        CancellationToken timeout
+    )
     {
         var stream = new SslStream(wire);
         string? refused = null;
@@ -101,24 +142,32 @@ internal static class TlsHandshake
         {
             string named = string.IsNullOrEmpty(options.TargetHost) ? host : options.TargetHost;
             var callback = options.RemoteCertificateValidationCallback;
-            await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-            {
-                TargetHost = named,
-                EnabledSslProtocols = options.EnabledSslProtocols == SslProtocols.None ? TlsRules.DefaultVersions
-                    : options.EnabledSslProtocols,
-                ClientCertificates = options.ClientCertificates, ClientCertificateContext = options.ClientCertificateContext,
-                LocalCertificateSelectionCallback = options.LocalCertificateSelectionCallback,
-                CertificateChainPolicy = options.CertificateChainPolicy,
-                CertificateRevocationCheckMode = options.CertificateRevocationCheckMode,
-                CipherSuitesPolicy = options.CipherSuitesPolicy, EncryptionPolicy = options.EncryptionPolicy,
-                RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
-                {
-                    if (callback is not null && callback(sender, shown, chain, errors)) return true;
-                    refused = TlsTrust.Validate(errors, shown, chain, named, local)
-                        ?? (callback is null ? null : "the peer's certificate is refused by the validation callback");
-                    return refused is null;
-                },
-            }, timeout).ConfigureAwait(false);
+            await stream
+                .AuthenticateAsClientAsync(
+                    new SslClientAuthenticationOptions
+                    {
+                        TargetHost = named,
+                        EnabledSslProtocols =
+                            options.EnabledSslProtocols == SslProtocols.None ? TlsRules.DefaultVersions : options.EnabledSslProtocols,
+                        ClientCertificates = options.ClientCertificates,
+                        ClientCertificateContext = options.ClientCertificateContext,
+                        LocalCertificateSelectionCallback = options.LocalCertificateSelectionCallback,
+                        CertificateChainPolicy = options.CertificateChainPolicy,
+                        CertificateRevocationCheckMode = options.CertificateRevocationCheckMode,
+                        CipherSuitesPolicy = options.CipherSuitesPolicy,
+                        EncryptionPolicy = options.EncryptionPolicy,
+                        RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
+                        {
+                            if (callback is not null && callback(sender, shown, chain, errors))
+                                return true;
+                            refused = TlsTrust.Validate(errors, shown, chain, named, local)
+                                ?? (callback is null ? null : "the peer's certificate is refused by the validation callback");
+                            return refused is null;
+                        },
+                    },
+                    timeout
+                )
+                .ConfigureAwait(false);
             return stream;
         }
         catch (Exception failed)
@@ -128,11 +177,12 @@ internal static class TlsHandshake
         }
     }
 
-    private static TlsException ToTlsException(Exception failed, string? refused) => failed switch
-    {
-        TlsException known => known,
-        _ when refused is not null => new TlsException(refused, failed),
-        OperationCanceledException => new TlsException(TlsErrors.HandshakeTimeout, failed),
-        _ => new TlsException(TlsErrors.Of(failed), failed),
-    };
+    private static TlsException ToTlsException(Exception failed, string? refused) =>
+        failed switch
+        {
+            TlsException known => known,
+            _ when refused is not null => new TlsException(refused, failed),
+            OperationCanceledException => new TlsException(TlsErrors.HandshakeTimeout, failed),
+            _ => new TlsException(TlsErrors.Of(failed), failed),
+        };
 }

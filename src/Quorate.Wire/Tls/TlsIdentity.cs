@@ -8,7 +8,9 @@ namespace Quorate.Wire.Tls;
 /// <summary>The local certificate with its key, and the trusted CAs, as loaded from <see cref="TlsFiles"/>.</summary>
 internal sealed class TlsIdentity
 {
-    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2", Rsa = "1.2.840.113549.1.1.1";
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1",
+        ClientAuth = "1.3.6.1.5.5.7.3.2",
+        Rsa = "1.2.840.113549.1.1.1";
 
     private TlsIdentity(TlsFiles files)
     {
@@ -18,12 +20,14 @@ internal sealed class TlsIdentity
         {
             var all = ReadCertificates(files);
             var (server, client) = (ChooseKey(all, ServerAuth), ChooseKey(all, ClientAuth));
-            if (server is null || client is null) throw new TlsException($"{files.Certificate} has no private key");
+            if (server is null || client is null)
+                throw new TlsException($"{files.Certificate} has no private key");
             (Certificate, Context) = (server, ContextOf(server, all));
             ClientContext = client == server ? Context : ContextOf(client, all);
             IsForServersAndClients = Allows(server, ServerAuth) && Allows(client, ClientAuth);
         }
-        if (files.Authority.Length > 0) Authorities = ReadAuthorities(files);
+        if (files.Authority.Length > 0)
+            Authorities = ReadAuthorities(files);
     }
 
     public TlsRules Rules { get; }
@@ -58,7 +62,8 @@ internal sealed class TlsIdentity
     public X509ChainPolicy Policy()
     {
         var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        if (Authorities is null) return policy;
+        if (Authorities is null)
+            return policy;
         policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(Authorities);
         return policy;
@@ -70,7 +75,8 @@ internal sealed class TlsIdentity
     /// <summary>Removes the errors that <see cref="Rules"/> excuse, or leave to a later check.</summary>
     public SslPolicyErrors ApplyRules(SslPolicyErrors errors, X509Certificate? shown)
     {
-        if (IsPinned(shown)) errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
+        if (IsPinned(shown))
+            errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
         return Rules.ServerName == ServerNameCheck.Dialed ? errors : errors & ~SslPolicyErrors.RemoteCertificateNameMismatch;
     }
 
@@ -99,18 +105,20 @@ internal sealed class TlsIdentity
         || usage.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == use);
 
     /// <summary>Chooses the most suitable key entry. A store may also hold expired keys, and the key of the CA.</summary>
-    private X509Certificate2? ChooseKey(X509Certificate2Collection all, string use) => all.Where(static c => c.HasPrivateKey)
-        .OrderByDescending(c => Allows(c, use))
-        .ThenByDescending(static c => c.NotBefore <= DateTime.Now && DateTime.Now <= c.NotAfter)
-        .ThenBy(static c => c.Extensions.OfType<X509BasicConstraintsExtension>().Any(static e => e.CertificateAuthority))
-        .ThenByDescending(c => Rules.CipherSuites.Contains(c.GetKeyAlgorithm() == Rsa ? "_RSA_" : "_ECDSA_", StringComparison.Ordinal))
-        .FirstOrDefault();
+    private X509Certificate2? ChooseKey(X509Certificate2Collection all, string use) =>
+        all.Where(static c => c.HasPrivateKey)
+            .OrderByDescending(c => Allows(c, use))
+            .ThenByDescending(static c => c.NotBefore <= DateTime.Now && DateTime.Now <= c.NotAfter)
+            .ThenBy(static c => c.Extensions.OfType<X509BasicConstraintsExtension>().Any(static e => e.CertificateAuthority))
+            .ThenByDescending(c => Rules.CipherSuites.Contains(c.GetKeyAlgorithm() == Rsa ? "_RSA_" : "_ECDSA_", StringComparison.Ordinal))
+            .FirstOrDefault();
 
     private static SslStreamCertificateContext ContextOf(X509Certificate2 own, X509Certificate2Collection all)
     {
         var others = new X509Certificate2Collection(all.Where(c => c != own).ToArray());
         // Windows cannot present a certificate whose key is not in a store.
-        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
+        if (OperatingSystem.IsWindows())
+            own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
         return SslStreamCertificateContext.Create(own, others, offline: true);
     }
 
@@ -119,7 +127,8 @@ internal sealed class TlsIdentity
         byte[] bytes = Bytes(files.Certificate);
         try
         {
-            if (!IsPem(bytes)) return KeyStores.ReadKeys(files.Certificate, bytes, files.Password);
+            if (!IsPem(bytes))
+                return KeyStores.ReadKeys(files.Certificate, bytes, files.Password);
             var chain = new X509Certificate2Collection();
             chain.Insert(0, ReadPem(files, chain));
             return chain;
@@ -134,10 +143,12 @@ internal sealed class TlsIdentity
     {
         string key = files.Key.Length > 0 ? files.Key : files.Certificate;
         if (!Text(key).Contains("PRIVATE KEY-----", StringComparison.Ordinal))
-            throw new TlsException(files.Key.Length == 0 ? $"{key} has no private key: specify the key file"
-                : $"{key} is not a PEM private key");
+            throw new TlsException(
+                files.Key.Length == 0 ? $"{key} has no private key: specify the key file" : $"{key} is not a PEM private key"
+            );
         chain.ImportFromPemFile(files.Certificate);
-        if (chain.Count > 0) chain.RemoveAt(0);
+        if (chain.Count > 0)
+            chain.RemoveAt(0);
         return files.Password.Length > 0 && Text(key).Contains("ENCRYPTED", StringComparison.Ordinal)
             ? X509Certificate2.CreateFromEncryptedPemFile(files.Certificate, files.Password, key)
             : X509Certificate2.CreateFromPemFile(files.Certificate, key);
@@ -149,8 +160,10 @@ internal sealed class TlsIdentity
         var found = new X509Certificate2Collection();
         try
         {
-            if (IsPem(bytes)) found.ImportFromPemFile(files.Authority);
-            else found = KeyStores.ReadTrusted(files, bytes, IgnoredAuthorities);
+            if (IsPem(bytes))
+                found.ImportFromPemFile(files.Authority);
+            else
+                found = KeyStores.ReadTrusted(files, bytes, IgnoredAuthorities);
         }
         catch (CryptographicException error)
         {
@@ -162,15 +175,19 @@ internal sealed class TlsIdentity
 
     private static string DescribeFailure(TlsFiles files, byte[] bytes, Exception error)
     {
-        if (JavaKeyStore.Matches(bytes)) return "a key in this Java key store cannot be used: " + error.Message;
+        if (JavaKeyStore.Matches(bytes))
+            return "a key in this Java key store cannot be used: " + error.Message;
         if (error is CryptographicException && !IsPem(bytes))
-            return files.Password.Length == 0 ? "the file is not in PEM format; if it is a PKCS12 file, specify its password"
+            return files.Password.Length == 0
+                ? "the file is not in PEM format; if it is a PKCS12 file, specify its password"
                 : "the file is not in PKCS12 format, or the password is wrong";
         if (error.Message.Contains("match", StringComparison.OrdinalIgnoreCase))
             return $"the key in {files.Key} belongs to another certificate";
-        return files.Password.Length == 0
+        return
+            files.Password.Length == 0
             && Text(files.Key.Length > 0 ? files.Key : files.Certificate).Contains("ENCRYPTED", StringComparison.Ordinal)
-            ? "the private key is encrypted and needs a password" : "the file cannot be used: " + error.Message;
+            ? "the private key is encrypted and needs a password"
+            : "the file cannot be used: " + error.Message;
     }
 
     private static bool IsPem(ReadOnlySpan<byte> bytes) => bytes.IndexOf("-----BEGIN"u8) >= 0;
@@ -185,8 +202,12 @@ internal sealed class TlsIdentity
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new TlsException(error is FileNotFoundException or DirectoryNotFoundException ? $"there is no file {path}"
-                : $"{path} cannot be read: {error.Message}", error);
+            throw new TlsException(
+                error is FileNotFoundException or DirectoryNotFoundException
+                    ? $"there is no file {path}"
+                    : $"{path} cannot be read: {error.Message}",
+                error
+            );
         }
     }
 }

@@ -41,10 +41,14 @@ internal sealed record TlsRules(string Protocols = "", string CipherSuites = "")
     public (SslProtocols Versions, CipherSuitesPolicy? Suites) Resolve()
     {
         var versions = Protocols.Length == 0 ? DefaultVersions : Union(Split(Protocols).Select(ParseVersion));
-        if (versions == SslProtocols.None) throw new TlsException($"'{Protocols}' has no supported TLS version: add TLSv1.2 or TLSv1.3");
-        if (CipherSuites.Length == 0) return (versions, null);
+        if (versions == SslProtocols.None)
+            throw new TlsException($"'{Protocols}' has no supported TLS version: add TLSv1.2 or TLSv1.3");
+        if (CipherSuites.Length == 0)
+            return (versions, null);
         TlsCipherSuite[] suites =
-            [.. Split(CipherSuites).Where(static n => !s_disabled.Any(d => n.Contains(d, StringComparison.Ordinal))).Select(ParseSuite)];
+        [
+            .. Split(CipherSuites).Where(static n => !s_disabled.Any(d => n.Contains(d, StringComparison.Ordinal))).Select(ParseSuite),
+        ];
         versions &= Union(suites.Select(static suite => IsForTls13(suite) ? SslProtocols.Tls13 : SslProtocols.Tls12));
         if (versions == SslProtocols.None)
             throw new TlsException($"'{CipherSuites}' has no secure cipher suite for the enabled TLS versions: add one");
@@ -59,15 +63,17 @@ internal sealed record TlsRules(string Protocols = "", string CipherSuites = "")
 
     private static SslProtocols Union(IEnumerable<SslProtocols> versions) => versions.Aggregate(SslProtocols.None, static (a, b) => a | b);
 
-    private static SslProtocols ParseVersion(string name) => name switch
-    {
-        "TLSv1.3" => SslProtocols.Tls13,
-        "TLSv1.2" => SslProtocols.Tls12,
-        "TLSv1.1" or "TLSv1" or "SSLv3" or "SSLv2Hello" => SslProtocols.None,
-        _ => throw new TlsException($"'{name}' is not a TLS version: use TLSv1.2 or TLSv1.3"),
-    };
+    private static SslProtocols ParseVersion(string name) =>
+        name switch
+        {
+            "TLSv1.3" => SslProtocols.Tls13,
+            "TLSv1.2" => SslProtocols.Tls12,
+            "TLSv1.1" or "TLSv1" or "SSLv3" or "SSLv2Hello" => SslProtocols.None,
+            _ => throw new TlsException($"'{name}' is not a TLS version: use TLSv1.2 or TLSv1.3"),
+        };
 
     private static TlsCipherSuite ParseSuite(string name) =>
-        name.Split('_', 2) is ["TLS" or "SSL", var rest] && Enum.TryParse("TLS_" + rest, out TlsCipherSuite suite) ? suite
+        name.Split('_', 2) is ["TLS" or "SSL", var rest] && Enum.TryParse("TLS_" + rest, out TlsCipherSuite suite)
+            ? suite
             : throw new TlsException($"'{name}' is not a cipher suite: use IANA names, such as TLS_AES_128_GCM_SHA256");
 }

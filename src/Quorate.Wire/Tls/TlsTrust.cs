@@ -18,17 +18,20 @@ internal static class TlsTrust
     /// </summary>
     public static string? Validate(SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, TlsIdentity? local)
     {
-        if (local is { Rules.TrustsItself: true } && local.IsOwn(shown)) return null;
+        if (local is { Rules.TrustsItself: true } && local.IsOwn(shown))
+            return null;
         var authorities = local?.Authorities;
         // The framework trusts only self-signed authorities. Above a listed intermediate the root may be missing, or not listed.
         var faults = X509ChainStatusFlags.NoError;
-        foreach (var status in chain?.ChainStatus ?? []) faults |= status.Status;
+        foreach (var status in chain?.ChainStatus ?? [])
+            faults |= status.Status;
         bool reaches = chain is not null && authorities is not null && ReachesAuthority(chain, authorities);
         Mutants.Swap(Mutant.AnyRootTrusted, ref reaches, true);
         if (reaches)
         {
             faults &= ~NoTrustedRoot;
-            if (faults == X509ChainStatusFlags.NoError) errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
+            if (faults == X509ChainStatusFlags.NoError)
+                errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
         }
         if (shown is X509Certificate2 certificate && OmitsAddress(certificate, host))
             errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
@@ -40,8 +43,10 @@ internal static class TlsTrust
     {
         foreach (var element in chain.ChainElements)
         {
-            if (authorities.Any(a => a.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span))) return true;
-            if (element.ChainElementStatus.Any(static s => (s.Status & NoTrustedRoot) != 0)) return false;
+            if (authorities.Any(a => a.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)))
+                return true;
+            if (element.ChainElementStatus.Any(static s => (s.Status & NoTrustedRoot) != 0))
+                return false;
         }
         return false;
     }

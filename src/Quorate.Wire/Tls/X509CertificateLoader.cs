@@ -13,7 +13,8 @@ internal static class X509CertificateLoader
 
     public static X509Certificate2Collection LoadPkcs12Collection(byte[] data, string? password)
     {
-        if (X509Certificate2.GetCertContentType(data) != X509ContentType.Pkcs12) throw new CryptographicException("it is not PKCS #12");
+        if (X509Certificate2.GetCertContentType(data) != X509ContentType.Pkcs12)
+            throw new CryptographicException("it is not PKCS #12");
         var all = new X509Certificate2Collection();
         all.Import(data, password, X509KeyStorageFlags.DefaultKeySet);
         return all;

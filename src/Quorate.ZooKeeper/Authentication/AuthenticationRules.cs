@@ -22,19 +22,23 @@ internal sealed record AuthenticationRules
     public string[] RequiredSchemes { get; init; } = [];
 
     /// <summary>Gets the error for a failed SASL login. The connection stays open only if it is 0.</summary>
-    public int SaslFailure => RequiredSchemes.Contains("sasl") ? ErrorCode.AuthRequired
-        : AllowsFailedSasl ? ErrorCode.Ok : ErrorCode.AuthFailed;
+    public int SaslFailure =>
+        RequiredSchemes.Contains("sasl") ? ErrorCode.AuthRequired
+        : AllowsFailedSasl ? ErrorCode.Ok
+        : ErrorCode.AuthFailed;
 
     public bool Admits(byte[] identities)
     {
         foreach (string scheme in RequiredSchemes)
-            if (Identities.Find(identities, Encoding.UTF8.GetBytes(scheme)) is not null) return true;
+            if (Identities.Find(identities, Encoding.UTF8.GetBytes(scheme)) is not null)
+                return true;
         return RequiredSchemes.Length == 0;
     }
 
     public byte[] WithCertificate(byte[] identities, Connection connection)
     {
-        if (X509?.SubjectOf(connection) is not { Length: > 0 } subject) return identities;
+        if (X509?.SubjectOf(connection) is not { Length: > 0 } subject)
+            return identities;
         identities = Identities.With(identities, "x509", subject);
         return subject == X509SuperUser ? Identities.With(identities, "super", subject) : identities;
     }
@@ -50,9 +54,11 @@ internal sealed record AuthenticationRules
     {
         if (scheme.SequenceEqual("ip"u8) || scheme.SequenceEqual("x509"u8))
             return Identities.Find(identities, scheme) is null ? null : identities;
-        if (!scheme.SequenceEqual("digest"u8)) return null;
+        if (!scheme.SequenceEqual("digest"u8))
+            return null;
         string digest = options.Digest(Encoding.UTF8.GetString(proof));
-        if (PasswordDigest.AreEqual(digest, options.SuperDigest)) identities = Identities.With(identities, "super", "");
+        if (PasswordDigest.AreEqual(digest, options.SuperDigest))
+            identities = Identities.With(identities, "super", "");
         return Identities.With(identities, "digest", digest);
     }
 }

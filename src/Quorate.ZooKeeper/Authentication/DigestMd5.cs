@@ -12,18 +12,27 @@ internal static class DigestMd5
 {
     public const int MaxResponseBytes = 4096;
 
-    private const string Realm = "zk-sasl-md5", Service = "zookeeper/" + Realm, FirstUse = "00000001", Protection = "auth";
+    private const string Realm = "zk-sasl-md5",
+        Service = "zookeeper/" + Realm,
+        FirstUse = "00000001",
+        Protection = "auth";
 
     public static string Challenge(string nonce) => $"realm=\"{Realm}\",nonce=\"{nonce}\",charset=utf-8,algorithm=md5-sess";
 
     /// <summary>Verifies a response. The identity is always the user whose password was proved, whatever <c>authzid</c> requests.</summary>
     public static SaslResult Verify(string nonce, ReadOnlySpan<byte> response, IReadOnlyDictionary<string, string> passwords)
     {
-        if (response.Length > MaxResponseBytes || Parse(Encoding.Latin1.GetString(response)) is not { } given
-            || !given.TryGetValue("username", out string? user)) return new("", "");
+        if (
+            response.Length > MaxResponseBytes
+            || Parse(Encoding.Latin1.GetString(response)) is not { } given
+            || !given.TryGetValue("username", out string? user)
+        )
+            return new("", "");
         byte[] name = Encoding.Latin1.GetBytes(user);
-        if (Utf8.IsValid(name)) user = Encoding.UTF8.GetString(name);
-        if (!AnswersChallenge(given, nonce)) return new(user, "");
+        if (Utf8.IsValid(name))
+            user = Encoding.UTF8.GetString(name);
+        if (!AnswersChallenge(given, nonce))
+            return new(user, "");
 
         // An unknown user costs the same hashes, so that the time of a refusal does not reveal which names exist.
         bool exists = passwords.TryGetValue(user, out string? password);
@@ -35,10 +44,13 @@ internal static class DigestMd5
     }
 
     private static bool AnswersChallenge(Dictionary<string, string> given, string nonce) =>
-        given.GetValueOrDefault("nonce") == nonce && given.GetValueOrDefault("realm") == Realm
-        && given.GetValueOrDefault("nc", FirstUse) == FirstUse && given.GetValueOrDefault("qop", Protection) == Protection
+        given.GetValueOrDefault("nonce") == nonce
+        && given.GetValueOrDefault("realm") == Realm
+        && given.GetValueOrDefault("nc", FirstUse) == FirstUse
+        && given.GetValueOrDefault("qop", Protection) == Protection
         && Service.Equals(given.GetValueOrDefault("digest-uri"), StringComparison.OrdinalIgnoreCase)
-        && given.ContainsKey("cnonce") && given.ContainsKey("response");
+        && given.ContainsKey("cnonce")
+        && given.ContainsKey("response");
 
     /// <summary>Returns the server's proof if the client has proved this secret, and otherwise null.</summary>
     private static string? ReplyFor(string secret, Dictionary<string, string> given)
@@ -58,10 +70,12 @@ internal static class DigestMd5
         while (!(text = text.TrimStart(", \t\r\n")).IsEmpty)
         {
             int equals = text.IndexOf('=');
-            if (equals < 1) return null;
+            if (equals < 1)
+                return null;
             string name = text[..equals].TrimEnd().ToString();
             text = text[(equals + 1)..].TrimStart();
-            if (TakeValue(ref text) is not { } value || !directives.TryAdd(name, value)) return null;
+            if (TakeValue(ref text) is not { } value || !directives.TryAdd(name, value))
+                return null;
         }
         return directives;
     }
@@ -82,7 +96,8 @@ internal static class DigestMd5
                 text = text[(i + 1)..].TrimStart();
                 return text is [] or [',', ..] ? value.ToString() : null;
             }
-            if (text[i] != '\\' || ++i < text.Length) value.Append(text[i]);
+            if (text[i] != '\\' || ++i < text.Length)
+                value.Append(text[i]);
         }
         return null;
     }

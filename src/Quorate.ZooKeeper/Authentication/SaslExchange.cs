@@ -22,7 +22,8 @@ internal sealed class SaslExchange(AuthenticationRules rules)
 
     private string Step(ICredentials credentials, ReadOnlySpan<byte> token, ref SaslResult? login)
     {
-        if (_nonce is null) return DigestMd5.Challenge(_nonce = credentials.NewNonce());
+        if (_nonce is null)
+            return DigestMd5.Challenge(_nonce = credentials.NewNonce());
         _isOver = true;
         login = credentials.Verify(_nonce, token);
         return login.Value.Reply;

@@ -10,17 +10,20 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class Digests(DataTree tree)
 {
-    private const int Every = 128, Kept = 1024;
+    private const int Every = 128,
+        Kept = 1024;
     private const long Unknown = -1;
     private readonly Queue<(long Zxid, ulong Digest)> _log = new();
 
     /// <summary>The zxid of the last change to the tree, and the newest zxid in the digest log.</summary>
-    private long _changed = Unknown, _newest;
+    private long _changed = Unknown,
+        _newest;
 
     /// <summary>Called before a change by this transaction. All earlier transactions are applied.</summary>
     public void Changing(long zxid)
     {
-        if (zxid == _changed) return;
+        if (zxid == _changed)
+            return;
         Take(zxid - 1);
         _changed = zxid;
     }
@@ -33,7 +36,8 @@ internal sealed class Digests(DataTree tree)
     {
         Take(zxid);
         var text = new StringBuilder();
-        foreach (var (at, digest) in _log) text.Append(CultureInfo.InvariantCulture, $"{at:x}: {(long)digest}\n");
+        foreach (var (at, digest) in _log)
+            text.Append(CultureInfo.InvariantCulture, $"{at:x}: {(long)digest}\n");
         return text.ToString();
     }
 
@@ -41,8 +45,10 @@ internal sealed class Digests(DataTree tree)
     private void Take(long upTo)
     {
         long at = upTo & -Every;
-        if (_changed == Unknown || at < _changed || at <= _newest || (uint)at == 0) return;
-        if (_log.Count == Kept) _log.Dequeue();
+        if (_changed == Unknown || at < _changed || at <= _newest || (uint)at == 0)
+            return;
+        if (_log.Count == Kept)
+            _log.Dequeue();
         _log.Enqueue((at, tree.Digest));
         _newest = at;
     }

@@ -11,18 +11,26 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) : LongText
 {
-    private enum Part { Head, Sessions, Owners, Connections }
+    private enum Part
+    {
+        Head,
+        Sessions,
+        Owners,
+        Connections,
+    }
 
     private readonly StringBuilder _line = new();
     private Part _part;
-    private int _at, _node;
+    private int _at,
+        _node;
 
     /// <summary>The next node to be listed may be deleted between slices.</summary>
     public override bool ObservesAllDeletes => true;
 
     public override void Removing(DataTree tree, int row)
     {
-        if (row == _node) _node = tree.NextEphemeral(row);
+        if (row == _node)
+            _node = tree.NextEphemeral(row);
     }
 
     protected override bool Line(DataTree tree, ByteWriter into)
@@ -54,7 +62,8 @@ internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) :
     private bool Session(DataTree tree)
     {
         _at = Math.Min(_at, sessions.SessionCount) - 1;
-        if (_at < 0) return Begin(Part.Owners, $"ephemeral nodes dump:\nSessions with Ephemerals ({tree.EphemeralSessions}):\n");
+        if (_at < 0)
+            return Begin(Part.Owners, $"ephemeral nodes dump:\nSessions with Ephemerals ({tree.EphemeralSessions}):\n");
         var (id, timeout) = sessions.SessionAt(_at);
         _line.Append(CultureInfo.InvariantCulture, $"0x{id:x}\t{timeout}ms\n");
         return true;
@@ -71,10 +80,12 @@ internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) :
             return true;
         }
         _at = Math.Min(_at, sessions.SessionCount) - 1;
-        if (_at < 0) return Begin(Part.Connections, $"Connections dump:\nConnections ({frontend.ConnectionCount}):\n");
+        if (_at < 0)
+            return Begin(Part.Connections, $"Connections dump:\nConnections ({frontend.ConnectionCount}):\n");
         long id = sessions.SessionAt(_at).Id;
         _node = tree.FirstEphemeral(id);
-        if (_node != 0) _line.Append(CultureInfo.InvariantCulture, $"0x{id:x}:\n");
+        if (_node != 0)
+            _line.Append(CultureInfo.InvariantCulture, $"0x{id:x}:\n");
         return true;
     }
 
@@ -82,7 +93,8 @@ internal sealed class DumpText(ZooKeeperFrontend frontend, ISessions sessions) :
     {
         while (++_at < frontend.Slots.Count)
         {
-            if (frontend.Slots[_at] is not { } client) continue;
+            if (frontend.Slots[_at] is not { } client)
+                continue;
             _line.Append(CultureInfo.InvariantCulture, $"\tip: /{client.Remote} sessionId: 0x{client.SessionId:x}\n");
             return true;
         }

@@ -21,8 +21,24 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
 
     private static readonly string[] s_words =
     [
-        "ruok", "isro", "srvr", "stat", "mntr", "conf", "cons", "envi", "wchs", "wchc", "wchp",
-        "crst", "srst", "dirs", "dump", "hash", "gtmk", "stmk",
+        "ruok",
+        "isro",
+        "srvr",
+        "stat",
+        "mntr",
+        "conf",
+        "cons",
+        "envi",
+        "wchs",
+        "wchc",
+        "wchp",
+        "crst",
+        "srst",
+        "dirs",
+        "dump",
+        "hash",
+        "gtmk",
+        "stmk",
     ];
 
     /// <summary>The commands that by default work only on loopback, because they are expensive or reset metrics (ZOOKEEPER-2693).</summary>
@@ -38,13 +54,18 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     /// <summary>Writes a short response, or returns a long one that must be written in slices.</summary>
     public LongAnswer? Answer(int length, bool isSecure, ByteWriter into)
     {
-        if (length == TelnetCloses) return null;
+        if (length == TelnetCloses)
+            return null;
         string word = WordOf(length)!;
         bool isAllowed = IsAllowed(word, isSecure ? frontend.Options.SecureAddress : ClientAddress);
-        if (isAllowed && sessions.Serving && LongResponse(word) is { } answer) return answer;
-        string text = !isAllowed ? word + " is not executed because it is not in the whitelist.\n"
+        if (isAllowed && sessions.Serving && LongResponse(word) is { } answer)
+            return answer;
+        string text =
+            !isAllowed ? word + " is not executed because it is not in the whitelist.\n"
             : word is "ruok" ? "imok"
-            : word is "isro" ? sessions.Serving ? "rw" : "null"
+            : word is "isro"
+                ? sessions.Serving ? "rw"
+                    : "null"
             : word is "envi" ? Environment()
             : word is "gtmk" or "stmk" ? "0" // the trace mask; packet tracing is not supported
             : !sessions.Serving ? NotServing
@@ -62,7 +83,8 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         text.Append(s_invariant, $"Received: {frontend.Received}\nSent: {frontend.Sent}\nConnections: {frontend.ConnectionCount}\n");
         text.Append(s_invariant, $"Outstanding: {Outstanding()}\n");
         text.Append(s_invariant, $"Zxid: 0x{sessions.LastZxid:x}\nMode: {Mode}\nNode count: {NodeCount}\n");
-        if (Mode != "leader") return text.ToString();
+        if (Mode != "leader")
+            return text.ToString();
         var (last, min, max) = sessions.ProposalBytes;
         text.Append(s_invariant, $"Proposal sizes last/min/max: {last}/{min}/{max}\n");
         return text.ToString();
@@ -72,37 +94,47 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     private bool IsAllowed(string word, string listener)
     {
         string allowed = frontend.Options.FourLetterWords;
-        if (word == "srvr") return true;
-        if (string.IsNullOrWhiteSpace(allowed)) return !s_loopbackOnly.Contains(word) || Loopback.Is(listener);
+        if (word == "srvr")
+            return true;
+        if (string.IsNullOrWhiteSpace(allowed))
+            return !s_loopbackOnly.Contains(word) || Loopback.Is(listener);
         return allowed.Split(',', StringSplitOptions.TrimEntries).Any(w => w == "*" || w == word);
     }
 
-    private LongAnswer? LongResponse(string word) => word switch
-    {
-        "stat" => new ConnectionsText(frontend, whole: false, Version() + "Clients:\n", this),
-        "cons" => new ConnectionsText(frontend, whole: true, "", null),
-        "wchc" => new WatchesByConnection(frontend),
-        "wchp" => new WatchesByPath(frontend),
-        "dump" => new DumpText(frontend, sessions),
-        _ => null,
-    };
+    private LongAnswer? LongResponse(string word) =>
+        word switch
+        {
+            "stat" => new ConnectionsText(frontend, whole: false, Version() + "Clients:\n", this),
+            "cons" => new ConnectionsText(frontend, whole: true, "", null),
+            "wchc" => new WatchesByConnection(frontend),
+            "wchp" => new WatchesByPath(frontend),
+            "dump" => new DumpText(frontend, sessions),
+            _ => null,
+        };
 
     private string ShortResponse(string word)
     {
         switch (word)
         {
-            case "srvr": return Version() + Server();
-            case "mntr": return Monitor();
-            case "conf": return Configuration();
-            case "wchs": return Watches();
-            case "hash": return frontend.Digests.Text(sessions.LastZxid);
+            case "srvr":
+                return Version() + Server();
+            case "mntr":
+                return Monitor();
+            case "conf":
+                return Configuration();
+            case "wchs":
+                return Watches();
+            case "hash":
+                return frontend.Digests.Text(sessions.LastZxid);
             case "crst":
-                foreach (var client in frontend.Slots) client?.ResetMetrics();
+                foreach (var client in frontend.Slots)
+                    client?.ResetMetrics();
                 return "Connection stats reset.\n";
             case "srst":
                 frontend.ResetMetrics();
                 return "Server stats reset.\n";
-            default: return string.Create(s_invariant, $"datadir_size: {SnapshotBytes}\nlogdir_size: {JournalBytes}\n");
+            default:
+                return string.Create(s_invariant, $"datadir_size: {SnapshotBytes}\nlogdir_size: {JournalBytes}\n");
         }
     }
 
@@ -113,7 +145,13 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         return string.Create(s_invariant, $"{owners}\nTotal watches:{watches.DataCount}\n");
     }
 
-    private string Mode => metrics?.Mode ?? (sessions.Alone ? "standalone" : sessions.Leading ? "leader" : "follower");
+    private string Mode =>
+        metrics?.Mode
+        ?? (
+            sessions.Alone ? "standalone"
+            : sessions.Leading ? "leader"
+            : "follower"
+        );
     private string ClientAddress => metrics is { ClientAddress.Length: > 0 } told ? told.ClientAddress : frontend.Options.ClientAddress;
     public long SnapshotBytes => metrics?.SnapshotBytes ?? 0;
     public long JournalBytes => metrics?.JournalBytes ?? 0;
@@ -127,7 +165,8 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     private int Outstanding()
     {
         int sum = 0;
-        foreach (var client in frontend.Slots) sum += client?.Unapplied ?? 0;
+        foreach (var client in frontend.Slots)
+            sum += client?.Unapplied ?? 0;
         return sum;
     }
 
@@ -146,8 +185,14 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         var latency = frontend.Latency;
         Line("version", frontend.Options.VersionText);
         Line("server_state", Mode);
-        string peer = Mode switch { "leader" => "leading", "observer" => "observing", _ => "following" };
-        if (Mode != "standalone") Line("peer_state", peer + " - broadcast");
+        string peer = Mode switch
+        {
+            "leader" => "leading",
+            "observer" => "observing",
+            _ => "following",
+        };
+        if (Mode != "standalone")
+            Line("peer_state", peer + " - broadcast");
         Line("avg_latency", Fraction(latency.AverageMillis));
         Line("min_latency", latency.MinMillis);
         Line("max_latency", latency.MaxMillis);
@@ -162,7 +207,8 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         Line("global_sessions", sessions.SessionCount);
         Line("local_sessions", 0);
         Line("connection_rejected", frontend.Shares.Rejected);
-        if (metrics is null) return values;
+        if (metrics is null)
+            return values;
         Line("uptime", metrics.UptimeMillis);
         Line("term", metrics.Term);
         metrics.AddTo(values);
@@ -180,10 +226,12 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         text.Append(s_invariant, $"tickTime={o.TickTimeMillis}\nmaxClientCnxns={o.MaxClientCnxns}\n");
         text.Append(s_invariant, $"minSessionTimeout={o.SmallestTimeout}\nmaxSessionTimeout={o.LargestTimeout}\n");
         text.Append(s_invariant, $"clientPortListenBacklog=-1\nserverId={metrics?.ServerId ?? sessions.Self.Value}\n");
-        if (metrics is null || Mode == "standalone") return text.ToString();
+        if (metrics is null || Mode == "standalone")
+            return text.ToString();
         var more = new List<KeyValuePair<string, string>>();
         metrics.AddConfiguration(more);
-        foreach (var (key, value) in more) text.Append(s_invariant, $"{key}={value}\n");
+        foreach (var (key, value) in more)
+            text.Append(s_invariant, $"{key}={value}\n");
         text.Append("membership: \n").Append(Encoding.UTF8.GetString(frontend.Tree.Data(frontend.Tree.Find("/zookeeper/config"u8))));
         return text.Append('\n').ToString();
     }
@@ -202,7 +250,8 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
     private static string? WordOf(int length)
     {
         foreach (string word in s_words)
-            if (((word[0] << 24) | (word[1] << 16) | (word[2] << 8) | word[3]) == length) return word;
+            if (((word[0] << 24) | (word[1] << 16) | (word[2] << 8) | word[3]) == length)
+                return word;
         return null;
     }
 }

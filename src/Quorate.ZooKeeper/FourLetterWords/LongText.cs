@@ -18,7 +18,8 @@ internal abstract class LongText : LongAnswer
             int before = output.Length;
             bool more = Line(tree, output);
             left -= output.Length - before + LineBytes;
-            if (!more) return true;
+            if (!more)
+                return true;
         }
         return false;
     }
@@ -53,10 +54,12 @@ internal sealed class ConnectionsText(ZooKeeperFrontend frontend, bool whole, st
 
     protected override bool Line(DataTree tree, ByteWriter into)
     {
-        if (_slot < 0) Text(into, head);
+        if (_slot < 0)
+            Text(into, head);
         while (++_slot < frontend.Slots.Count)
         {
-            if (frontend.Slots[_slot] is not { } client) continue;
+            if (frontend.Slots[_slot] is not { } client)
+                continue;
             _line.Clear();
             client.Describe(_line, whole);
             Text(into, _line.Append(")\n").ToString());
@@ -83,7 +86,8 @@ internal sealed class WatchesByConnection(ZooKeeperFrontend frontend) : LongText
         frontend.Watches.End(_walk);
         while (++_slot < frontend.Slots.Count)
         {
-            if (frontend.Slots[_slot] is not { } client || frontend.Watches.DataOf(_slot) == 0) continue;
+            if (frontend.Slots[_slot] is not { } client || frontend.Watches.DataOf(_slot) == 0)
+                continue;
             Session(into, default, client.SessionId, "\n"u8);
             frontend.Watches.Begin(_walk, _slot, ofPath: false);
             return true;
@@ -109,7 +113,8 @@ internal sealed class WatchesByPath(ZooKeeperFrontend frontend) : LongText
     {
         if (frontend.Watches.Step(_walk, out int owner, out _))
         {
-            if (frontend.Slots[owner] is { } client) Session(into, "\t"u8, client.SessionId, "\n"u8);
+            if (frontend.Slots[owner] is { } client)
+                Session(into, "\t"u8, client.SessionId, "\n"u8);
             return true;
         }
         frontend.Watches.End(_walk);

@@ -10,20 +10,24 @@ internal static class AuditNames
     /// <summary>Returns the SASL user, the name in the certificate, or the first identity that is not an address, in that order.</summary>
     public static string UserOf(byte[] identities, string certificate)
     {
-        if (Identities.Find(identities, "sasl"u8) is { } user) return "sasl:" + user;
-        if (certificate.Length > 0) return IAudit.NameOf(certificate);
-        for (var reader = Identities.Read(identities); reader.Next();)
-            if (!reader.Scheme.SequenceEqual("ip"u8)) return $"{Encoding.UTF8.GetString(reader.Scheme)}:{UserOf(reader.Id)}";
+        if (Identities.Find(identities, "sasl"u8) is { } user)
+            return "sasl:" + user;
+        if (certificate.Length > 0)
+            return IAudit.NameOf(certificate);
+        for (var reader = Identities.Read(identities); reader.Next(); )
+            if (!reader.Scheme.SequenceEqual("ip"u8))
+                return $"{Encoding.UTF8.GetString(reader.Scheme)}:{UserOf(reader.Id)}";
         return "";
     }
 
     /// <summary>Returns the detail for <see cref="ClosingReasons.SaslFailed"/>.</summary>
-    public static string FailureOf(SaslResult? login) => login?.User switch
-    {
-        null => ": a connection can log in only once",
-        "" => ": the token is not a DIGEST-MD5 response, and other mechanisms such as Kerberos are not supported",
-        var user => $": the user {Printable(user, 128)} does not exist, or the password or the response is wrong",
-    };
+    public static string FailureOf(SaslResult? login) =>
+        login?.User switch
+        {
+            null => ": a connection can log in only once",
+            "" => ": the token is not a DIGEST-MD5 response, and other mechanisms such as Kerberos are not supported",
+            var user => $": the user {Printable(user, 128)} does not exist, or the password or the response is wrong",
+        };
 
     /// <summary>Shortens a client's text and replaces its control characters, so that it cannot forge a line of the log.</summary>
     public static string Printable(string text, int maxLength) =>

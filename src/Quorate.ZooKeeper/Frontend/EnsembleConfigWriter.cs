@@ -35,7 +35,8 @@ internal static class EnsembleConfigWriter
         var text = new StringBuilder();
         foreach (var m in members)
         {
-            if (m.Address.Length == 0) continue; // a member that started alone and was never given an address
+            if (m.Address.Length == 0)
+                continue; // a member that started alone and was never given an address
             if (m.Line is { } line)
             {
                 text.Append(line).Append('\n');
@@ -43,7 +44,8 @@ internal static class EnsembleConfigWriter
             }
             string role = m.Votes ? "participant" : "observer";
             text.Append(CultureInfo.InvariantCulture, $"server.{m.Id}={m.Address}:{NoElectionPort}:{role}");
-            if (ClientEndpoints.Reachable(m.Client, m.Address, m.IsSelf) is { Length: > 0 } client) text.Append(';').Append(client);
+            if (ClientEndpoints.Reachable(m.Client, m.Address, m.IsSelf) is { Length: > 0 } client)
+                text.Append(';').Append(client);
             text.Append('\n');
         }
         return Encoding.UTF8.GetBytes(text.Append(CultureInfo.InvariantCulture, $"version={version:x}").ToString());

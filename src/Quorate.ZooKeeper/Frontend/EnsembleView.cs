@@ -11,7 +11,8 @@ namespace Quorate.ZooKeeper;
 internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
 {
     private ClusterConfiguration? _configuration;
-    private long _facts = -1, _nodeZxid;
+    private long _facts = -1,
+        _nodeZxid;
 
     /// <summary>Gets the row of /zookeeper/config.</summary>
     public int Node => tree.Find("/zookeeper/config"u8);
@@ -25,11 +26,14 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
         var configuration = member.Sessions.Configuration;
 
         // The lines are known before the state is loaded. Showing them then would date the node before zxids that clients have seen.
-        if (configuration.HasServerLines && !member.Sessions.Serving) return false;
+        if (configuration.HasServerLines && !member.Sessions.Serving)
+            return false;
         long nodeZxid = configuration.HasServerLines ? NodeZxid : 0;
-        if (ReferenceEquals(configuration, _configuration) && member.Facts.Changes == _facts && nodeZxid == _nodeZxid) return false;
+        if (ReferenceEquals(configuration, _configuration) && member.Facts.Changes == _facts && nodeZxid == _nodeZxid)
+            return false;
         (_configuration, _facts, _nodeZxid) = (configuration, member.Facts.Changes, nodeZxid);
-        if (configuration.Members.Length > 1 || configuration.HasServerLines) text = Write(configuration);
+        if (configuration.Members.Length > 1 || configuration.HasServerLines)
+            text = Write(configuration);
         return true;
     }
 
@@ -47,9 +51,13 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
         {
             var (plain, tls) = AddressesOf(m.Id);
             bool votes = m.Voter || (m.Returning && configuration.HasServerLines);
-            string bound = !complete ? "" : secure ? tls : plain;
+            string bound =
+                !complete ? ""
+                : secure ? tls
+                : plain;
             var shown = new EnsembleMember(m.Id.Value, m.Address, votes, bound, m.Id == member.Options.Self);
-            if (m.Server is not { } line) return shown;
+            if (m.Server is not { } line)
+                return shown;
             bool moved = plain.Length + tls.Length > 0 && !HasPort(line, plain) && !HasPort(line, tls);
             string client = moved ? ClientEndpoints.Reachable(bound, m.Address, shown.IsSelf) : line.ClientAddress;
             return shown with { Line = ServerLine.Of(m) with { ClientAddress = client } };
@@ -58,7 +66,9 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
         return EnsembleConfigWriter.Text(members.OrderBy(static m => m.Line?.Id ?? m.Id), version);
     }
 
-    private static bool HasPort(ServerLine? line, string bound) => line is not null && bound.Length > 0
+    private static bool HasPort(ServerLine? line, string bound) =>
+        line is not null
+        && bound.Length > 0
         && line.ClientAddress.EndsWith(bound[Math.Max(0, bound.LastIndexOf(':'))..], StringComparison.Ordinal);
 
     private bool IsSilent(ConfiguredMember other) =>
@@ -66,5 +76,6 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
 
     private (string Plain, string Secure) AddressesOf(ReplicaId id) =>
         id == member.Options.Self ? (member.ClientAddress, member.SecureClientAddress)
-        : member.Facts.Of(id) is { } fact ? (fact.Client, fact.Secure) : ("", "");
+        : member.Facts.Of(id) is { } fact ? (fact.Client, fact.Secure)
+        : ("", "");
 }

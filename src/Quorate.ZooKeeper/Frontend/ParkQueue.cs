@@ -27,11 +27,13 @@ internal struct Parked
     /// <summary>The number of identities that the connection had when the request was read. Later ones do not apply.</summary>
     public ushort Identities;
 
-    public int Xid, Op, Error;
+    public int Xid,
+        Op,
+        Error;
     public int Length;
-    public long At;     // absolute position of its body
-    public long Token;  // of a sync
-    public long Since;  // micros when it was read
+    public long At; // absolute position of its body
+    public long Token; // of a sync
+    public long Since; // micros when it was read
 }
 
 /// <summary>
@@ -43,8 +45,9 @@ internal sealed class ParkQueue
     private Parked[] _ring = new Parked[16];
     private int _head;
     private byte[] _bytes = [];
-    private int _begin, _end; // live part of _bytes
-    private long _base;       // absolute position of _bytes[0]
+    private int _begin,
+        _end; // live part of _bytes
+    private long _base; // absolute position of _bytes[0]
 
     public int Count { get; private set; }
 
@@ -61,38 +64,46 @@ internal sealed class ParkQueue
 
     public void Add(in Parked parked, ReadOnlySpan<byte> body)
     {
-        if (Count == _ring.Length) GrowRing();
+        if (Count == _ring.Length)
+            GrowRing();
         ref var slot = ref _ring[(_head + Count) & (_ring.Length - 1)];
         slot = parked;
-        if (body.Length > _bytes.Length - _end) EnsureCapacity(body.Length);
+        if (body.Length > _bytes.Length - _end)
+            EnsureCapacity(body.Length);
         body.CopyTo(_bytes.AsSpan(_end));
         slot.At = _base + _end;
         slot.Length = body.Length;
         _end += body.Length;
         Count++;
-        if (parked.Kind != ParkedKind.Write) Waiting++;
+        if (parked.Kind != ParkedKind.Write)
+            Waiting++;
     }
 
     public void RemoveHead()
     {
-        if (_ring[_head].Kind != ParkedKind.Write) Waiting--;
+        if (_ring[_head].Kind != ParkedKind.Write)
+            Waiting--;
         _begin = (int)(_ring[_head].At - _base) + _ring[_head].Length;
         _head = (_head + 1) & (_ring.Length - 1);
-        if (--Count == 0) _begin = _end = 0;
+        if (--Count == 0)
+            _begin = _end = 0;
     }
 
     /// <summary>Clears the queue for reuse, and releases large buffers.</summary>
     public void Reset()
     {
         Count = Waiting = _head = _begin = _end = 0;
-        if (_bytes.Length > 64 * 1024) _bytes = [];
-        if (_ring.Length > 256) _ring = new Parked[16];
+        if (_bytes.Length > 64 * 1024)
+            _bytes = [];
+        if (_ring.Length > 256)
+            _ring = new Parked[16];
     }
 
     private void GrowRing()
     {
         var grown = new Parked[_ring.Length * 2];
-        for (int i = 0; i < Count; i++) grown[i] = this[i];
+        for (int i = 0; i < Count; i++)
+            grown[i] = this[i];
         _ring = grown;
         _head = 0;
     }
@@ -100,7 +111,10 @@ internal sealed class ParkQueue
     private void EnsureCapacity(int count)
     {
         int live = _end - _begin;
-        var target = _bytes.Length >= live + count && _begin >= _bytes.Length / 2 ? _bytes : new byte[Math.Max(4096, Math.Max(_bytes.Length * 2, live + count))];
+        var target =
+            _bytes.Length >= live + count && _begin >= _bytes.Length / 2
+                ? _bytes
+                : new byte[Math.Max(4096, Math.Max(_bytes.Length * 2, live + count))];
         Buffer.BlockCopy(_bytes, _begin, target, 0, live);
         _base += _begin;
         _bytes = target;

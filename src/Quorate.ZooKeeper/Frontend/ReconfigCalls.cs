@@ -15,18 +15,28 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
 {
     public const int MaxRequestBytes = 64 * 1024;
     private const int MaxAuditedChars = 1024;
-    private const long RetryMicros = 50_000, MaxWaitMicros = 10_000_000;
+    private const long RetryMicros = 50_000,
+        MaxWaitMicros = 10_000_000;
 
     private readonly List<Call> _calls = [];
 
-    private enum Step : byte { Syncing, Synced, Ready, Sent, Committed, Ended }
+    private enum Step : byte
+    {
+        Syncing,
+        Synced,
+        Ready,
+        Sent,
+        Committed,
+        Ended,
+    }
 
     public long NextWake { get; private set; } = Instant.Never;
 
     /// <summary>Starts the client's request unless it is running, and returns whether <see cref="WriteAnswer"/> can answer it.</summary>
     public bool HasEnded(ZooKeeperConnection client, Connection connection, byte[] identities, int xid, JuteReader body)
     {
-        if (_calls.Find(c => c.Client == client) is { } running) return running.Step == Step.Ended;
+        if (_calls.Find(c => c.Client == client) is { } running)
+            return running.Step == Step.Ended;
         bool fits = body.Remaining <= MaxRequestBytes;
         var request = fits ? new ReconfigRequest(Text(ref body), Text(ref body), Text(ref body), body.Long(), 0) : new("", "", "", -1, 0);
 
@@ -35,8 +45,10 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         var call = new Call(client, connection, identities, xid, member.Now.Micros + wait) { Request = request };
         _calls.Add(call);
         member.Sessions.Touch(client);
-        if (!fits || body.Failed) Refuse(call, ErrorCode.MarshallingError, "the request is malformed or too large");
-        else member.Sessions.Sync(call);
+        if (!fits || body.Failed)
+            Refuse(call, ErrorCode.MarshallingError, "the request is malformed or too large");
+        else
+            member.Sessions.Sync(call);
         return call.Step == Step.Ended;
     }
 
@@ -44,48 +56,63 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     {
         var call = _calls.Find(c => c.Client == client)!;
         _calls.Remove(call);
-        if (call.Error == ErrorCode.Ok) WriteConfiguration(w, call.Xid, tree.Data(view.Node));
-        else w.HeaderFrame(call.Xid, member.Sessions.LastZxid, call.Error);
+        if (call.Error == ErrorCode.Ok)
+            WriteConfiguration(w, call.Xid, tree.Data(view.Node));
+        else
+            w.HeaderFrame(call.Xid, member.Sessions.LastZxid, call.Error);
     }
 
     /// <summary>Drops the request of a client that has disconnected.</summary>
     public void Forget(ZooKeeperConnection client)
     {
-        if (_calls.Find(c => c.Client == client) is not { } call) return;
+        if (_calls.Find(c => c.Client == client) is not { } call)
+            return;
         _calls.Remove(call);
-        if (call.Step != Step.Ended) End(call, call.Step == Step.Committed ? IAudit.Done : IAudit.Unknown);
+        if (call.Step != Step.Ended)
+            End(call, call.Step == Step.Committed ? IAudit.Done : IAudit.Unknown);
     }
 
     /// <summary>Advances the requests. Call it after /zookeeper/config was updated, so that events precede the answers.</summary>
     public void Poll(Instant now)
     {
-        for (int i = _calls.Count - 1; i >= 0; i--) Advance(_calls[i], now.Micros);
+        for (int i = _calls.Count - 1; i >= 0; i--)
+            Advance(_calls[i], now.Micros);
         NextWake = _calls.Count == 0 ? Instant.Never : now.Micros + RetryMicros;
     }
 
     private static string Text(ref JuteReader r) => Encoding.UTF8.GetString(r.Buffer(out _));
 
-    private static int ErrorOf(ReconfigOutcome outcome) => outcome switch
-    {
-        ReconfigOutcome.Busy or ReconfigOutcome.Draining => ErrorCode.ReconfigInProgress,
-        ReconfigOutcome.BadVersion => ErrorCode.BadVersion,
-        ReconfigOutcome.NoQuorum => ErrorCode.NewConfigNoQuorum,
-        ReconfigOutcome.Unsupported => ErrorCode.Unimplemented,
-        _ => ErrorCode.BadArguments,
-    };
+    private static int ErrorOf(ReconfigOutcome outcome) =>
+        outcome switch
+        {
+            ReconfigOutcome.Busy or ReconfigOutcome.Draining => ErrorCode.ReconfigInProgress,
+            ReconfigOutcome.BadVersion => ErrorCode.BadVersion,
+            ReconfigOutcome.NoQuorum => ErrorCode.NewConfigNoQuorum,
+            ReconfigOutcome.Unsupported => ErrorCode.Unimplemented,
+            _ => ErrorCode.BadArguments,
+        };
 
     private void Advance(Call call, long now)
     {
         var (applied, isLate) = (member.Sessions.Configuration, now >= call.Deadline);
         switch (call.Step)
         {
-            case Step.Synced: Admit(call); break;
-            case Step.Ready when now >= call.Deadline - (4 * RetryMicros): Refuse(call, call.Result); break; // no time for an answer
-            case Step.Ready when now >= call.RetryAt: Send(call); break;
-            case Step.Committed when applied.Version.Changes >= call.Result.Configuration!.Version.Changes:
-                if (isLate || applied.Find(call.Result.Joiner) is not { Returning: true }) End(call, IAudit.Done);
+            case Step.Synced:
+                Admit(call);
                 break;
-            case Step.Syncing or Step.Sent or Step.Committed when isLate: Abandon(call, "it did not complete in time"); break;
+            case Step.Ready when now >= call.Deadline - (4 * RetryMicros):
+                Refuse(call, call.Result);
+                break; // no time for an answer
+            case Step.Ready when now >= call.RetryAt:
+                Send(call);
+                break;
+            case Step.Committed when applied.Version.Changes >= call.Result.Configuration!.Version.Changes:
+                if (isLate || applied.Find(call.Result.Joiner) is not { Returning: true })
+                    End(call, IAudit.Done);
+                break;
+            case Step.Syncing or Step.Sent or Step.Committed when isLate:
+                Abandon(call, "it did not complete in time");
+                break;
         }
     }
 
@@ -93,12 +120,16 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     private void Admit(Call call)
     {
         call.Request = call.Request with { NodeZxid = view.NodeZxid };
-        string? denied = tree.Allows(tree.Access(view.Node), TreePerms.Write, call.Identities) ? authorize(call.Connection.Certificate)
+        string? denied = tree.Allows(tree.Access(view.Node), TreePerms.Write, call.Identities)
+            ? authorize(call.Connection.Certificate)
             : "the client lacks write permission on /zookeeper/config";
         var refusal = member.Reconfigurer.Plan(call.Request).Refusal;
-        if (denied is not null) Refuse(call, refusal is null ? ErrorCode.NoAuth : ErrorOf(refusal.Value.Outcome), denied);
-        else if (refusal is not null) Refuse(call, refusal.Value);
-        else Send(call);
+        if (denied is not null)
+            Refuse(call, refusal is null ? ErrorCode.NoAuth : ErrorOf(refusal.Value.Outcome), denied);
+        else if (refusal is not null)
+            Refuse(call, refusal.Value);
+        else
+            Send(call);
     }
 
     private void Send(Call call)
@@ -109,12 +140,17 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
 
     private void OnResult(Call call, ReconfigResult result)
     {
-        if (call.Step != Step.Sent) return;
+        if (call.Step != Step.Sent)
+            return;
         call.Result = result;
-        if (result.Outcome == ReconfigOutcome.Busy) (call.Step, call.RetryAt) = (Step.Ready, member.Now.Micros + RetryMicros);
-        else if (result.Outcome >= ReconfigOutcome.Unknown) Abandon(call, result.Reason);
-        else if (result.Outcome != ReconfigOutcome.Done) Refuse(call, result);
-        else if (result.Configuration!.Find(member.Options.Self) is not null) call.Step = Step.Committed;
+        if (result.Outcome == ReconfigOutcome.Busy)
+            (call.Step, call.RetryAt) = (Step.Ready, member.Now.Micros + RetryMicros);
+        else if (result.Outcome >= ReconfigOutcome.Unknown)
+            Abandon(call, result.Reason);
+        else if (result.Outcome != ReconfigOutcome.Done)
+            Refuse(call, result);
+        else if (result.Configuration!.Find(member.Options.Self) is not null)
+            call.Step = Step.Committed;
         else
         {
             // A removed member disconnects its clients when it applies the change, so the answer cannot wait for that.
@@ -149,8 +185,11 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
     {
         (call.Step, call.IsGone) = (Step.Ended, true);
         member.Reconfigurer.Forget(call.Forwarded);
-        string user = call.Client.Description.User, from = call.Connection.RemoteAddress, name = call.Request.ToString();
-        if (name.Length > MaxAuditedChars) name = string.Concat(name.EnumerateRunes().Take(MaxAuditedChars));
+        string user = call.Client.Description.User,
+            from = call.Connection.RemoteAddress,
+            name = call.Request.ToString();
+        if (name.Length > MaxAuditedChars)
+            name = string.Concat(name.EnumerateRunes().Take(MaxAuditedChars));
         audit?.Changed(new AuditedChange(user.Length > 0 ? user : from, from, Quorate.Wire.OperationTable.Reconfig.Name, name, outcome));
         call.Client.RetryRequest();
     }
@@ -181,9 +220,13 @@ internal sealed class ReconfigCalls(Member member, DataTree tree, EnsembleView v
         public int Error { get; set; }
 
         public override void OnSynced(long token) => Step = Step.Synced;
+
         public override void Disconnect(string reason) => client.Disconnect(reason);
+
         public override void OnHandshake(in AttachResult result) { }
+
         public override void BeforeApply() { }
+
         public override void OnApplied(long zxid, ReadOnlySpan<byte> result) { }
     }
 }

@@ -12,7 +12,8 @@ internal static class WriteAnswer
         w.ReplyHeader(xid, zxid, result.IsMulti ? ErrorCode.Ok : result.Error);
         if (result.IsMulti)
         {
-            while (result.Next()) Entry(w, in result);
+            while (result.Next())
+                Entry(w, in result);
             w.MultiHeader(-1, true, -1);
         }
         else if (result.Error == ErrorCode.Ok)
@@ -38,7 +39,9 @@ internal static class WriteAnswer
 
     private static void Body(ByteWriter w, in TreeResult result)
     {
-        if (result.Op is TreeOp.Create or TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl) w.JuteBuffer(result.Path);
-        if (result.HasStat) result.Stat.WriteBigEndian(w.Take(TreeStat.Size));
+        if (result.Op is TreeOp.Create or TreeOp.Create2 or TreeOp.CreateContainer or TreeOp.CreateTtl)
+            w.JuteBuffer(result.Path);
+        if (result.HasStat)
+            result.Stat.WriteBigEndian(w.Take(TreeStat.Size));
     }
 }

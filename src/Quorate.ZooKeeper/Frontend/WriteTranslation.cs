@@ -8,8 +8,16 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal static class WriteTranslation
 {
-    public static bool IsWrite(int op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl
-        or OpCode.SetData or OpCode.SetAcl or OpCode.Multi or OpCode.Delete;
+    public static bool IsWrite(int op) =>
+        op
+            is OpCode.Create
+                or OpCode.Create2
+                or OpCode.CreateContainer
+                or OpCode.CreateTtl
+                or OpCode.SetData
+                or OpCode.SetAcl
+                or OpCode.Multi
+                or OpCode.Delete;
 
     /// <summary>
     /// Appends the request to <paramref name="into"/>. Returns an error for a malformed body, which is then not numbered.
@@ -24,7 +32,8 @@ internal static class WriteTranslation
     private static bool One(int op, ref JuteReader r, ByteWriter into, ByteWriter scratch, bool inMulti)
     {
         var path = r.String(scratch, out bool isNull);
-        if (isNull || r.Failed) return false;
+        if (isNull || r.Failed)
+            return false;
         switch (op)
         {
             case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl:
@@ -60,7 +69,8 @@ internal static class WriteTranslation
         long ttl = op == OpCode.CreateTtl ? r.Long() : -1;
         if (inMulti)
         {
-            if (!InMulti(ref kind, ref flags, hasList)) return false;
+            if (!InMulti(ref kind, ref flags, hasList))
+                return false;
             into.WrittenMutable[kindAt] = (byte)kind;
         }
         TreeRequests.CreateEnd(into, flags, ttl);
@@ -76,13 +86,18 @@ internal static class WriteTranslation
         bool isTtl = flags is 5 or 6;
         if (kind != TreeOp.CreateTtl)
         {
-            if (!hasList || isTtl || flags is < 0 or > 6) return false;
-            if (flags == 4) kind = TreeOp.CreateContainer;
+            if (!hasList || isTtl || flags is < 0 or > 6)
+                return false;
+            if (flags == 4)
+                kind = TreeOp.CreateContainer;
             return true;
         }
-        if (isTtl) return true;
-        if (flags is < 0 or > 6) flags = 0; // still a TTL node, now without a TTL's flags: the tree refuses this entry alone, with -8
-        else kind = flags == 4 ? TreeOp.CreateContainer : TreeOp.Create;
+        if (isTtl)
+            return true;
+        if (flags is < 0 or > 6)
+            flags = 0; // still a TTL node, now without a TTL's flags: the tree refuses this entry alone, with -8
+        else
+            kind = flags == 4 ? TreeOp.CreateContainer : TreeOp.Create;
         return true;
     }
 
@@ -103,16 +118,32 @@ internal static class WriteTranslation
 
     private static bool Multi(ref JuteReader r, ByteWriter into, ByteWriter scratch)
     {
-        int at = TreeRequests.Multi(into), count = 0;
+        int at = TreeRequests.Multi(into),
+            count = 0;
         while (true)
         {
             int type = r.Int();
             bool done = r.Bool();
             r.Int();
-            if (r.Failed) return false;
-            if (done) break;
-            if (type is not (OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete or OpCode.SetData or OpCode.Check)) return false;
-            if (!One(type, ref r, into, scratch, inMulti: true) || r.Failed) return false;
+            if (r.Failed)
+                return false;
+            if (done)
+                break;
+            if (
+                type
+                is not (
+                    OpCode.Create
+                    or OpCode.Create2
+                    or OpCode.CreateContainer
+                    or OpCode.CreateTtl
+                    or OpCode.Delete
+                    or OpCode.SetData
+                    or OpCode.Check
+                )
+            )
+                return false;
+            if (!One(type, ref r, into, scratch, inMulti: true) || r.Failed)
+                return false;
             count++;
         }
         TreeRequests.MultiEnd(into, at, count);

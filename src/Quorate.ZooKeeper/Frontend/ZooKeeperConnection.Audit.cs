@@ -9,7 +9,8 @@ namespace Quorate.ZooKeeper;
 /// <summary>Records writes in the audit log.</summary>
 internal sealed partial class ZooKeeperConnection
 {
-    private const int NamedPaths = 16, RefusedPathBytes = 1024;
+    private const int NamedPaths = 16,
+        RefusedPathBytes = 1024;
     private readonly AuditedClient? _audited;
 
     public override Quorate.Wire.ClientDescription Description => new("zookeeper", "", AuditUser, Remote);
@@ -36,7 +37,8 @@ internal sealed partial class ZooKeeperConnection
             var part = SubRequest.Read((TreeOp)r.Byte(), ref r);
             parts.Add($"{NameOf(part.Op)} {Encoding.UTF8.GetString(part.Path)}");
         }
-        if (count > NamedPaths) parts.Add(string.Create(CultureInfo.InvariantCulture, $"and {count - NamedPaths} more"));
+        if (count > NamedPaths)
+            parts.Add(string.Create(CultureInfo.InvariantCulture, $"and {count - NamedPaths} more"));
         _audited!.Begin(AuditUser, NameOf(op), string.Join(", ", parts));
     }
 
@@ -54,7 +56,8 @@ internal sealed partial class ZooKeeperConnection
     {
         var result = new TreeResult(record);
         int error = result.Error;
-        while (result.IsMulti && result.Failed && error is 0 or -2 && result.Next()) error = result.Error;
+        while (result.IsMulti && result.Failed && error is 0 or -2 && result.Next())
+            error = result.Error;
         _audited!.End(error == 0 ? IAudit.Done : string.Create(CultureInfo.InvariantCulture, $"error {error}"), zxid);
     }
 }

@@ -25,7 +25,8 @@ internal sealed partial class ZooKeeperConnection
     /// </summary>
     private bool Allowed(int access, int perms, ushort identities)
     {
-        if (identities == _identityCount) return _frontend.Tree.Allows(access, perms, _identities);
+        if (identities == _identityCount)
+            return _frontend.Tree.Allows(access, perms, _identities);
         BinaryPrimitives.WriteUInt16LittleEndian(_identities, identities);
         bool allowed = _frontend.Tree.Allows(access, perms, _identities);
         BinaryPrimitives.WriteUInt16LittleEndian(_identities, _identityCount);
@@ -46,8 +47,10 @@ internal sealed partial class ZooKeeperConnection
         byte[]? identities = AuthenticationRules.WithProof(_identities, scheme, proof, _frontend.Options);
         Out.HeaderFrame(xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
         _sent++;
-        if (identities is not null) SetIdentities(identities);
-        else RefuseLogin(ClosingReasons.AuthFailed, ": there is no scheme " + AuditNames.Printable(Encoding.UTF8.GetString(scheme), 32));
+        if (identities is not null)
+            SetIdentities(identities);
+        else
+            RefuseLogin(ClosingReasons.AuthFailed, ": there is no scheme " + AuditNames.Printable(Encoding.UTF8.GetString(scheme), 32));
     }
 
     /// <summary>Answers a SASL token (zookeeper.md, rows 113 to 119). A null token closes the connection.</summary>
@@ -62,9 +65,12 @@ internal sealed partial class ZooKeeperConnection
         int error = (_sasl ??= new SaslExchange(Authentication)).Answer(xid, token, Out, out var login);
         _sent++;
         Spend(token.Length);
-        if (login is { IsAccepted: true, User: var user }) SetIdentities(Authentication.WithSaslUser(_identities, user));
-        else if (error != ErrorCode.Ok) RefuseLogin(ClosingReasons.SaslFailed, AuditNames.FailureOf(login));
-        else if (login is not null) AuditLogin(ClosingReasons.SaslFailed + AuditNames.FailureOf(login));
+        if (login is { IsAccepted: true, User: var user })
+            SetIdentities(Authentication.WithSaslUser(_identities, user));
+        else if (error != ErrorCode.Ok)
+            RefuseLogin(ClosingReasons.SaslFailed, AuditNames.FailureOf(login));
+        else if (login is not null)
+            AuditLogin(ClosingReasons.SaslFailed + AuditNames.FailureOf(login));
     }
 
     /// <summary>Answers a request that arrives before a required login. The request does not renew the session.</summary>

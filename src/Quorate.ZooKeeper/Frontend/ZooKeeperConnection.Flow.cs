@@ -8,7 +8,8 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>The slice that a client with no unread output always gets, so that clients that do not read cannot starve it.</summary>
     private const int MinSlice = 16 * 1024;
 
-    private LongAnswer? _long, _last;
+    private LongAnswer? _long,
+        _last;
 
     /// <summary>Gets the buffer for new output, which follows the last long response in progress.</summary>
     private ByteWriter Out => _last?.DeferredOutput ?? _connection.Output;
@@ -20,7 +21,8 @@ internal sealed partial class ZooKeeperConnection
         get
         {
             long bytes = 0;
-            for (var answer = _long; answer is not null; answer = answer.Next) bytes += answer.DeferredOutput.Length;
+            for (var answer = _long; answer is not null; answer = answer.Next)
+                bytes += answer.DeferredOutput.Length;
             return bytes;
         }
     }
@@ -30,7 +32,8 @@ internal sealed partial class ZooKeeperConnection
         get
         {
             long bytes = 0;
-            for (var answer = _long; answer is not null; answer = answer.Next) bytes += answer.HeldBytes;
+            for (var answer = _long; answer is not null; answer = answer.Next)
+                bytes += answer.HeldBytes;
             return bytes;
         }
     }
@@ -39,9 +42,11 @@ internal sealed partial class ZooKeeperConnection
 
     private protected override int ContinueLongResponse()
     {
-        if (_long is null) return 0;
+        if (_long is null)
+            return 0;
         BeginTurn();
-        if (_left == 0 && _stage == Stage.Open) _sessions.Touch(this); // the client's pings are not read until the response is complete
+        if (_left == 0 && _stage == Stage.Open)
+            _sessions.Touch(this); // the client's pings are not read until the response is complete
         int before = _turnBytes;
         if (WriteLongAnswers())
         {
@@ -59,7 +64,8 @@ internal sealed partial class ZooKeeperConnection
 
     private protected override bool MayContinue()
     {
-        if (_long is null) return base.MayContinue();
+        if (_long is null)
+            return base.MayContinue();
         Pause(Hold.Answer);
         return false;
     }
@@ -67,8 +73,10 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>Queues a response that may take several turns. <see cref="Answer"/> writes its first slice.</summary>
     private void Begin(LongAnswer answer)
     {
-        if (_last is null) _long = answer;
-        else _last.Next = answer;
+        if (_last is null)
+            _long = answer;
+        else
+            _last.Next = answer;
         _last = answer;
     }
 
@@ -80,12 +88,16 @@ internal sealed partial class ZooKeeperConnection
         while (_long is { } answer)
         {
             long room = _shares.Backlog.CapacityPerConnection - _connection.Unsent;
-            if (_connection.Unsent == 0) room = Math.Max(room, MinSlice);
-            long max = Math.Min(_frontend.Options.TurnReplyBytes - _turnBytes, room), left = max;
+            if (_connection.Unsent == 0)
+                room = Math.Max(room, MinSlice);
+            long max = Math.Min(_frontend.Options.TurnReplyBytes - _turnBytes, room),
+                left = max;
             if (max <= 0)
             {
-                if (room > 0) ScheduleLongResponse();
-                else _shares.Backlog.Add(this);
+                if (room > 0)
+                    ScheduleLongResponse();
+                else
+                    _shares.Backlog.Add(this);
                 return false;
             }
             bool whole = answer.WriteSlice(_frontend.Tree, _connection.Output, ref left);
@@ -95,11 +107,13 @@ internal sealed partial class ZooKeeperConnection
                 Disconnect(2, ClosingReasons.ResponseTooLarge);
                 return false;
             }
-            if (!whole) continue;
+            if (!whole)
+                continue;
             _connection.Output.Bytes(answer.DeferredOutput.Written);
             Answered(answer.Since, answer.Zxid, TimedOperation.ZooKeeperRead);
             _long = answer.Next;
-            if (_long is null) _last = null;
+            if (_long is null)
+                _last = null;
             _frontend.Return(answer);
         }
         return true;
@@ -107,7 +121,7 @@ internal sealed partial class ZooKeeperConnection
 
     private void DropLong()
     {
-        for (var answer = _long; answer is not null;)
+        for (var answer = _long; answer is not null; )
         {
             var next = answer.Next;
             _frontend.Return(answer);

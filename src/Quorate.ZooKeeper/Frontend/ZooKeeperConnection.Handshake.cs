@@ -21,15 +21,18 @@ internal sealed partial class ZooKeeperConnection
 
     private int TakeFirst(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < 4) return 0;
+        if (bytes.Length < 4)
+            return 0;
         int length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        if (FourLetterWords.IsWord(length)) return bytes.Length < FourLetterWords.LengthOf(length) ? 0 : AnswerWord(length);
+        if (FourLetterWords.IsWord(length))
+            return bytes.Length < FourLetterWords.LengthOf(length) ? 0 : AnswerWord(length);
         if (length < MinConnectBytes || length > _frontend.Options.MaxRequestBytes)
         {
             RefuseFrame(length, bytes);
             return 0;
         }
-        if (bytes.Length - 4 < length) return 0;
+        if (bytes.Length - 4 < length)
+            return 0;
         if (!_sessions.Serving)
         {
             // Check this before the window, which never opens without a leader (sessions.md §6.2).
@@ -58,8 +61,10 @@ internal sealed partial class ZooKeeperConnection
         _stage = Stage.Ending;
         text.Since = _sessions.Now.Micros;
         Begin(text);
-        if (WriteLongAnswers()) End();
-        else if (_stage != Stage.Gone) _frontend.Long.Add(text);
+        if (WriteLongAnswers())
+            End();
+        else if (_stage != Stage.Gone)
+            _frontend.Long.Add(text);
         return 0;
     }
 
@@ -72,22 +77,32 @@ internal sealed partial class ZooKeeperConnection
         long session = r.Long();
         var password = r.Buffer(out _);
         _readOnlyByte = r.Remaining > 0;
-        if (r.Failed) Refuse(2, ClosingReasons.Undecodable);
-        else if (!_sessions.Serving) Refuse(1, ClosingReasons.NotServing);
-        else if (session == 0 && !_sessions.AcceptsSessions) Refuse(2, ClosingReasons.DiskFull);
-        if (_stage == Stage.Gone) return;
+        if (r.Failed)
+            Refuse(2, ClosingReasons.Undecodable);
+        else if (!_sessions.Serving)
+            Refuse(1, ClosingReasons.NotServing);
+        else if (session == 0 && !_sessions.AcceptsSessions)
+            Refuse(2, ClosingReasons.DiskFull);
+        if (_stage == Stage.Gone)
+            return;
         _stage = Stage.Handshaking;
         Count(OpCode.Notification, 0);
-        if (_lastZxidSeen > _sessions.LastZxid) _pendingConnect = new PendingConnect(session, password.ToArray());
-        if (_pendingConnect is null) RequestSession(session, password);
-        else _sessions.Sync(this);
+        if (_lastZxidSeen > _sessions.LastZxid)
+            _pendingConnect = new PendingConnect(session, password.ToArray());
+        if (_pendingConnect is null)
+            RequestSession(session, password);
+        else
+            _sessions.Sync(this);
     }
 
     private void RequestSession(long session, ReadOnlySpan<byte> password)
     {
-        if (session != 0) _sessions.Attach(this, session, password, _timeout);
-        else if (_sessions.RefuseSession(this, _timeout, ClientAddress.IsLocal(Address)) is { } full) Refuse(2, full);
-        else _sessions.Open(this, _timeout);
+        if (session != 0)
+            _sessions.Attach(this, session, password, _timeout);
+        else if (_sessions.RefuseSession(this, _timeout, ClientAddress.IsLocal(Address)) is { } full)
+            Refuse(2, full);
+        else
+            _sessions.Open(this, _timeout);
     }
 
     /// <summary>
@@ -97,18 +112,24 @@ internal sealed partial class ZooKeeperConnection
     /// </summary>
     private void ResumeHandshake()
     {
-        if (_pendingConnect is not { } connect) return;
+        if (_pendingConnect is not { } connect)
+            return;
         if (!_sessions.WindowOpen)
         {
             _sessions.Sync(this);
             return;
         }
         _pendingConnect = null;
-        string zxids = string.Create(s_invariant,
-            $" (the client saw zxid 0x{_lastZxidSeen:x}, but the last one here is 0x{_sessions.LastZxid:x})");
-        if (_lastZxidSeen <= _sessions.LastZxid) RequestSession(connect.Session, connect.Password);
-        else if (connect.Session != 0 && !_sessions.Knows(connect.Session)) RefuseSession(ClosingReasons.UnknownSession);
-        else Refuse(2, ClosingReasons.ClientAhead, zxids);
+        string zxids = string.Create(
+            s_invariant,
+            $" (the client saw zxid 0x{_lastZxidSeen:x}, but the last one here is 0x{_sessions.LastZxid:x})"
+        );
+        if (_lastZxidSeen <= _sessions.LastZxid)
+            RequestSession(connect.Session, connect.Password);
+        else if (connect.Session != 0 && !_sessions.Knows(connect.Session))
+            RefuseSession(ClosingReasons.UnknownSession);
+        else
+            Refuse(2, ClosingReasons.ClientAhead, zxids);
     }
 
     /// <summary>Tells the client that its session does not exist, by replying with a timeout of 0.</summary>
@@ -121,13 +142,16 @@ internal sealed partial class ZooKeeperConnection
 
     public override void OnHandshake(in AttachResult result)
     {
-        if (_stage != Stage.Handshaking) return;
+        if (_stage != Stage.Handshaking)
+            return;
         BeginTurn();
         if (result.Status != AttachStatus.Attached)
         {
             // A revoked session must not be reported as expired while its ephemeral nodes exist (sessions.md §9.2).
-            if (result.Status == AttachStatus.Revoked) Refuse(1, ClosingReasons.SessionRevoked);
-            else RefuseSession(result.Status == AttachStatus.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
+            if (result.Status == AttachStatus.Revoked)
+                Refuse(1, ClosingReasons.SessionRevoked);
+            else
+                RefuseSession(result.Status == AttachStatus.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
             return;
         }
         _stage = Stage.Open;
@@ -136,7 +160,8 @@ internal sealed partial class ZooKeeperConnection
         ConnectReply(result.TimeoutMillis, result.Session, result.Password);
         Answered(_established, 0);
         Flush();
-        if (_hold != Hold.None) Release(Hold.Handshake);
+        if (_hold != Hold.None)
+            Release(Hold.Handshake);
     }
 
     private void ConnectReply(int timeout, long session, ReadOnlySpan<byte> password)
@@ -147,7 +172,8 @@ internal sealed partial class ZooKeeperConnection
         w.JuteInt(timeout);
         w.JuteLong(session);
         w.JuteBuffer(password);
-        if (_readOnlyByte) w.JuteBool(false);
+        if (_readOnlyByte)
+            w.JuteBool(false);
         w.EndFrame(frame);
     }
 }

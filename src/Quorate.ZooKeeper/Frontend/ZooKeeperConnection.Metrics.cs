@@ -8,8 +8,12 @@ internal sealed partial class ZooKeeperConnection
 {
     private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
     private readonly long _established;
-    private long _received, _sent, _lastZxid = -1, _lastAnswer;
-    private int _lastOp, _lastXid = -1;
+    private long _received,
+        _sent,
+        _lastZxid = -1,
+        _lastAnswer;
+    private int _lastOp,
+        _lastXid = -1;
     private LatencyMetrics _latency;
 
     internal void ResetMetrics()
@@ -26,9 +30,13 @@ internal sealed partial class ZooKeeperConnection
         {
             long established = _sessions.Now.WallMillis - (_sessions.Now.Micros - _established) / Instant.MicrosPerMilli;
             text.Append(c, $",sid=0x{_sessionId:x},lop={OpCode.ShortName(_lastOp)},est={established},to={_timeout}");
-            if (_lastXid >= 0) text.Append(c, $",lcxid=0x{_lastXid:x}");
+            if (_lastXid >= 0)
+                text.Append(c, $",lcxid=0x{_lastXid:x}");
             text.Append(c, $",lzxid=0x{_lastZxid:x}");
-            text.Append(c, $",lresp={_lastAnswer},llat={_latency.LastMillis},minlat={_latency.MinMillis},avglat={_latency.AverageMillis:0},maxlat={_latency.MaxMillis}");
+            text.Append(
+                c,
+                $",lresp={_lastAnswer},llat={_latency.LastMillis},minlat={_latency.MinMillis},avglat={_latency.AverageMillis:0},maxlat={_latency.MaxMillis}"
+            );
         }
     }
 
@@ -40,8 +48,10 @@ internal sealed partial class ZooKeeperConnection
         _received++;
         _frontend.Received++;
         _lastOp = op;
-        if (xid >= 0) _lastXid = xid; // pings and the like are not the client's last real request
-        if (_stage == Stage.Open) _sessions.Touch(this);
+        if (xid >= 0)
+            _lastXid = xid; // pings and the like are not the client's last real request
+        if (_stage == Stage.Open)
+            _sessions.Touch(this);
     }
 
     private void Answered(long since, long zxid, TimedOperation? timed = null)
@@ -49,7 +59,8 @@ internal sealed partial class ZooKeeperConnection
         _sent++;
         _frontend.Sent++;
         (_lastZxid, _lastAnswer) = (zxid, _sessions.Now.WallMillis);
-        if (timed is { } operation) TurnParts.Complete(operation, since);
+        if (timed is { } operation)
+            TurnParts.Complete(operation, since);
         long micros = _sessions.Now.Micros - since;
         _latency.Add(micros);
         _frontend.Latency.Add(micros);
@@ -59,7 +70,11 @@ internal sealed partial class ZooKeeperConnection
 /// <summary>Tracks the minimum, maximum, mean and last latency, in milliseconds as ZooKeeper reports them.</summary>
 internal struct LatencyMetrics
 {
-    private long _count, _sum, _min, _max, _last;
+    private long _count,
+        _sum,
+        _min,
+        _max,
+        _last;
 
     public readonly long MinMillis => _min / Instant.MicrosPerMilli;
     public readonly long MaxMillis => _max / Instant.MicrosPerMilli;
@@ -68,7 +83,8 @@ internal struct LatencyMetrics
 
     public void Add(long micros)
     {
-        if (_count++ == 0 || micros < _min) _min = micros;
+        if (_count++ == 0 || micros < _min)
+            _min = micros;
         _max = Math.Max(_max, micros);
         _sum += micros;
         _last = micros;

@@ -14,8 +14,19 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>The data size up to which a response is written at once, regardless of unsent output.</summary>
     private const int ShortData = 64 * 1024;
 
-    private static bool IsKnown(int op) => op is (>= OpCode.Exists and <= OpCode.GetData) or OpCode.GetAcl or OpCode.GetChildren or OpCode.Sync or OpCode.Ping or OpCode.GetChildren2
-        or (>= OpCode.Reconfig and <= OpCode.RemoveWatches) or OpCode.DeleteContainer or OpCode.MultiRead or OpCode.SetWatches or (>= OpCode.GetEphemerals and <= OpCode.WhoAmI);
+    private static bool IsKnown(int op) =>
+        op
+            is (>= OpCode.Exists and <= OpCode.GetData)
+                or OpCode.GetAcl
+                or OpCode.GetChildren
+                or OpCode.Sync
+                or OpCode.Ping
+                or OpCode.GetChildren2
+                or (>= OpCode.Reconfig and <= OpCode.RemoveWatches)
+                or OpCode.DeleteContainer
+                or OpCode.MultiRead
+                or OpCode.SetWatches
+                or (>= OpCode.GetEphemerals and <= OpCode.WhoAmI);
 
     private void Execute(int xid, int op, JuteReader r, ushort identities)
     {
@@ -30,7 +41,12 @@ internal sealed partial class ZooKeeperConnection
             case OpCode.Sync:
                 Sync(xid, ref r);
                 return;
-            case OpCode.Exists or OpCode.GetData or OpCode.GetAcl or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAllChildrenNumber:
+            case OpCode.Exists
+            or OpCode.GetData
+            or OpCode.GetAcl
+            or OpCode.GetChildren
+            or OpCode.GetChildren2
+            or OpCode.GetAllChildrenNumber:
                 ReadNode(xid, op, ref r, identities);
                 return;
             case OpCode.MultiRead:
@@ -52,8 +68,10 @@ internal sealed partial class ZooKeeperConnection
                 SetWatches(xid, op, r);
                 return;
             case OpCode.Reconfig:
-                if (_frontend.Reconfig is { } calls) calls.WriteAnswer(this, Out);
-                else Refuse(xid, ErrorCode.ReconfigDisabled);
+                if (_frontend.Reconfig is { } calls)
+                    calls.WriteAnswer(this, Out);
+                else
+                    Refuse(xid, ErrorCode.ReconfigDisabled);
                 return;
             case OpCode.DeleteContainer:
                 Refuse(xid, ErrorCode.BadArguments);
@@ -114,7 +132,8 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.NoAuth);
             return;
         }
-        if (watch && (node != 0 || op == OpCode.Exists) && !MayWatch(xid, path)) return;
+        if (watch && (node != 0 || op == OpCode.Exists) && !MayWatch(xid, path))
+            return;
         // The watch is registered atomically with the read. Only exists can watch a missing node (zookeeper.md §1.7).
 #if MUTANTS
         if (watch && Mutants.On(Mutant.WatchRegisteredLate) && (node != 0 || op == OpCode.Exists))
@@ -123,7 +142,8 @@ internal sealed partial class ZooKeeperConnection
             watch = false;
         }
 #endif
-        if (watch && (node != 0 || op == OpCode.Exists)) _frontend.Watches.Add(Slot, path, op is OpCode.Exists or OpCode.GetData ? WatchModes.Data : WatchModes.Child);
+        if (watch && (node != 0 || op == OpCode.Exists))
+            _frontend.Watches.Add(Slot, path, op is OpCode.Exists or OpCode.GetData ? WatchModes.Data : WatchModes.Child);
         if (node == 0)
         {
             Refuse(xid, ErrorCode.NoNode);
@@ -150,7 +170,8 @@ internal sealed partial class ZooKeeperConnection
         }
         int frame = BeginReply(xid);
         WriteNode(op, node, identities);
-        if (op == OpCode.GetAcl && r.Rest.SequenceEqual(OpCode.OwnerRequest)) Out.JuteLong(tree.OwnerOf(node));
+        if (op == OpCode.GetAcl && r.Rest.SequenceEqual(OpCode.OwnerRequest))
+            Out.JuteLong(tree.OwnerOf(node));
         EndReply(frame);
     }
 
@@ -173,7 +194,8 @@ internal sealed partial class ZooKeeperConnection
             case OpCode.GetData:
                 w.JuteBuffer(tree.Data(node), tree.DataIsNull(node));
 #if MUTANTS
-                if (Mutants.IsByzantine && w.Length > 0) w.WrittenMutable[^1] ^= 1;
+                if (Mutants.IsByzantine && w.Length > 0)
+                    w.WrittenMutable[^1] ^= 1;
 #endif
                 break;
             case OpCode.GetChildren or OpCode.GetChildren2:
@@ -183,7 +205,8 @@ internal sealed partial class ZooKeeperConnection
                 WriteAcl(tree.Access(node), identities);
                 break;
         }
-        if (op != OpCode.GetChildren) WriteStat(node);
+        if (op != OpCode.GetChildren)
+            WriteStat(node);
     }
 
     private void WriteStat(int node) => _frontend.Tree.Stat(node).WriteBigEndian(Out.Take(TreeStat.Size));
@@ -193,7 +216,8 @@ internal sealed partial class ZooKeeperConnection
         var w = Out;
         var children = _frontend.Tree.SortedChildren(node);
         w.JuteInt(children.Length);
-        foreach (int child in children) w.JuteBuffer(_frontend.Tree.Name(child));
+        foreach (int child in children)
+            w.JuteBuffer(_frontend.Tree.Name(child));
     }
 
     /// <summary>Writes an access list. Digests are masked unless the client has the Admin permission (zookeeper.md §2.5).</summary>
@@ -233,7 +257,8 @@ internal sealed partial class ZooKeeperConnection
             int type = r.Int();
             bool done = r.Bool();
             r.Int();
-            if (r.Ok && done) break;
+            if (r.Ok && done)
+                break;
             var path = r.String(_frontend.Scratch, out bool isNull);
             r.Bool();
             if (r.Failed || isNull || type is not (OpCode.GetData or OpCode.GetChildren))
@@ -243,10 +268,14 @@ internal sealed partial class ZooKeeperConnection
                 return;
             }
             int node = tree.Find(path);
-            if (node == 0) read.AddError(ErrorCode.NoNode);
-            else if (!Allowed(tree.Access(node), TreePerms.Read, identities)) read.AddError(ErrorCode.NoAuth);
-            else if (type == OpCode.GetData) read.AddData(tree, node);
-            else read.AddChildren(tree, type, node);
+            if (node == 0)
+                read.AddError(ErrorCode.NoNode);
+            else if (!Allowed(tree.Access(node), TreePerms.Read, identities))
+                read.AddError(ErrorCode.NoAuth);
+            else if (type == OpCode.GetData)
+                read.AddData(tree, node);
+            else
+                read.AddChildren(tree, type, node);
         }
         Begin(read);
     }
@@ -263,7 +292,8 @@ internal sealed partial class ZooKeeperConnection
             return;
         }
         var trimmed = prefix.Trim(" \t\r\n\f\v"u8);
-        if (trimmed.IsEmpty || trimmed.SequenceEqual("/"u8)) prefix = default;
+        if (trimmed.IsEmpty || trimmed.SequenceEqual("/"u8))
+            prefix = default;
         var answer = new LongEphemerals(_frontend.Tree);
         answer.SetHeader(xid, _sessions.LastZxid);
         answer.Begin(_sessionId, prefix);
@@ -274,9 +304,13 @@ internal sealed partial class ZooKeeperConnection
     private void CountBelow(int xid, int node, bool isEmptyPath)
     {
         var tree = _frontend.Tree;
-        int count = 0, at = node;
-        if (tree.ParentOf(node) == 0) count = tree.NodeCount - (isEmptyPath ? 0 : 1);
-        else while (count <= ManyRows && (at = tree.NextInSubtree(at, node)) != 0) count++;
+        int count = 0,
+            at = node;
+        if (tree.ParentOf(node) == 0)
+            count = tree.NodeCount - (isEmptyPath ? 0 : 1);
+        else
+            while (count <= ManyRows && (at = tree.NextInSubtree(at, node)) != 0)
+                count++;
         if (count > ManyRows && tree.ParentOf(node) != 0)
         {
             var answer = new LongCount(node);

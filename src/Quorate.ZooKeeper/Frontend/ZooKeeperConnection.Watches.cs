@@ -6,19 +6,22 @@ namespace Quorate.ZooKeeper;
 internal sealed partial class ZooKeeperConnection
 {
     /// <summary>Checks whether the connection's current identities may receive an event.</summary>
-    internal bool MayReceiveEvent(int access) => _stage == Stage.Open && (
+    internal bool MayReceiveEvent(int access) =>
+        _stage == Stage.Open && (
 #if MUTANTS
-        Mutants.On(Mutant.EventUnfiltered) ||
+            Mutants.On(Mutant.EventUnfiltered) ||
 #endif
-        _frontend.Tree.Allows(access, TreePerms.Read, _identities));
+            _frontend.Tree.Allows(access, TreePerms.Read, _identities));
 
     internal void SendEvent(ReadOnlySpan<byte> frame)
     {
         BeginTurn();
         var into = Out;
 #if MUTANTS
-        if (Mutants.On(Mutant.EventInsideList)) into = _connection.Output;
-        if (Mutants.On(Mutant.EventAfterReply) && HasQueued) into = _late;
+        if (Mutants.On(Mutant.EventInsideList))
+            into = _connection.Output;
+        if (Mutants.On(Mutant.EventAfterReply) && HasQueued)
+            into = _late;
 #endif
         into.Bytes(frame);
         _sent++;
@@ -32,7 +35,8 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>WatchRegisteredLate: a watch is registered when the connection's next request is read, not in the step that reads the node.</summary>
     private void RegisterLate()
     {
-        foreach (var (path, modes) in _unregistered) _frontend.Watches.Add(Slot, path, modes);
+        foreach (var (path, modes) in _unregistered)
+            _frontend.Watches.Add(Slot, path, modes);
         _unregistered.Clear();
     }
 #endif
@@ -40,7 +44,8 @@ internal sealed partial class ZooKeeperConnection
     /// <summary>Checks the memory for one more watch, and answers the request with an error if there is none.</summary>
     private bool MayWatch(int xid, ReadOnlySpan<byte> path)
     {
-        if (_frontend.Watches.Admits(Slot, path)) return true;
+        if (_frontend.Watches.Admits(Slot, path))
+            return true;
         Refuse(xid, ErrorCode.SystemError);
         return false;
     }
@@ -55,7 +60,8 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.MarshallingError);
             return;
         }
-        if (!MayWatch(xid, path)) return;
+        if (!MayWatch(xid, path))
+            return;
         _frontend.Watches.Add(Slot, path, mode == 0 ? WatchModes.Persistent : WatchModes.Recursive);
         int frame = BeginReply(xid);
         Out.JuteInt(0);
@@ -82,8 +88,8 @@ internal sealed partial class ZooKeeperConnection
             Refuse(xid, ErrorCode.MarshallingError);
             return;
         }
-        bool had = op == OpCode.RemoveWatches ? _frontend.Watches.Remove(Slot, path, modes)
-            : (_frontend.Watches.ModesOf(Slot, path) & modes) != 0;
+        bool had =
+            op == OpCode.RemoveWatches ? _frontend.Watches.Remove(Slot, path, modes) : (_frontend.Watches.ModesOf(Slot, path) & modes) != 0;
         Refuse(xid, had ? ErrorCode.Ok : ErrorCode.NoWatcher);
     }
 
@@ -96,16 +102,19 @@ internal sealed partial class ZooKeeperConnection
         _frontend.Scratch.Clear();
         var check = r;
         check.Long();
-        int lists = op == OpCode.SetWatches ? 3 : 5, paths = 0;
+        int lists = op == OpCode.SetWatches ? 3 : 5,
+            paths = 0;
         for (int list = 0; list < lists && check.Ok; list++)
         {
             int count = check.Count(4, out bool isNull);
-            if (isNull) check.Fail();
+            if (isNull)
+                check.Fail();
             paths += count;
             for (int i = 0; i < count && check.Ok; i++)
             {
                 check.Buffer(out bool noPath);
-                if (noPath) check.Fail();
+                if (noPath)
+                    check.Fail();
             }
         }
         if (check.Failed)
@@ -145,9 +154,13 @@ internal sealed partial class ZooKeeperConnection
         int node = list < 3 ? tree.Find(path) : 0;
         int missed = list switch
         {
-            0 => node == 0 ? WatchEvent.Deleted : tree.Stat(node).Mzxid > seen ? WatchEvent.DataChanged : 0,
+            0 => node == 0 ? WatchEvent.Deleted
+            : tree.Stat(node).Mzxid > seen ? WatchEvent.DataChanged
+            : 0,
             1 => node != 0 ? WatchEvent.Created : 0,
-            2 => node == 0 ? WatchEvent.Deleted : tree.Stat(node).Pzxid > seen ? WatchEvent.ChildrenChanged : 0,
+            2 => node == 0 ? WatchEvent.Deleted
+            : tree.Stat(node).Pzxid > seen ? WatchEvent.ChildrenChanged
+            : 0,
             _ => 0,
         };
         Mutants.Swap(Mutant.MissedEventForgotten, ref missed, 0);
@@ -158,6 +171,16 @@ internal sealed partial class ZooKeeperConnection
             _sent++;
             return;
         }
-        _frontend.Watches.Add(Slot, path, list switch { 0 or 1 => WatchModes.Data, 2 => WatchModes.Child, 3 => WatchModes.Persistent, _ => WatchModes.Recursive });
+        _frontend.Watches.Add(
+            Slot,
+            path,
+            list switch
+            {
+                0 or 1 => WatchModes.Data,
+                2 => WatchModes.Child,
+                3 => WatchModes.Persistent,
+                _ => WatchModes.Recursive,
+            }
+        );
     }
 }

@@ -40,8 +40,10 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 
     public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        if (_stage >= Stage.Ending) return bytes.Length;
-        if (MustWait(bytes.Length)) return 0;
+        if (_stage >= Stage.Ending)
+            return bytes.Length;
+        if (MustWait(bytes.Length))
+            return 0;
         BeginTurn();
         Drain();
         int used = 0;
@@ -53,12 +55,15 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
                 Stage.Open => TakeRequest(bytes[used..]),
                 _ => 0,
             };
-            if (took == 0) break;
+            if (took == 0)
+                break;
             used += took;
         }
-        if (_stage == Stage.Handshaking && used < bytes.Length) Pause(Hold.Handshake);
+        if (_stage == Stage.Handshaking && used < bytes.Length)
+            Pause(Hold.Handshake);
 #if MUTANTS
-        if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length) _sessions.Touch(this);
+        if (Mutants.On(Mutant.TouchBehindHandshake) && _stage == Stage.Handshaking && used < bytes.Length)
+            _sessions.Touch(this);
 #endif
         HoldInput(bytes.Length - used);
         _turnGranted = false;
@@ -68,8 +73,10 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
 
     private int TakeRequest(ReadOnlySpan<byte> bytes)
     {
-        if (_inputEnded) return bytes.Length;
-        if (bytes.Length < 4) return 0;
+        if (_inputEnded)
+            return bytes.Length;
+        if (bytes.Length < 4)
+            return 0;
         if (_long is not null)
         {
             Pause(Hold.Answer);
@@ -81,8 +88,10 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
             RefuseFrame(length, bytes);
             return 0;
         }
-        if (bytes.Length - 4 < length || !MayContinue()) return 0;
-        if (!Dispatch(bytes.Slice(4, length))) return 0;
+        if (bytes.Length - 4 < length || !MayContinue())
+            return 0;
+        if (!Dispatch(bytes.Slice(4, length)))
+            return 0;
         _turnRequests++;
         return 4 + length;
     }

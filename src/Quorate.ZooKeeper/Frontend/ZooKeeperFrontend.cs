@@ -29,8 +29,13 @@ internal sealed class ZooKeeperFrontend : IFrontend
     private (string Written, string Address, byte[] Identities) _newestAddress = ("", "", []);
 
     public ZooKeeperFrontend(
-        DataTree tree, ISessions sessions, FrontendOptions options, IEventLog eventLog, IMemberMetrics? metrics = null,
-            IEnsemble? ensemble = null)
+        DataTree tree,
+        ISessions sessions,
+        FrontendOptions options,
+        IEventLog eventLog,
+        IMemberMetrics? metrics = null,
+        IEnsemble? ensemble = null
+    )
     {
         Tree = tree;
         _sessions = sessions;
@@ -87,7 +92,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         int slot = _freeSlots.Count > 0 ? _freeSlots[^1] : _slots.Count;
         var client = new ZooKeeperConnection(this, connection, _sessions, slot, _sessions.Now.Micros);
-        if (!Shares.Admit(client)) return null;
+        if (!Shares.Admit(client))
+            return null;
         if (slot == _slots.Count)
         {
             _slots.Add(client);
@@ -106,18 +112,23 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Pages.Event(type, path);
         var listeners = Watches.Fire(type, path);
-        if (listeners.IsEmpty) return;
+        if (listeners.IsEmpty)
+            return;
         _event.Clear();
         WriteEvent(_event, type, path, zxid);
         foreach (int slot in listeners)
         {
-            if (_slots[slot] is not { } client || !client.MayReceiveEvent(access)) continue;
-            if (Shares.Backlog.IsOverrun) _overrun.Add(client);
-            else client.SendEvent(_event.Written);
+            if (_slots[slot] is not { } client || !client.MayReceiveEvent(access))
+                continue;
+            if (Shares.Backlog.IsOverrun)
+                _overrun.Add(client);
+            else
+                client.SendEvent(_event.Written);
             Shares.Backlog.Wrote(_event.Length);
         }
         // An event cannot wait. Disconnecting changes the watch table, so it follows the loop.
-        foreach (var client in _overrun) client.Disconnect(2, ClientMemory.OutputFull);
+        foreach (var client in _overrun)
+            client.Disconnect(2, ClientMemory.OutputFull);
         _overrun.Clear();
     }
 
@@ -126,7 +137,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Digests.Changing(_sessions.LastZxid);
 #if MUTANTS
-        if (Mutants.On(Mutant.ListChangesInTheMiddle)) return;
+        if (Mutants.On(Mutant.ListChangesInTheMiddle))
+            return;
 #endif
         Long.Changing(row);
     }
@@ -136,7 +148,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Pages.Removing(row);
         Digests.Changing(_sessions.LastZxid);
 #if MUTANTS
-        if (Mutants.On(Mutant.ListChangesInTheMiddle)) return;
+        if (Mutants.On(Mutant.ListChangesInTheMiddle))
+            return;
 #endif
         Long.Removing(row);
     }
@@ -145,7 +158,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Digests.Forget(); // the state may be replaced before clients come back
         Pages.Clear();
-        for (int i = 0; i < _slots.Count; i++) _slots[i]?.Disconnect(reason);
+        for (int i = 0; i < _slots.Count; i++)
+            _slots[i]?.Disconnect(reason);
         Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontend again
     }
 
@@ -153,10 +167,12 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Shares.Poll(now);
         Pages.DropIdle(now.Micros);
-        if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) UpdateEnsemble(text, now);
+        if (_ensemble is not null && _ensemble.TryRead(out byte[]? text))
+            UpdateEnsemble(text, now);
         Reconfig?.Poll(now);
         _removable = MaxRemovedPerTurn;
-        while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable)) _freeSlots.Add(_leaving.Dequeue());
+        while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable))
+            _freeSlots.Add(_leaving.Dequeue());
     }
 
     public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(Shares.NextWake, Reconfig?.NextWake ?? Instant.Never);
@@ -168,7 +184,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     private void UpdateEnsemble(byte[]? text, Instant now)
     {
         var node = "/zookeeper/config"u8;
-        if (text.AsSpan().SequenceEqual(Tree.Data(Tree.Find(node)))) return;
+        if (text.AsSpan().SequenceEqual(Tree.Data(Tree.Find(node))))
+            return;
         Long.Changing(Tree.Find(node));
         Tree.SetEnsemble(text, _sessions.LastZxid + 1, now.WallMillis);
         Event(WatchEvent.DataChanged, node, _sessions.LastZxid, Tree.Access(Tree.Find(node)));
@@ -203,7 +220,8 @@ internal sealed class ZooKeeperFrontend : IFrontend
     internal void Return(ParkQueue queue)
     {
         queue.Reset();
-        if (_spare.Count < 256) _spare.Push(queue);
+        if (_spare.Count < 256)
+            _spare.Push(queue);
     }
 
     internal LongRead RentRead() => _spareReads.TryPop(out var read) ? read : new LongRead();
@@ -213,15 +231,18 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Long.Remove(answer);
         answer.Reset();
-        if (answer is LongRead read && _spareReads.Count < 16) _spareReads.Push(read);
+        if (answer is LongRead read && _spareReads.Count < 16)
+            _spareReads.Push(read);
     }
 
     internal void Forget(ZooKeeperConnection client)
     {
         _slots[client.Slot] = null;
         Reconfig?.Forget(client);
-        if (Watches.RemoveOwner(client.Slot, ref _removable)) _freeSlots.Add(client.Slot);
-        else _leaving.Enqueue(client.Slot);
+        if (Watches.RemoveOwner(client.Slot, ref _removable))
+            _freeSlots.Add(client.Slot);
+        else
+            _leaving.Enqueue(client.Slot);
         ConnectionCount--;
     }
 

@@ -58,7 +58,8 @@ internal abstract class LongAnswer
     {
         Next = null;
         IsTooLong = false;
-        if (DeferredOutput.Capacity > 64 * 1024) DeferredOutput.Release();
+        if (DeferredOutput.Capacity > 64 * 1024)
+            DeferredOutput.Release();
         DeferredOutput.Clear();
     }
 }

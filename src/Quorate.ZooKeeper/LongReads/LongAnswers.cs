@@ -17,25 +17,33 @@ internal sealed class LongAnswers(DataTree tree)
     {
         _all.Add(answer);
         answer.AddNeededRows(_needed);
-        if (answer.ObservesAllDeletes) _deleteObservers++;
+        if (answer.ObservesAllDeletes)
+            _deleteObservers++;
     }
 
     public void Remove(LongAnswer answer)
     {
-        if (!_all.Remove(answer)) return;
-        if (answer.ObservesAllDeletes) _deleteObservers--;
-        if (_all.Count == 0) _needed.Clear();
+        if (!_all.Remove(answer))
+            return;
+        if (answer.ObservesAllDeletes)
+            _deleteObservers--;
+        if (_all.Count == 0)
+            _needed.Clear();
     }
 
     public void Changing(int row)
     {
-        if (_all.Count == 0 || !_needed.Contains(row)) return;
-        foreach (var answer in _all) answer.Changing(tree, row);
+        if (_all.Count == 0 || !_needed.Contains(row))
+            return;
+        foreach (var answer in _all)
+            answer.Changing(tree, row);
     }
 
     public void Removing(int row)
     {
-        if (_all.Count == 0 || (_deleteObservers == 0 && !_needed.Contains(row) && !_needed.Contains(tree.ParentOf(row)))) return;
-        foreach (var answer in _all) answer.Removing(tree, row);
+        if (_all.Count == 0 || (_deleteObservers == 0 && !_needed.Contains(row) && !_needed.Contains(tree.ParentOf(row))))
+            return;
+        foreach (var answer in _all)
+            answer.Removing(tree, row);
     }
 }

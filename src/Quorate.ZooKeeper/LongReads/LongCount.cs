@@ -9,18 +9,22 @@ internal sealed class LongCount(int top) : LongAnswer
     private const int NodeBytes = 48;
 
     private readonly RowSet _counted = new();
-    private int _next = -1, _count;
+    private int _next = -1,
+        _count;
 
     public override bool ObservesAllDeletes => true;
 
     public override bool WriteSlice(DataTree tree, ByteWriter output, ref long left)
     {
-        if (_next < 0) _next = tree.NextInSubtree(top, top);
+        if (_next < 0)
+            _next = tree.NextInSubtree(top, top);
         while (_next != 0)
         {
-            if (left <= 0) return false;
+            if (left <= 0)
+                return false;
             left -= NodeBytes;
-            if (tree.Czxid(_next) <= Zxid) Count(_next);
+            if (tree.Czxid(_next) <= Zxid)
+                Count(_next);
             _next = tree.NextInSubtree(_next, top);
         }
         int frame = output.BeginFrame();
@@ -32,9 +36,12 @@ internal sealed class LongCount(int top) : LongAnswer
 
     public override void Removing(DataTree tree, int row)
     {
-        if (_next < 0) _next = tree.NextInSubtree(top, top);
-        if (row == _next) _next = tree.NextInSubtree(row, top);
-        if (tree.Czxid(row) <= Zxid && !_counted.Contains(row) && IsBelow(tree, row)) Count(row);
+        if (_next < 0)
+            _next = tree.NextInSubtree(top, top);
+        if (row == _next)
+            _next = tree.NextInSubtree(row, top);
+        if (tree.Czxid(row) <= Zxid && !_counted.Contains(row) && IsBelow(tree, row))
+            Count(row);
     }
 
     private void Count(int row)
@@ -45,7 +52,8 @@ internal sealed class LongCount(int top) : LongAnswer
 
     private bool IsBelow(DataTree tree, int row)
     {
-        while (row != 0 && row != top) row = tree.ParentOf(row);
+        while (row != 0 && row != top)
+            row = tree.ParentOf(row);
         return row == top;
     }
 }

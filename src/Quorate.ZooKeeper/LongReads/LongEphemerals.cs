@@ -17,9 +17,11 @@ internal sealed class LongEphemerals(DataTree tree) : LongAnswer
     {
         if (!_begun)
         {
-            if (!_list.Gather(ref left)) return false;
+            if (!_list.Gather(ref left))
+                return false;
             IsTooLong = _list.Bytes + 20 > int.MaxValue;
-            if (IsTooLong) return false;
+            if (IsTooLong)
+                return false;
             _begun = true;
             output.JuteInt((int)_list.Bytes + 20);
             output.ReplyHeader(Xid, Zxid, ErrorCode.Ok);

@@ -14,7 +14,9 @@ internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnl
 
     private readonly byte[] _body = body.ToArray();
     private readonly ByteWriter _scratch = new();
-    private int _at = 8, _list = -1, _left;
+    private int _at = 8,
+        _list = -1,
+        _left;
 
     public override long HeldBytes => _body.Length;
 
@@ -32,7 +34,8 @@ internal sealed class LongWatches(ZooKeeperConnection client, int lists, ReadOnl
             }
             if (_left == 0)
             {
-                if (++_list == lists) break;
+                if (++_list == lists)
+                    break;
                 _left = r.Count(4, out _);
                 continue;
             }

@@ -9,17 +9,27 @@ namespace Quorate.ZooKeeper;
 /// </summary>
 internal sealed class RowList(DataTree tree)
 {
-    private const int GatherBytes = 64, SortBytes = 64, KeptRowBytes = 64;
+    private const int GatherBytes = 64,
+        SortBytes = 64,
+        KeptRowBytes = 64;
 
     private readonly RowSet _taken = new();
     private readonly Dictionary<int, byte[]> _gone = [];
     private readonly ByteWriter _path = new();
-    private int[] _rows = [], _merged = [];
-    private long _zxid, _session;
+    private int[] _rows = [],
+        _merged = [];
+    private long _zxid,
+        _session;
     private byte[] _prefix = [];
-    private int _next, _written;
-    private int _width, _from, _left, _right, _to;
-    private bool _gathered, _sorted;
+    private int _next,
+        _written;
+    private int _width,
+        _from,
+        _left,
+        _right,
+        _to;
+    private bool _gathered,
+        _sorted;
     private long _goneBytes;
 
     /// <summary>The node whose children these are; 0 for ephemeral nodes.</summary>
@@ -53,16 +63,19 @@ internal sealed class RowList(DataTree tree)
     {
         while (_next != 0)
         {
-            if (left <= 0) return false;
+            if (left <= 0)
+                return false;
             int row = _next;
             _next = After(row);
             left -= GatherBytes;
-            if (tree.Czxid(row) <= _zxid) left -= Take(row);
+            if (tree.Czxid(row) <= _zxid)
+                left -= Take(row);
         }
         if (!_gathered)
         {
             _gathered = true;
-            if (!_sorted) BeginSort();
+            if (!_sorted)
+                BeginSort();
         }
         return Sort(ref left);
     }
@@ -72,7 +85,8 @@ internal sealed class RowList(DataTree tree)
     {
         for (; _written < Count; _written++)
         {
-            if (left <= 0) return false;
+            if (left <= 0)
+                return false;
             var text = TextOf(_rows[_written]);
             left -= 4 + text.Length;
             output.JuteBuffer(text);
@@ -83,10 +97,14 @@ internal sealed class RowList(DataTree tree)
     /// <summary>Called before a row is deleted.</summary>
     public void Removing(int row)
     {
-        if (row == _next) _next = After(row);
-        if (tree.Czxid(row) > _zxid || !Names(row)) return;
-        if (!_gathered && !_taken.Contains(row)) Take(row);
-        if (!_taken.Contains(row)) return; // the path does not match the prefix
+        if (row == _next)
+            _next = After(row);
+        if (tree.Czxid(row) > _zxid || !Names(row))
+            return;
+        if (!_gathered && !_taken.Contains(row))
+            Take(row);
+        if (!_taken.Contains(row))
+            return; // the path does not match the prefix
         byte[] text = TextOf(row).ToArray();
         _gone[row] = text;
         _goneBytes += text.Length + KeptRowBytes;
@@ -99,8 +117,10 @@ internal sealed class RowList(DataTree tree)
         _gone.Clear();
         _goneBytes = 0;
         _next = Count = 0;
-        if (_rows.Length > 64 * 1024) _rows = [];
-        if (_merged.Length > 64 * 1024) _merged = [];
+        if (_rows.Length > 64 * 1024)
+            _rows = [];
+        if (_merged.Length > 64 * 1024)
+            _merged = [];
     }
 
     private void Begin(int first, long zxid)
@@ -120,8 +140,10 @@ internal sealed class RowList(DataTree tree)
     /// <summary>Returns a row's name or path. A path is valid until the next call.</summary>
     private ReadOnlySpan<byte> TextOf(int row)
     {
-        if (_gone.Count > 0 && _gone.TryGetValue(row, out byte[]? gone)) return gone;
-        if (Parent != 0) return tree.Name(row);
+        if (_gone.Count > 0 && _gone.TryGetValue(row, out byte[]? gone))
+            return gone;
+        if (Parent != 0)
+            return tree.Name(row);
         _path.Clear();
         tree.WritePath(row, _path);
         return _path.Written;
@@ -131,8 +153,10 @@ internal sealed class RowList(DataTree tree)
     private int Take(int row)
     {
         var text = TextOf(row);
-        if (Parent == 0 && !text.StartsWith(_prefix)) return text.Length;
-        if (Count == _rows.Length) Array.Resize(ref _rows, Math.Max(256, Count * 2));
+        if (Parent == 0 && !text.StartsWith(_prefix))
+            return text.Length;
+        if (Count == _rows.Length)
+            Array.Resize(ref _rows, Math.Max(256, Count * 2));
         _sorted = _sorted && (Parent == 0 || Count == 0 || TextOf(_rows[Count - 1]).SequenceCompareTo(text) <= 0);
         _rows[Count++] = row;
         _taken.Add(row);
@@ -142,7 +166,8 @@ internal sealed class RowList(DataTree tree)
 
     private void BeginSort()
     {
-        if (_merged.Length < Count) _merged = new int[_rows.Length];
+        if (_merged.Length < Count)
+            _merged = new int[_rows.Length];
         _width = 1;
         BeginPair(0);
     }
@@ -150,15 +175,18 @@ internal sealed class RowList(DataTree tree)
     /// <summary>Continues a bottom-up merge sort, which can pause after any element.</summary>
     private bool Sort(ref long left)
     {
-        if (_sorted) return true;
+        if (_sorted)
+            return true;
         for (; _width < Count; _width *= 2, BeginPair(0))
         {
             while (_from < Count)
             {
-                int middle = Math.Min(_from + _width, Count), end = (int)Math.Min(_from + (2L * _width), Count);
+                int middle = Math.Min(_from + _width, Count),
+                    end = (int)Math.Min(_from + (2L * _width), Count);
                 while (_to < end)
                 {
-                    if (left <= 0) return false;
+                    if (left <= 0)
+                        return false;
                     left -= SortBytes;
                     bool first = _right >= end || (_left < middle && TextOf(_rows[_left]).SequenceCompareTo(TextOf(_rows[_right])) <= 0);
                     _merged[_to++] = first ? _rows[_left++] : _rows[_right++];

@@ -11,7 +11,8 @@ internal sealed class RowSet
     public void Add(int row)
     {
         int word = row >> 6;
-        if (word >= _words.Length) Array.Resize(ref _words, Math.Max(word + 1, _words.Length * 2));
+        if (word >= _words.Length)
+            Array.Resize(ref _words, Math.Max(word + 1, _words.Length * 2));
         _used = Math.Max(_used, word + 1);
         _words[word] |= 1UL << (row & 63);
     }

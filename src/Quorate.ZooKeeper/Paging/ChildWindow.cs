@@ -10,7 +10,8 @@ internal sealed class ChildQuery(byte[] parent, byte[] from, byte[] contains)
     public byte[] Contains => contains;
 
     public bool IsSameAs(ChildQuery other) =>
-        parent.AsSpan().SequenceEqual(other.Parent) && from.AsSpan().SequenceEqual(other.From)
+        parent.AsSpan().SequenceEqual(other.Parent)
+        && from.AsSpan().SequenceEqual(other.From)
         && contains.AsSpan().SequenceEqual(other.Contains);
 
     public byte[] PathOf(ReadOnlySpan<byte> name) => TreePaths.IsRoot(parent) ? [(byte)'/', .. name] : [.. parent, (byte)'/', .. name];
@@ -22,15 +23,18 @@ internal sealed class ChildQuery(byte[] parent, byte[] from, byte[] contains)
 /// </summary>
 internal sealed class ChildWindow
 {
-    public const int MaxNames = 2_048, MaxBytes = 256 * 1024;
+    public const int MaxNames = 2_048,
+        MaxBytes = 256 * 1024;
 
     /// <summary>The budget that visiting a child and keeping a name consume, in addition to the bytes of the name.</summary>
-    private const int VisitCost = 64, KeepCost = 512;
+    private const int VisitCost = 64,
+        KeepCost = 512;
 
     private readonly DataTree _tree;
     private readonly List<byte[]> _names = [];
     private byte[] _nextName = [];
-    private int _next, _bytes;
+    private int _next,
+        _bytes;
 
     public ChildWindow(DataTree tree, ChildQuery query)
     {
@@ -54,7 +58,8 @@ internal sealed class ChildWindow
     public bool Scan(ref long budget)
     {
         // Compaction gives a row another number and makes it the last sibling. That loses the position only if it moves this row.
-        if (_next != 0 && _tree.Find(Query.PathOf(_nextName)) != _next) Rewind();
+        if (_next != 0 && _tree.Find(Query.PathOf(_nextName)) != _next)
+            Rewind();
         int row = _next;
         for (; row != 0 && budget > 0; row = _tree.NextSibling(row))
         {
@@ -68,12 +73,14 @@ internal sealed class ChildWindow
     /// <summary>Moves the scan past a row that is about to be deleted.</summary>
     public void Removing(int row)
     {
-        if (row == _next && _tree.Find(Query.PathOf(_nextName)) == row) MoveTo(_tree.NextSibling(row));
+        if (row == _next && _tree.Find(Query.PathOf(_nextName)) == row)
+            MoveTo(_tree.NextSibling(row));
     }
 
     public bool Add(ReadOnlySpan<byte> name)
     {
-        if (!Covers(name) || IndexOf(name) is not (< 0 and var place)) return false;
+        if (!Covers(name) || IndexOf(name) is not (< 0 and var place))
+            return false;
         _names.Insert(~place, name.ToArray());
         _bytes += name.Length;
         while (_names.Count > MaxNames || _bytes - _names[^1].Length >= MaxBytes)
@@ -86,11 +93,13 @@ internal sealed class ChildWindow
 
     public void Remove(ReadOnlySpan<byte> name)
     {
-        if (Covers(name) && IndexOf(name) is >= 0 and var place) RemoveAt(place);
+        if (Covers(name) && IndexOf(name) is >= 0 and var place)
+            RemoveAt(place);
     }
 
     private bool Covers(ReadOnlySpan<byte> name) =>
-        (Bound is null || name.SequenceCompareTo(Bound) < 0) && name.SequenceCompareTo(Query.From) >= 0
+        (Bound is null || name.SequenceCompareTo(Bound) < 0)
+        && name.SequenceCompareTo(Query.From) >= 0
         && name.IndexOf(Query.Contains) >= 0;
 
     private void Rewind() => MoveTo(_tree.FirstChild(_tree.Find(Query.Parent)));
@@ -107,12 +116,16 @@ internal sealed class ChildWindow
     private int IndexOf(ReadOnlySpan<byte> name)
     {
         int low = 0;
-        for (int high = _names.Count; low < high;)
+        for (int high = _names.Count; low < high; )
         {
-            int middle = (low + high) / 2, order = name.SequenceCompareTo(_names[middle]);
-            if (order == 0) return middle;
-            if (order < 0) high = middle;
-            else low = middle + 1;
+            int middle = (low + high) / 2,
+                order = name.SequenceCompareTo(_names[middle]);
+            if (order == 0)
+                return middle;
+            if (order < 0)
+                high = middle;
+            else
+                low = middle + 1;
         }
         return ~low;
     }

@@ -16,7 +16,8 @@ internal sealed class ChildWindows(DataTree tree)
 
     /// <summary>The windows, from the least to the most recently used.</summary>
     private readonly List<ChildWindow> _windows = [];
-    private long _turn = -1, _budget;
+    private long _turn = -1,
+        _budget;
 
     public int Count => _windows.Count;
 
@@ -24,11 +25,15 @@ internal sealed class ChildWindows(DataTree tree)
     /// <param name="pageSize">The number of names below which the children are scanned again; 0 to accept any number.</param>
     public ChildWindow? TryRead(ChildQuery query, int pageSize, long nowMicros)
     {
-        if (_turn != nowMicros) (_turn, _budget) = (nowMicros, BudgetPerTurn);
+        if (_turn != nowMicros)
+            (_turn, _budget) = (nowMicros, BudgetPerTurn);
         var window = _windows.Find(known => known.Query.IsSameAs(query));
-        if (window is not null) _windows.Remove(window);
-        else if (_windows.Count == MaxWindows) _windows.RemoveAt(0);
-        if (window is null || window.IsDrained(pageSize)) window = new ChildWindow(tree, query);
+        if (window is not null)
+            _windows.Remove(window);
+        else if (_windows.Count == MaxWindows)
+            _windows.RemoveAt(0);
+        if (window is null || window.IsDrained(pageSize))
+            window = new ChildWindow(tree, query);
         _windows.Add(window);
         window.UsedAt = nowMicros;
         return window.Scan(ref _budget) ? window : null;
@@ -36,24 +41,30 @@ internal sealed class ChildWindows(DataTree tree)
 
     public void Event(int type, ReadOnlySpan<byte> path)
     {
-        if (_windows.Count == 0 || type is not (TreeEvent.Created or TreeEvent.Deleted)) return;
+        if (_windows.Count == 0 || type is not (TreeEvent.Created or TreeEvent.Deleted))
+            return;
         var parent = TreePaths.EventParent(path);
         foreach (var window in _windows)
         {
-            if (!parent.SequenceEqual(window.Query.Parent)) continue;
-            if (type == TreeEvent.Created) window.Add(TreePaths.Name(path));
-            else window.Remove(TreePaths.Name(path));
+            if (!parent.SequenceEqual(window.Query.Parent))
+                continue;
+            if (type == TreeEvent.Created)
+                window.Add(TreePaths.Name(path));
+            else
+                window.Remove(TreePaths.Name(path));
         }
     }
 
     public void Removing(int row)
     {
-        foreach (var window in _windows) window.Removing(row);
+        foreach (var window in _windows)
+            window.Removing(row);
     }
 
     public void DropIdle(long nowMicros)
     {
-        while (_windows.Count > 0 && nowMicros - _windows[0].UsedAt > IdleMicros) _windows.RemoveAt(0);
+        while (_windows.Count > 0 && nowMicros - _windows[0].UsedAt > IdleMicros)
+            _windows.RemoveAt(0);
     }
 
     /// <summary>Drops all windows, because the tree may be replaced without events.</summary>

@@ -17,7 +17,8 @@ internal sealed class Chunks<T>
         while (Length < length)
         {
             int chunk = Length >> Bits;
-            if (chunk == _chunks.Length) Array.Resize(ref _chunks, Math.Max(4, chunk * 2));
+            if (chunk == _chunks.Length)
+                Array.Resize(ref _chunks, Math.Max(4, chunk * 2));
             _chunks[chunk] = new T[1 << Bits];
             Length += 1 << Bits;
         }

@@ -15,15 +15,18 @@ internal sealed class PathSlab
 
     public PathSlab()
     {
-        for (int i = 0; i < _free.Length; i++) _free[i] = [];
+        for (int i = 0; i < _free.Length; i++)
+            _free[i] = [];
     }
 
     /// <summary>Copies the bytes and returns their handle. A path longer than a chunk gets its own array and a negative handle.</summary>
     public int Keep(ReadOnlySpan<byte> bytes)
     {
         int k = Class(bytes.Length);
-        if (k < 0) return KeepLarge(bytes);
-        if (!_free[k].TryPop(out int handle)) handle = Cut(1 << (k + SmallestBits));
+        if (k < 0)
+            return KeepLarge(bytes);
+        if (!_free[k].TryPop(out int handle))
+            handle = Cut(1 << (k + SmallestBits));
         bytes.CopyTo(_chunks[handle >> 12].AsSpan((handle & 0xfff) << SmallestBits));
         return handle;
     }
@@ -47,7 +50,8 @@ internal sealed class PathSlab
     private static int Class(int length)
     {
         int bits = SmallestBits;
-        while (bits <= LargestBits && 1 << bits < length) bits++;
+        while (bits <= LargestBits && 1 << bits < length)
+            bits++;
         return bits > LargestBits ? -1 : bits - SmallestBits;
     }
 
@@ -69,7 +73,8 @@ internal sealed class PathSlab
         {
             for (int bits = LargestBits; bits >= SmallestBits && _chunks.Count > 0; bits--)
             {
-                if (ChunkBytes - _used < 1 << bits) continue;
+                if (ChunkBytes - _used < 1 << bits)
+                    continue;
                 _free[bits - SmallestBits].Push(Handle(_chunks.Count - 1, _used));
                 _used += 1 << bits;
             }

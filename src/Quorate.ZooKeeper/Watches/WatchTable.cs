@@ -25,13 +25,18 @@ internal enum WatchModes : byte
 /// <param name="memory">What the watches are charged to; null for no limit.</param>
 internal sealed class WatchTable(ClientMemory? memory = null)
 {
-    private const int RowBytes = 32, PathBytes = 64;
+    private const int RowBytes = 32,
+        PathBytes = 64;
 
     /// <summary>The watch of one owner on one path.</summary>
     private struct Row
     {
-        public int Owner, Path;
-        public int NextOfPath, PreviousOfPath, NextOfOwner, PreviousOfOwner;
+        public int Owner,
+            Path;
+        public int NextOfPath,
+            PreviousOfPath,
+            NextOfOwner,
+            PreviousOfOwner;
         public WatchModes Modes;
     }
 
@@ -39,13 +44,21 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     private struct PathRow
     {
         public ulong Hash;
-        public int Handle, Length, NextInBucket, Head, Tail, Count, Data;
+        public int Handle,
+            Length,
+            NextInBucket,
+            Head,
+            Tail,
+            Count,
+            Data;
     }
 
     /// <summary>An owner's list of watches.</summary>
     private struct OwnerRow
     {
-        public int Head, Count, Data;
+        public int Head,
+            Count,
+            Data;
         public long Fired;
     }
 
@@ -58,7 +71,10 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     private int[] _buckets = new int[16];
     private int[]? _older;
     private int _moved;
-    private int _rowsUsed, _pathsUsed, _freeRow = -1, _freePath = -1;
+    private int _rowsUsed,
+        _pathsUsed,
+        _freeRow = -1,
+        _freePath = -1;
     private int[] _hit = new int[16];
     private int _hits;
     private long _fire;
@@ -83,22 +99,27 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     {
         ulong hash = Hash(path);
         int p = FindPath(path, hash);
-        if (p < 0) p = AddPath(path, hash);
+        if (p < 0)
+            p = AddPath(path, hash);
         _owners.Cover(owner + 1);
         int r = FindRow(owner, p);
-        if (r < 0) r = AddRow(owner, p);
+        if (r < 0)
+            r = AddRow(owner, p);
         SetModes(r, _rows[r].Modes | modes);
     }
 
     /// <summary>Decides whether an owner may watch this path. A path that it watches already needs no memory.</summary>
     public bool Admits(int owner, ReadOnlySpan<byte> path) =>
-        memory is null || memory.HasSpace(CostOf(1, path.Length)) || ModesOf(owner, path) != WatchModes.None
+        memory is null
+        || memory.HasSpace(CostOf(1, path.Length))
+        || ModesOf(owner, path) != WatchModes.None
         || Admits(owner, 1, path.Length);
 
     /// <summary>Decides whether an owner may watch so many more paths of this total length.</summary>
     public bool Admits(int owner, int paths, int length)
     {
-        long bytes = CostOf(paths, length), held = owner < _owners.Length ? (long)_owners[owner].Count * ClientMemory.WatchBytes : 0;
+        long bytes = CostOf(paths, length),
+            held = owner < _owners.Length ? (long)_owners[owner].Count * ClientMemory.WatchBytes : 0;
         return paths == 0 || memory is null || memory.Admits(bytes, held + bytes <= ClientMemory.ModestBytes);
     }
 
@@ -117,7 +138,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     {
         int p = FindPath(path, Hash(path));
         int r = p < 0 || owner >= _owners.Length ? -1 : FindRow(owner, p);
-        if (r < 0 || (_rows[r].Modes & modes) == 0) return false;
+        if (r < 0 || (_rows[r].Modes & modes) == 0)
+            return false;
         Take(r, modes);
         return true;
     }
@@ -125,8 +147,10 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     /// <summary>Removes an owner's watches, up to a budget that it decrements. Returns true if none is left.</summary>
     public bool RemoveOwner(int owner, ref int max)
     {
-        if (owner >= _owners.Length) return true;
-        for (; _owners[owner].Count > 0 && max > 0; max--) Take(_owners[owner].Head, WatchModes.Any);
+        if (owner >= _owners.Length)
+            return true;
+        for (; _owners[owner].Count > 0 && max > 0; max--)
+            Take(_owners[owner].Head, WatchModes.Any);
         return _owners[owner].Count == 0;
     }
 
@@ -137,7 +161,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     public int NextPath(int path)
     {
         while (++path < _pathsUsed)
-            if (_paths[path].Data > 0) return path;
+            if (_paths[path].Data > 0)
+                return path;
         return -1;
     }
 
@@ -159,7 +184,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
             ref var row = ref _rows[walk.Next];
             walk.Next = walk.OfPath ? row.NextOfPath : row.NextOfOwner;
             (owner, path) = (row.Owner, row.Path);
-            if (IsData(row.Modes)) return true;
+            if (IsData(row.Modes))
+                return true;
         }
         (owner, path) = (-1, -1);
         return false;
@@ -175,7 +201,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     public ReadOnlySpan<int> Fire(int type, ReadOnlySpan<byte> path)
     {
         _hits = 0;
-        if (Count == 0) return default;
+        if (Count == 0)
+            return default;
         _fire++;
         var fired = type switch
         {
@@ -184,11 +211,13 @@ internal sealed class WatchTable(ClientMemory? memory = null)
             _ => WatchModes.Data | WatchModes.Persistent | WatchModes.Recursive,
         };
         FireAt(path, fired, fired & (WatchModes.Data | WatchModes.Child));
-        if (type == WatchEvent.ChildrenChanged || _recursive == 0) return _hit.AsSpan(0, _hits);
-        for (var at = path; at.Length > 1;)
+        if (type == WatchEvent.ChildrenChanged || _recursive == 0)
+            return _hit.AsSpan(0, _hits);
+        for (var at = path; at.Length > 1; )
         {
             int slash = at.LastIndexOf((byte)'/');
-            if (slash < 0) break;
+            if (slash < 0)
+                break;
             at = slash == 0 ? at[..1] : at[..slash];
             FireAt(at, WatchModes.Recursive, WatchModes.None);
         }
@@ -198,16 +227,19 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     private void FireAt(ReadOnlySpan<byte> path, WatchModes fired, WatchModes used)
     {
         int p = FindPath(path, Hash(path));
-        if (p < 0) return;
+        if (p < 0)
+            return;
         for (int r = _paths[p].Head, next; r >= 0; r = next)
         {
             next = _rows[r].NextOfPath;
-            if ((_rows[r].Modes & fired) == 0) continue;
+            if ((_rows[r].Modes & fired) == 0)
+                continue;
             int owner = _rows[r].Owner;
             if (_owners[owner].Fired != _fire)
             {
                 _owners[owner].Fired = _fire;
-                if (_hits == _hit.Length) Array.Resize(ref _hit, _hits * 2);
+                if (_hits == _hit.Length)
+                    Array.Resize(ref _hit, _hits * 2);
                 _hit[_hits++] = owner;
             }
 #if MUTANTS
@@ -217,30 +249,41 @@ internal sealed class WatchTable(ClientMemory? memory = null)
                 continue;
             }
 #endif
-            if ((_rows[r].Modes & used) != 0) Take(r, used);
+            if ((_rows[r].Modes & used) != 0)
+                Take(r, used);
         }
     }
 
     private void Take(int r, WatchModes modes)
     {
         SetModes(r, _rows[r].Modes & ~modes);
-        if (_rows[r].Modes != WatchModes.None) return;
+        if (_rows[r].Modes != WatchModes.None)
+            return;
         memory?.AddWatches(-RowBytes);
         ref var row = ref _rows[r];
         for (int i = 0; i < _walks.Count; i++)
-            if (_walks[i].Next == r) _walks[i].Next = _walks[i].OfPath ? row.NextOfPath : row.NextOfOwner;
+            if (_walks[i].Next == r)
+                _walks[i].Next = _walks[i].OfPath ? row.NextOfPath : row.NextOfOwner;
         ref var path = ref _paths[row.Path];
         ref var owner = ref _owners[row.Owner];
-        if (row.PreviousOfPath >= 0) _rows[row.PreviousOfPath].NextOfPath = row.NextOfPath;
-        else path.Head = row.NextOfPath;
-        if (row.NextOfPath >= 0) _rows[row.NextOfPath].PreviousOfPath = row.PreviousOfPath;
-        else path.Tail = row.PreviousOfPath;
-        if (row.PreviousOfOwner >= 0) _rows[row.PreviousOfOwner].NextOfOwner = row.NextOfOwner;
-        else owner.Head = row.NextOfOwner;
-        if (row.NextOfOwner >= 0) _rows[row.NextOfOwner].PreviousOfOwner = row.PreviousOfOwner;
+        if (row.PreviousOfPath >= 0)
+            _rows[row.PreviousOfPath].NextOfPath = row.NextOfPath;
+        else
+            path.Head = row.NextOfPath;
+        if (row.NextOfPath >= 0)
+            _rows[row.NextOfPath].PreviousOfPath = row.PreviousOfPath;
+        else
+            path.Tail = row.PreviousOfPath;
+        if (row.PreviousOfOwner >= 0)
+            _rows[row.PreviousOfOwner].NextOfOwner = row.NextOfOwner;
+        else
+            owner.Head = row.NextOfOwner;
+        if (row.NextOfOwner >= 0)
+            _rows[row.NextOfOwner].PreviousOfOwner = row.PreviousOfOwner;
         owner.Count--;
         Count--;
-        if (--path.Count == 0) RemovePath(row.Path);
+        if (--path.Count == 0)
+            RemovePath(row.Path);
         row.NextOfPath = _freeRow;
         _freeRow = r;
     }
@@ -254,21 +297,29 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         ref var row = ref _rows[r];
         var before = row.Modes;
         row.Modes = modes;
-        if ((modes & WatchModes.Recursive) != (before & WatchModes.Recursive)) _recursive += (modes & WatchModes.Recursive) != 0 ? 1 : -1;
-        if (IsChild(modes) != IsChild(before)) ChildCount += IsChild(modes) ? 1 : -1;
-        if (IsData(modes) == IsData(before)) return;
-        ref int ofPath = ref _paths[row.Path].Data, ofOwner = ref _owners[row.Owner].Data;
+        if ((modes & WatchModes.Recursive) != (before & WatchModes.Recursive))
+            _recursive += (modes & WatchModes.Recursive) != 0 ? 1 : -1;
+        if (IsChild(modes) != IsChild(before))
+            ChildCount += IsChild(modes) ? 1 : -1;
+        if (IsData(modes) == IsData(before))
+            return;
+        ref int ofPath = ref _paths[row.Path].Data,
+            ofOwner = ref _owners[row.Owner].Data;
         if (IsData(modes))
         {
             DataCount++;
-            if (ofPath++ == 0) DataPaths++;
-            if (ofOwner++ == 0) DataOwners++;
+            if (ofPath++ == 0)
+                DataPaths++;
+            if (ofOwner++ == 0)
+                DataOwners++;
         }
         else
         {
             DataCount--;
-            if (--ofPath == 0) DataPaths--;
-            if (--ofOwner == 0) DataOwners--;
+            if (--ofPath == 0)
+                DataPaths--;
+            if (--ofOwner == 0)
+                DataOwners--;
         }
     }
 
@@ -287,13 +338,25 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         }
         ref var path = ref _paths[p];
         ref var own = ref _owners[owner];
-        if (own.Count == 0) own.Head = -1;
-        _rows[r] = new Row { Owner = owner, Path = p, NextOfPath = -1, PreviousOfPath = path.Tail, NextOfOwner = own.Head, PreviousOfOwner = -1 };
-        if (path.Tail >= 0) _rows[path.Tail].NextOfPath = r;
-        else path.Head = r;
+        if (own.Count == 0)
+            own.Head = -1;
+        _rows[r] = new Row
+        {
+            Owner = owner,
+            Path = p,
+            NextOfPath = -1,
+            PreviousOfPath = path.Tail,
+            NextOfOwner = own.Head,
+            PreviousOfOwner = -1,
+        };
+        if (path.Tail >= 0)
+            _rows[path.Tail].NextOfPath = r;
+        else
+            path.Head = r;
         path.Tail = r;
         path.Count++;
-        if (own.Head >= 0) _rows[own.Head].PreviousOfOwner = r;
+        if (own.Head >= 0)
+            _rows[own.Head].PreviousOfOwner = r;
         own.Head = r;
         own.Count++;
         Count++;
@@ -303,16 +366,19 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     /// <summary>Finds a row by walking the shorter of the owner's and the path's lists.</summary>
     private int FindRow(int owner, int p)
     {
-        if (_owners[owner].Count == 0) return -1;
+        if (_owners[owner].Count == 0)
+            return -1;
         if (_owners[owner].Count < _paths[p].Count)
         {
             for (int r = _owners[owner].Head; r >= 0; r = _rows[r].NextOfOwner)
-                if (_rows[r].Path == p) return r;
+                if (_rows[r].Path == p)
+                    return r;
         }
         else
         {
             for (int r = _paths[p].Head; r >= 0; r = _rows[r].NextOfPath)
-                if (_rows[r].Owner == owner) return r;
+                if (_rows[r].Owner == owner)
+                    return r;
         }
         return -1;
     }
@@ -326,7 +392,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     private int FindIn(int[] buckets, ReadOnlySpan<byte> path, ulong hash)
     {
         for (int p = buckets[(int)(hash & (ulong)(buckets.Length - 1))] - 1; p >= 0; p = _paths[p].NextInBucket)
-            if (_paths[p].Hash == hash && PathAt(p).SequenceEqual(path)) return p;
+            if (_paths[p].Hash == hash && PathAt(p).SequenceEqual(path))
+                return p;
         return -1;
     }
 
@@ -344,7 +411,14 @@ internal sealed class WatchTable(ClientMemory? memory = null)
             p = _pathsUsed++;
             _paths.Cover(_pathsUsed);
         }
-        _paths[p] = new PathRow { Hash = hash, Handle = _slab.Keep(path), Length = path.Length, Head = -1, Tail = -1 };
+        _paths[p] = new PathRow
+        {
+            Hash = hash,
+            Handle = _slab.Keep(path),
+            Length = path.Length,
+            Head = -1,
+            Tail = -1,
+        };
         Chain(p);
         PathCount++;
         return p;
@@ -352,7 +426,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
 
     private void RemovePath(int p)
     {
-        if (!Unchain(_buckets, p)) Unchain(_older!, p);
+        if (!Unchain(_buckets, p))
+            Unchain(_older!, p);
         memory?.AddWatches(-PathBytes - 2L * _paths[p].Length);
         _slab.Free(_paths[p].Handle, _paths[p].Length);
         _paths[p].NextInBucket = _freePath;
@@ -379,7 +454,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
         }
         for (int before = bucket - 1; before >= 0; before = _paths[before].NextInBucket)
         {
-            if (_paths[before].NextInBucket != p) continue;
+            if (_paths[before].NextInBucket != p)
+                continue;
             _paths[before].NextInBucket = next;
             return true;
         }
@@ -391,7 +467,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
     {
         if (_older is null)
         {
-            if (PathCount < _buckets.Length) return;
+            if (PathCount < _buckets.Length)
+                return;
             (_older, _moved) = (_buckets, 0);
             _buckets = new int[_older.Length * 2];
         }
@@ -406,7 +483,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
                 p = next;
             }
         }
-        if (_moved == _older.Length) _older = null;
+        if (_moved == _older.Length)
+            _older = null;
     }
 
     private static ulong Hash(ReadOnlySpan<byte> bytes)
@@ -418,7 +496,8 @@ internal sealed class WatchTable(ClientMemory? memory = null)
             bytes = bytes[8..];
         }
         ulong last = 0;
-        for (int i = 0; i < bytes.Length; i++) last |= (ulong)bytes[i] << (8 * i);
+        for (int i = 0; i < bytes.Length; i++)
+            last |= (ulong)bytes[i] << (8 * i);
         return Mix(h ^ last);
     }
 

@@ -39,6 +39,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     public bool Bool() => Byte() != 0;
 
     public int Int() => Bytes(4) is { Length: 4 } s ? BinaryPrimitives.ReadInt32BigEndian(s) : 0;
+
     public long Long() => Bytes(8) is { Length: 8 } s ? BinaryPrimitives.ReadInt64BigEndian(s) : 0;
 
     /// <summary>Reads a buffer or string without validation. A length of -1 means null.</summary>
@@ -64,8 +65,10 @@ internal ref struct JuteReader(ReadOnlySpan<byte> bytes)
     {
         int n = Int();
         isNull = n == -1;
-        if (n <= 0) return 0;
-        if ((long)n * minBytesEach <= Remaining) return n;
+        if (n <= 0)
+            return 0;
+        if ((long)n * minBytesEach <= Remaining)
+            return n;
         Failed = true;
         return 0;
     }

@@ -6,7 +6,9 @@ namespace Quorate.ZooKeeper;
 internal static class JuteWriter
 {
     public static void JuteInt(this ByteWriter w, int value) => w.Int32Big(value);
+
     public static void JuteLong(this ByteWriter w, long value) => w.Int64Big(value);
+
     public static void JuteBool(this ByteWriter w, bool value) => w.Bool(value);
 
     public static void JuteBuffer(this ByteWriter w, ReadOnlySpan<byte> bytes)
@@ -21,8 +23,10 @@ internal static class JuteWriter
     /// <summary>Writes a buffer that may be null.</summary>
     public static void JuteBuffer(this ByteWriter w, ReadOnlySpan<byte> bytes, bool isNull)
     {
-        if (isNull) w.JuteNull();
-        else w.JuteBuffer(bytes);
+        if (isNull)
+            w.JuteNull();
+        else
+            w.JuteBuffer(bytes);
     }
 
     public static void JuteString(this ByteWriter w, string? text)

@@ -40,33 +40,34 @@ internal static class OpCode
     public static ReadOnlySpan<byte> OwnerRequest => "quorate:owner"u8;
 
     /// <summary>The four letters that `cons` shows as a connection's last operation.</summary>
-    public static string ShortName(int op) => op switch
-    {
-        Create or Create2 or CreateContainer or CreateTtl => "CREA",
-        Delete or DeleteContainer => "DELE",
-        Exists => "EXIS",
-        GetData => "GETD",
-        SetData => "SETD",
-        GetAcl => "GETA",
-        SetAcl => "SETA",
-        GetChildren or GetChildren2 => "GETC",
-        Sync => "SYNC",
-        Ping => "PING",
-        Multi => "MULT",
-        MultiRead => "MLTR",
-        SetWatches => "SETW",
-        SetWatches2 => "STW2",
-        Reconfig => "RECO",
-        AddWatch => "ADDW",
-        RemoveWatches => "REMW",
-        CheckWatches => "CHKW",
-        GetEphemerals => "GETE",
-        GetAllChildrenNumber => "GETACN",
-        WhoAmI => "HOMI",
-        CloseSession => "CLOS",
-        0 => "SESS",
-        _ => "NA",
-    };
+    public static string ShortName(int op) =>
+        op switch
+        {
+            Create or Create2 or CreateContainer or CreateTtl => "CREA",
+            Delete or DeleteContainer => "DELE",
+            Exists => "EXIS",
+            GetData => "GETD",
+            SetData => "SETD",
+            GetAcl => "GETA",
+            SetAcl => "SETA",
+            GetChildren or GetChildren2 => "GETC",
+            Sync => "SYNC",
+            Ping => "PING",
+            Multi => "MULT",
+            MultiRead => "MLTR",
+            SetWatches => "SETW",
+            SetWatches2 => "STW2",
+            Reconfig => "RECO",
+            AddWatch => "ADDW",
+            RemoveWatches => "REMW",
+            CheckWatches => "CHKW",
+            GetEphemerals => "GETE",
+            GetAllChildrenNumber => "GETACN",
+            WhoAmI => "HOMI",
+            CloseSession => "CLOS",
+            0 => "SESS",
+            _ => "NA",
+        };
 }
 
 /// <summary>The error codes of the ZooKeeper protocol (zookeeper.md §1.6).</summary>

@@ -12,7 +12,13 @@ internal sealed record GroupContents(string Name, string Protocol, string Storag
 /// <param name="Groups">The default group, and then the others by name.</param>
 /// <param name="HighestEpoch">The highest epoch of any partition except the root.</param>
 internal sealed record BackupContents(
-    BackupHeader Header, long FileBytes, long Znodes, long ZnodeBytes, IReadOnlyList<GroupContents> Groups, uint HighestEpoch)
+    BackupHeader Header,
+    long FileBytes,
+    long Znodes,
+    long ZnodeBytes,
+    IReadOnlyList<GroupContents> Groups,
+    uint HighestEpoch
+)
 {
     /// <summary>Reads a whole backup. Throws <see cref="InvalidDataException"/> if it cannot be restored.</summary>
     public static BackupContents Verify(Stream input)
@@ -22,8 +28,16 @@ internal sealed record BackupContents(
         List<GroupContents> groups =
         [
             new(GroupRow.DefaultName, loader.Header.Protocol, GroupRow.Disk, 1, 0, 0),
-            .. loader.Groups.Where(static g => g.State != GroupState.Leaving).Select(static g =>
-                new GroupContents(g.Name, g.Protocol, g.Protocol == GroupRow.Gossip ? GroupRow.Memory : g.Storage, g.PartitionCount, 0, 0)),
+            .. loader
+                .Groups.Where(static g => g.State != GroupState.Leaving)
+                .Select(static g => new GroupContents(
+                    g.Name,
+                    g.Protocol,
+                    g.Protocol == GroupRow.Gossip ? GroupRow.Memory : g.Storage,
+                    g.PartitionCount,
+                    0,
+                    0
+                )),
         ];
         void Add(string name, (long Entries, long Bytes) size)
         {
@@ -32,12 +46,21 @@ internal sealed record BackupContents(
         }
         Add(GroupRow.DefaultName, OfflineRows.Measure(root.Store));
         uint highestEpoch = 0;
-        loader.ReadGroups((group, _, replica) =>
-        {
-            highestEpoch = Math.Max(highestEpoch, replica.Sessions.Table.Epoch);
-            Add(group.Name, OfflineRows.Measure(BackupLoader.MachineOf(replica).Store));
-        }, (group, state) => Add(group.Name, (state.Count, state.Bytes)));
+        loader.ReadGroups(
+            (group, _, replica) =>
+            {
+                highestEpoch = Math.Max(highestEpoch, replica.Sessions.Table.Epoch);
+                Add(group.Name, OfflineRows.Measure(BackupLoader.MachineOf(replica).Store));
+            },
+            (group, state) => Add(group.Name, (state.Count, state.Bytes))
+        );
         return new BackupContents(
-            loader.Header, loader.BytesRead, root.Tree.NodeCount + QuorateMember.ExtraRootCount, root.Tree.DataBytes, groups, highestEpoch);
+            loader.Header,
+            loader.BytesRead,
+            root.Tree.NodeCount + QuorateMember.ExtraRootCount,
+            root.Tree.DataBytes,
+            groups,
+            highestEpoch
+        );
     }
 }

@@ -22,8 +22,17 @@ internal sealed class BackupFolder(string directory, ulong cluster, int member)
         var times = new List<DateTimeOffset>();
         foreach (string path in Directory.Exists(directory) ? Directory.GetFiles(directory, _prefix + "*") : [])
         {
-            if (DateTimeOffset.TryParseExact(Path.GetFileName(path), NameFormat, CultureInfo.InvariantCulture,
-                DateTimeStyles.AssumeUniversal, out var time) && time <= now) times.Add(time);
+            if (
+                DateTimeOffset.TryParseExact(
+                    Path.GetFileName(path),
+                    NameFormat,
+                    CultureInfo.InvariantCulture,
+                    DateTimeStyles.AssumeUniversal,
+                    out var time
+                )
+                && time <= now
+            )
+                times.Add(time);
         }
         return [.. times.OrderDescending()];
     }
@@ -31,14 +40,17 @@ internal sealed class BackupFolder(string directory, ulong cluster, int member)
     /// <summary>Creates the directory, and deletes the incomplete files that a killed process of this member left.</summary>
     public void Prepare()
     {
-        if (File.Exists(directory)) throw new IOException($"the backupDirectory {directory} is a file, not a directory");
+        if (File.Exists(directory))
+            throw new IOException($"the backupDirectory {directory} is a file, not a directory");
         PrivateFiles.CreateDirectory(directory);
-        foreach (string path in Directory.GetFiles(directory, $"{_prefix}*Z.qbak.*{AtomicFile.TemporarySuffix}")) File.Delete(path);
+        foreach (string path in Directory.GetFiles(directory, $"{_prefix}*Z.qbak.*{AtomicFile.TemporarySuffix}"))
+            File.Delete(path);
     }
 
     /// <summary>Deletes old backups, so that this many remain, including the one that was just written.</summary>
     public void Prune(DateTimeOffset written, int keep)
     {
-        foreach (var time in TimesUpTo(written).Skip(keep)) File.Delete(PathOf(time));
+        foreach (var time in TimesUpTo(written).Skip(keep))
+            File.Delete(PathOf(time));
     }
 }

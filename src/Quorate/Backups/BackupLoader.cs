@@ -27,12 +27,14 @@ internal sealed class BackupLoader
         _reader.Read();
         while (Root is null)
         {
-            if (_reader.Partition != 0) throw Unusable("it does not begin with the root partition");
+            if (_reader.Partition != 0)
+                throw Unusable("it does not begin with the root partition");
             Root = Load(new PartitionStateMachine(views: CatalogedViews.Instance), firstEpoch: 0)!;
         }
         Groups = new CatalogView(MachineOf(Root).Store).Groups;
         foreach (var group in Groups)
-            foreach (var row in group.Partitions.Where(p => p.StateIn(group) == GroupState.Listed)) _missing.Add(row.Number, (group, row));
+        foreach (var row in group.Partitions.Where(p => p.StateIn(group) == GroupState.Listed))
+            _missing.Add(row.Number, (group, row));
     }
 
     public BackupHeader Header => _reader.Header;
@@ -49,23 +51,30 @@ internal sealed class BackupLoader
     /// <summary>Reads the rest of the file, and passes each complete partition and gossip group to a callback.</summary>
     public void ReadGroups(Action<GroupRow, GroupPartition, OfflineReplica> onPartition, Action<GroupRow, ConvergentState> onGossip)
     {
-        while (_reader.Kind == BackupRecord.BeginPartition) ReadPartition(onPartition);
-        if (_missing.Count > 0) throw Unusable($"it lacks partition {_missing.Keys.First()} of group {_missing.Values.First().Group.Name}");
-        var gossip = Groups.Where(static g => g is { Protocol: GroupRow.Gossip, State: GroupState.Listed })
+        while (_reader.Kind == BackupRecord.BeginPartition)
+            ReadPartition(onPartition);
+        if (_missing.Count > 0)
+            throw Unusable($"it lacks partition {_missing.Keys.First()} of group {_missing.Values.First().Group.Name}");
+        var gossip = Groups
+            .Where(static g => g is { Protocol: GroupRow.Gossip, State: GroupState.Listed })
             .ToDictionary(static g => g.Name, StringComparer.OrdinalIgnoreCase);
         while (_reader.Kind == BackupRecord.GossipChunk)
         {
-            if (!gossip.Remove(_reader.Group, out var group)) throw Unusable($"gossip group {_reader.Group} is unknown or appears twice");
+            if (!gossip.Remove(_reader.Group, out var group))
+                throw Unusable($"gossip group {_reader.Group} is unknown or appears twice");
             onGossip(group, LoadGossip(_reader.Group));
         }
-        if (gossip.Count > 0) throw Unusable($"it lacks gossip group {gossip.Keys.First()}");
+        if (gossip.Count > 0)
+            throw Unusable($"it lacks gossip group {gossip.Keys.First()}");
     }
 
     private void ReadPartition(Action<GroupRow, GroupPartition, OfflineReplica> onPartition)
     {
         int number = _reader.Partition;
-        if (!_missing.TryGetValue(number, out var listed)) throw Unusable($"partition {number} is unknown or appears twice");
-        if (Load(new PartitionStateMachine(), listed.Group.EpochOf(listed.Row)) is not { } replica) return;
+        if (!_missing.TryGetValue(number, out var listed))
+            throw Unusable($"partition {number} is unknown or appears twice");
+        if (Load(new PartitionStateMachine(), listed.Group.EpochOf(listed.Row)) is not { } replica)
+            return;
         _missing.Remove(number);
         onPartition(listed.Group, listed.Row, replica);
     }
@@ -76,9 +85,12 @@ internal sealed class BackupLoader
         var replica = OfflineReplica.Create(_reader.Partition, machine, firstEpoch);
         replica.BeginRestore();
         bool isValid = true;
-        while (_reader.Read() && _reader.Kind == BackupRecord.Slice) isValid = isValid && replica.RestoreSlice(_reader.Content.Span);
-        if (_reader.Kind != BackupRecord.EndPartition) return null;
-        if (machine.Store.Level > RulesLevel.Latest) throw Unusable($"partition {replica.Number} was written by a newer version");
+        while (_reader.Read() && _reader.Kind == BackupRecord.Slice)
+            isValid = isValid && replica.RestoreSlice(_reader.Content.Span);
+        if (_reader.Kind != BackupRecord.EndPartition)
+            return null;
+        if (machine.Store.Level > RulesLevel.Latest)
+            throw Unusable($"partition {replica.Number} was written by a newer version");
         if (!isValid || !replica.EndRestore(_reader.Snapshot))
             throw Unusable($"partition {replica.Number} does not reproduce the state that it was taken from");
         _reader.Read();
@@ -91,9 +103,9 @@ internal sealed class BackupLoader
         var snapshot = new GossipSnapshot(state);
         do
         {
-            if (!snapshot.Merge(_reader.Content.Span)) throw Unusable($"gossip group {group} is malformed");
-        }
-        while (_reader.Read() && _reader.Group == group);
+            if (!snapshot.Merge(_reader.Content.Span))
+                throw Unusable($"gossip group {group} is malformed");
+        } while (_reader.Read() && _reader.Group == group);
         return snapshot.Complete() ? state : throw Unusable($"gossip group {group} is incomplete");
     }
 

@@ -19,8 +19,10 @@ internal static class BackupMetrics
         foreach (var metric in Table)
         {
             IEnumerable<Measurement<double>> Measure() => member.Backups is { } schedule ? [new(metric.Read(schedule), tag)] : [];
-            if (metric.IsCounter) meter.CreateObservableCounter(metric.Name, Measure, metric.Unit, metric.Description);
-            else meter.CreateObservableGauge(metric.Name, Measure, metric.Unit, metric.Description);
+            if (metric.IsCounter)
+                meter.CreateObservableCounter(metric.Name, Measure, metric.Unit, metric.Description);
+            else
+                meter.CreateObservableGauge(metric.Name, Measure, metric.Unit, metric.Description);
         }
     }
 }

@@ -12,7 +12,8 @@ internal sealed class BackupSchedule
     /// <summary>Members that start together take their first backups at this many different times.</summary>
     private const int Slots = 8;
 
-    private static readonly TimeSpan s_maxRetry = TimeSpan.FromMinutes(1), s_maxSpread = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_maxRetry = TimeSpan.FromMinutes(1),
+        s_maxSpread = TimeSpan.FromMinutes(2);
 
     private readonly QuorateMember _member;
     private readonly DateTimeOffset _started = DateTimeOffset.UtcNow;
@@ -45,7 +46,8 @@ internal sealed class BackupSchedule
 
     private async Task RunUntilEndedAsync()
     {
-        if (await Task.WhenAny(_member.Ended, MemberRunner.Of(_member).Ready).ConfigureAwait(false) == _member.Ended) return;
+        if (await Task.WhenAny(_member.Ended, MemberRunner.Of(_member).Ready).ConfigureAwait(false) == _member.Ended)
+            return;
         using var stop = new CancellationTokenSource();
         var running = RunAsync(stop.Token);
         await _member.Ended.ConfigureAwait(false);
@@ -60,8 +62,10 @@ internal sealed class BackupSchedule
         {
             try
             {
-                if (folder is null) (folder, pause) = await ResumeAsync(stop).ConfigureAwait(false);
-                else pause = await TakeAsync(folder, stop).ConfigureAwait(false);
+                if (folder is null)
+                    (folder, pause) = await ResumeAsync(stop).ConfigureAwait(false);
+                else
+                    pause = await TakeAsync(folder, stop).ConfigureAwait(false);
             }
             catch (Exception failure) when (!stop.IsCancellationRequested)
             {
@@ -78,7 +82,8 @@ internal sealed class BackupSchedule
         var options = _member.Options;
         ulong cluster = await _member.QueryAsync(static member => member.ClusterId, stop).ConfigureAwait(false);
         var folder = new BackupFolder(Path.GetFullPath(options.BackupDirectory), cluster, options.Id);
-        if (folder.TimesUpTo(DateTimeOffset.UtcNow) is [var newest, ..]) _outcomes = _outcomes with { Newest = newest };
+        if (folder.TimesUpTo(DateTimeOffset.UtcNow) is [var newest, ..])
+            _outcomes = _outcomes with { Newest = newest };
         _hasListed = true;
         folder.Prepare();
         bool isDue = _outcomes.Newest is null || Age >= Interval;

@@ -35,15 +35,22 @@ internal sealed class ClusterRestore(QuorateOptions settings)
         int first = voters.Min();
         // Only the lowest voter can propose a new cluster (storage.md §6.2), so the empty members cannot form one of their own.
         if (settings.Id != first)
-            throw new StorageRefusal($"member {settings.Id} must not be restored, because each restore creates a separate cluster. "
-                + $"Restore only member {first}, which has the lowest id, and start the others with empty data directories");
+            throw new StorageRefusal(
+                $"member {settings.Id} must not be restored, because each restore creates a separate cluster. "
+                    + $"Restore only member {first}, which has the lowest id, and start the others with empty data directories"
+            );
         if (EnsembleSettings.Of(settings) is { Length: > 1 } lines && Array.Find(lines, static line => line.IsWildcard) is { } unreachable)
-            throw new StorageRefusal($"server.{unreachable.Id}: the other members cannot connect to {unreachable.Address}. Restore with "
-                + "a copy of zoo.cfg that has this server's real address");
+            throw new StorageRefusal(
+                $"server.{unreachable.Id}: the other members cannot connect to {unreachable.Address}. Restore with "
+                    + "a copy of zoo.cfg that has this server's real address"
+            );
         if (voters.Length > Limits.MaxVoters)
-            throw new StorageRefusal($"members: a new cluster has at most {Limits.MaxVoters} members. Restore with a shorter list, and "
-                + "add the others with `quorate members add`");
-        if (settings.Storage == "memory") throw new StorageRefusal("storage: a restore needs the level 'disk' or 'mapped', not 'memory'");
+            throw new StorageRefusal(
+                $"members: a new cluster has at most {Limits.MaxVoters} members. Restore with a shorter list, and "
+                    + "add the others with `quorate members add`"
+            );
+        if (settings.Storage == "memory")
+            throw new StorageRefusal("storage: a restore needs the level 'disk' or 'mapped', not 'memory'");
         if (new NewDirectory(settings.Data, settings.Storage).Validate(settings.SegmentBytes) is { } unsuitable)
             throw new StorageRefusal(unsuitable);
         Target.EnsureEmpty();
@@ -56,8 +63,10 @@ internal sealed class ClusterRestore(QuorateOptions settings)
         var contents = BackupContents.Verify(backup);
         string protocol = ProtocolFor(contents);
         if (GroupProtocol.Find(protocol, new AgreementOptions())!.Keyed)
-            throw new StorageRefusal($"a {protocol} cluster cannot start from one member's data. Add --as-raft to restore the data into "
-                + "a Raft cluster, which does not tolerate Byzantine members");
+            throw new StorageRefusal(
+                $"a {protocol} cluster cannot start from one member's data. Add --as-raft to restore the data into "
+                    + "a Raft cluster, which does not tolerate Byzantine members"
+            );
         if (settings.Protocol != BootstrapRecord.Raft && settings.Protocol != protocol)
             throw new StorageRefusal($"protocol: the restored cluster uses {protocol}, not {settings.Protocol}. Change the setting");
         backup.Position = 0;
@@ -66,7 +75,8 @@ internal sealed class ClusterRestore(QuorateOptions settings)
         using var held = disk.Lock(Target.Data);
         Target.Begin(disk);
         ulong cluster;
-        using (var store = new RestoredStore(this, contents)) cluster = store.Write(new BackupLoader(backup));
+        using (var store = new RestoredStore(this, contents))
+            cluster = store.Write(new BackupLoader(backup));
         Target.Complete(disk);
         return (contents, cluster);
     }

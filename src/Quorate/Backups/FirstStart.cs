@@ -23,8 +23,10 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
         var directory = new RestoreDirectory(options.Data);
         if (File.Exists(directory.Incomplete))
             throw new StorageRefusal($"the restore into {directory.Data} has not finished. Wait for it, or run `quorate restore` again");
-        if (File.Exists(directory.Done)) DeleteSeeds(disk, directory); // the first start may have been killed
-        if (!File.Exists(directory.Pending)) return null;
+        if (File.Exists(directory.Done))
+            DeleteSeeds(disk, directory); // the first start may have been killed
+        if (!File.Exists(directory.Pending))
+            return null;
         var start = new FirstStart(disk, directory);
         try
         {
@@ -60,7 +62,8 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
 
     private static void DeleteSeeds(IDisk disk, RestoreDirectory directory)
     {
-        foreach (string name in disk.List(directory.Seeds)) disk.Delete(Path.Join(directory.Seeds, name));
+        foreach (string name in disk.List(directory.Seeds))
+            disk.Delete(Path.Join(directory.Seeds, name));
     }
 
     private string[] SeedsOf(string prefix) =>
@@ -68,17 +71,25 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
 
     private void Prepare(QuorateOptions options)
     {
-        if (!File.Exists(directory.Pending)) throw new StorageRefusal($"{directory.Data} is in use by another process");
+        if (!File.Exists(directory.Pending))
+            throw new StorageRefusal($"{directory.Data} is in use by another process");
         _seeds = File.ReadAllLines(directory.Pending);
         if (directory.Inspect(disk) is not { } restored || _seeds.Except(disk.List(directory.Seeds)).Any())
             throw new StorageRefusal($"{directory.Data} lacks files of its restore. Empty it, and run `quorate restore` again");
         string level = restored.Level.ToString().ToLowerInvariant();
         if (level != options.Storage)
-            throw new StorageRefusal($"{directory.Data} was restored with storage={level}, so this member would start without that data. "
-                + $"Set storage={level}");
+            throw new StorageRefusal(
+                $"{directory.Data} was restored with storage={level}, so this member would start without that data. "
+                    + $"Set storage={level}"
+            );
         var cluster = BootstrapRecord.Decode(restored.BootstrapState.Span)!;
         CheckMembers(cluster.Configuration, options);
-        var storage = new StorageOptions { DataDirectory = directory.Data, Self = new ReplicaId((byte)options.Id), Level = restored.Level };
+        var storage = new StorageOptions
+        {
+            DataDirectory = directory.Data,
+            Self = new ReplicaId((byte)options.Id),
+            Level = restored.Level,
+        };
         using var identity = IdentityFile.Load(disk, StorePaths.Root(storage), storage);
         // The restored cluster is new and no other member has seen it, so it can still choose its request limit.
         cluster = cluster with { LargeRequests = RequestLimit.IsLarge(options.JuteMaxBuffer) };
@@ -91,9 +102,12 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
     {
         foreach (var (id, address) in options.ParseMembers())
         {
-            if (address.Length == 0 || restored.Find(new ReplicaId(id)) is not null) continue;
-            throw new StorageRefusal($"members: {directory.Data} was restored for a cluster without member {id}. Empty the data "
-                + "directories of all members, and run `quorate restore` with --members, only at the member with the lowest id");
+            if (address.Length == 0 || restored.Find(new ReplicaId(id)) is not null)
+                continue;
+            throw new StorageRefusal(
+                $"members: {directory.Data} was restored for a cluster without member {id}. Empty the data "
+                    + "directories of all members, and run `quorate restore` with --members, only at the member with the lowest id"
+            );
         }
     }
 }

@@ -29,7 +29,9 @@ internal static class GossipSeeds
         var r = new ByteReader(file.Read());
         var snapshot = new GossipSnapshot(groups.Restore(r.Text(), r.UInt32()));
         for (var chunk = file.Read(); !chunk.IsEmpty; chunk = file.Read())
-            if (!snapshot.Merge(chunk)) throw file.Damaged();
-        if (!snapshot.Complete()) throw file.Damaged();
+            if (!snapshot.Merge(chunk))
+                throw file.Damaged();
+        if (!snapshot.Complete())
+            throw file.Damaged();
     }
 }

@@ -20,8 +20,12 @@ internal sealed class MemberBackup(QuorateMember member)
             return await WriteAsync(path, own, MemberRunner.Of(member).Tls!.AsClient(), cancellationToken).ConfigureAwait(false);
         }
         var log = MemberRunner.Of(member).EventLog;
-        string secure = await member.QueryAsync(static m => m.Sessions.Configuration.Members is { Length: > 1 } all
-            ? ClientEndpoints.Of(m, all, secure: true) : "", cancellationToken).ConfigureAwait(false);
+        string secure = await member
+            .QueryAsync(
+                static m => m.Sessions.Configuration.Members is { Length: > 1 } all ? ClientEndpoints.Of(m, all, secure: true) : "",
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         if (member.SecureClients.Length > 0 && secure.Length > 0 && member.Options.TlsFiles is { } files)
         {
             try
@@ -38,10 +42,15 @@ internal sealed class MemberBackup(QuorateMember member)
     }
 
     private async Task<QuorateBackupResult> WriteAsync(
-        string path, string[] servers, TlsFileOptions? tls, CancellationToken cancellationToken)
+        string path,
+        string[] servers,
+        TlsFileOptions? tls,
+        CancellationToken cancellationToken
+    )
     {
         var options = new QuorateClientOptions { Tls = tls };
-        if (member.InternalPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
+        if (member.InternalPassword is { } password)
+            (options.User, options.Password) = (UsersFile.Member, password);
         using var file = new AtomicFile(path, writeThrough: true);
         var result = await new BackupRun(options, servers, file.Stream).RunAsync(null, cancellationToken).ConfigureAwait(false);
         file.Commit();

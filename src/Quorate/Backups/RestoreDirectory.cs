@@ -13,7 +13,8 @@ internal sealed class RestoreDirectory(string data)
     /// <summary>The run of the identity in which the restore writes. The first start has the next one.</summary>
     public const ulong RestoreRun = 1;
 
-    public const string MemorySeedPrefix = "memory-", GossipSeedPrefix = "gossip-";
+    public const string MemorySeedPrefix = "memory-",
+        GossipSeedPrefix = "gossip-";
 
     private const string SeedsName = "restore.seeds";
 
@@ -36,14 +37,17 @@ internal sealed class RestoreDirectory(string data)
     /// <exception cref="QuorateConfigurationException">The identity file cannot be read.</exception>
     public static (int Id, string Protocol)? MemberIn(string data)
     {
-        if (data.Length == 0) return null;
+        if (data.Length == 0)
+            return null;
         var directory = new RestoreDirectory(data);
-        if (!File.Exists(directory.Pending) && !File.Exists(directory.Done)) return null;
+        if (!File.Exists(directory.Pending) && !File.Exists(directory.Done))
+            return null;
         using var disk = new FileDisk(static () => { });
         try
         {
             return directory.Inspect(disk) is { } identity && BootstrapRecord.Decode(identity.BootstrapState.Span) is { } formed
-                ? (identity.Self.Value, formed.Protocol) : null;
+                ? (identity.Self.Value, formed.Protocol)
+                : null;
         }
         catch (Exception failure) when (failure is StorageRefusal or DiskException)
         {
@@ -57,11 +61,13 @@ internal sealed class RestoreDirectory(string data)
     /// <summary>Throws <see cref="StorageRefusal"/> unless the directory is missing, empty, or left by an interrupted restore.</summary>
     public void EnsureEmpty()
     {
-        if (!Directory.Exists(Data)) return;
+        if (!Directory.Exists(Data))
+            return;
         string[] remains = File.Exists(Incomplete) ? [Path.GetFileName(Incomplete), .. s_folders] : [];
         foreach (string name in new DirectoryInfo(Data).EnumerateFileSystemInfos().Select(static entry => entry.Name))
         {
-            if (name is "lost+found" or "lock" || remains.Contains(name)) continue;
+            if (name is "lost+found" or "lock" || remains.Contains(name))
+                continue;
             throw new StorageRefusal($"{Data} is not empty: it contains {name}. Move its contents away, or choose another directory");
         }
     }
@@ -80,7 +86,8 @@ internal sealed class RestoreDirectory(string data)
     /// <summary>Syncs all files, also those of storage level mapped, and then allows a member to start.</summary>
     public void Complete(IDisk disk)
     {
-        foreach (string folder in s_folders.Select(name => Path.Join(Data, name)).Where(Directory.Exists)) SyncFolder(disk, folder);
+        foreach (string folder in s_folders.Select(name => Path.Join(Data, name)).Where(Directory.Exists))
+            SyncFolder(disk, folder);
         File.WriteAllLines(Incomplete, disk.List(Seeds));
         SyncFile(disk, Incomplete);
         disk.SyncDirectory(Data);
@@ -90,8 +97,10 @@ internal sealed class RestoreDirectory(string data)
 
     private static void SyncFolder(IDisk disk, string folder)
     {
-        foreach (string name in disk.ListDirectories(folder)) SyncFolder(disk, Path.Join(folder, name));
-        foreach (string name in disk.List(folder)) SyncFile(disk, Path.Join(folder, name));
+        foreach (string name in disk.ListDirectories(folder))
+            SyncFolder(disk, Path.Join(folder, name));
+        foreach (string name in disk.List(folder))
+            SyncFile(disk, Path.Join(folder, name));
         disk.SyncDirectory(folder);
     }
 

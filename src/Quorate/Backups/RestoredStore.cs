@@ -44,7 +44,8 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     public ulong Write(BackupLoader loader)
     {
         var formed = Open();
-        if (_restore.AsRaft) loader.Root.Sessions.Table.ForgetOrderedState();
+        if (_restore.AsRaft)
+            loader.Root.Sessions.Table.ForgetOrderedState();
         uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
         ulong term = Recover(loader.Root, formed.Configuration, RecoveryEpochs.OfRoot(usedEpoch, RandomOffset));
         var catalog = new OfflineCatalog(loader.Root.Sessions);
@@ -52,9 +53,12 @@ internal sealed class RestoredStore : IEventLog, IDisposable
         var kept = loader.Groups.ToDictionary(static g => g.Name, static _ => new List<(int, ClusterConfiguration, ulong)>());
         string address = formed.Configuration.Find(Self)!.Address;
         loader.ReadGroups((group, row, replica) => kept[group.Name].Add(WritePartition(group, row, replica, address, jump)), WriteGossip);
-        foreach (var group in loader.Groups) catalog.RecoverGroup(group.Name, kept[group.Name]);
-        foreach (byte member in loader.Groups.SelectMany(static g => g.Drained).Distinct()) catalog.CancelDrain(member);
-        if (formed.Members.Length > 1) catalog.Balance();
+        foreach (var group in loader.Groups)
+            catalog.RecoverGroup(group.Name, kept[group.Name]);
+        foreach (byte member in loader.Groups.SelectMany(static g => g.Drained).Distinct())
+            catalog.CancelDrain(member);
+        if (formed.Members.Length > 1)
+            catalog.Balance();
         _snapshots.Add(loader.Root, Store, term);
         PollUntil(() => _snapshots.Poll() && NewCluster.IsSaved(Store));
         Store.BeginClose();
@@ -72,22 +76,33 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     /// <summary>Records the failures that a running member would retry forever.</summary>
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        if (level >= 2 && kind is LogEvent.DiskFailed or LogEvent.NoRoom) _diskFailure ??= text;
+        if (level >= 2 && kind is LogEvent.DiskFailed or LogEvent.NoRoom)
+            _diskFailure ??= text;
     }
 
     private BootstrapRecord Open()
     {
         var (settings, protocol) = (_restore.Settings, _restore.ProtocolFor(_contents));
-        _store = MemberStore.Open(_disk, new StorageOptions
-        {
-            DataDirectory = _restore.Target.Data, Self = Self, Level = Enum.Parse<StorageLevel>(settings.Storage, ignoreCase: true),
-            SegmentBytes = settings.SegmentBytes, EntriesAreVotes = GroupProtocol.Find(protocol, new AgreementOptions())!.EntriesAreVotes,
-        }, new SystemSeed(), this);
-        if (!Store.Fresh) throw new StorageRefusal($"a member was started in {_restore.Target.Data} during the restore");
+        _store = MemberStore.Open(
+            _disk,
+            new StorageOptions
+            {
+                DataDirectory = _restore.Target.Data,
+                Self = Self,
+                Level = Enum.Parse<StorageLevel>(settings.Storage, ignoreCase: true),
+                SegmentBytes = settings.SegmentBytes,
+                EntriesAreVotes = GroupProtocol.Find(protocol, new AgreementOptions())!.EntriesAreVotes,
+            },
+            new SystemSeed(),
+            this
+        );
+        if (!Store.Fresh)
+            throw new StorageRefusal($"a member was started in {_restore.Target.Data} during the restore");
         Store.UsesGroups = true;
         Store.UseRules(RulesLevel.V7); // older releases would ignore the seeds
         var members = settings.ParseMembers();
-        var listed = QuorumChoice.Parse(settings.Quorums, EnsembleSettings.VotersOf(settings), out _)!
+        var listed = QuorumChoice
+            .Parse(settings.Quorums, EnsembleSettings.VotersOf(settings), out _)!
             .ApplyTo([.. members.Select(static m => new ConfiguredMember(new ReplicaId(m.Id), 0, true, m.Address))]);
         listed = ServerAgreement.Describe(listed, EnsembleSettings.Of(settings), settings.Compatibility.ConfigVersion);
         var formed = new BootstrapRecord(1, NewCluster.WithOnlyVoter(listed, Self, Store.Identity.Directory), protocol);
@@ -96,9 +111,19 @@ internal sealed class RestoredStore : IEventLog, IDisposable
     }
 
     private (int, ClusterConfiguration, ulong) WritePartition(
-        GroupRow group, GroupPartition row, OfflineReplica replica, string address, EpochJump jump)
+        GroupRow group,
+        GroupPartition row,
+        OfflineReplica replica,
+        string address,
+        EpochJump jump
+    )
     {
-        var into = group.Storage switch { GroupRow.Memory => null, GroupRow.Mapped => Store.OpenMapped(), _ => Store };
+        var into = group.Storage switch
+        {
+            GroupRow.Memory => null,
+            GroupRow.Mapped => Store.OpenMapped(),
+            _ => Store,
+        };
         ulong directory = into?.Identity.Directory ?? DirectoryIds.InMemory(Store.Identity.Directory, RestoreDirectory.RestoreRun + 1);
         var formed = new ClusterConfiguration([new ConfiguredMember(Self, directory, true, address)]);
         ulong term = Recover(replica, formed, jump);
@@ -140,9 +165,12 @@ internal sealed class RestoredStore : IEventLog, IDisposable
         while (true)
         {
             Store.Poll(BootClock.Now());
-            if (Store.Failed is { } failed) throw failed;
-            if (_diskFailure is not null) throw new DiskException(DiskFailure.Broken, _diskFailure);
-            if (isDone()) return;
+            if (Store.Failed is { } failed)
+                throw failed;
+            if (_diskFailure is not null)
+                throw new DiskException(DiskFailure.Broken, _diskFailure);
+            if (isDone())
+                return;
             _wakeup.WaitOne(PollMillis);
         }
     }

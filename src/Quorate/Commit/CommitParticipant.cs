@@ -20,8 +20,14 @@ internal sealed class CommitParticipant : IDisposable
 
     /// <param name="log">The resource's partition of the journal.</param>
     /// <param name="post">Runs an action on the event loop.</param>
-    public CommitParticipant(int number, ICommitResource resource, PartitionLog log, CommitTurn turn, Action<Action> post,
-        IEventLog eventLog)
+    public CommitParticipant(
+        int number,
+        ICommitResource resource,
+        PartitionLog log,
+        CommitTurn turn,
+        Action<Action> post,
+        IEventLog eventLog
+    )
     {
         Number = new ReplicaId((byte)number);
         (_log, _turn) = (log, turn);
@@ -64,7 +70,8 @@ internal sealed class CommitParticipant : IDisposable
         {
             _durable = _log.Durable;
             foreach (var (after, to, message) in _pendingMessages)
-                if (after <= _durable) _turn.Send(Number, to, message);
+                if (after <= _durable)
+                    _turn.Send(Number, to, message);
             _pendingMessages.RemoveAll(w => w.After <= _durable);
             _core.Durable(now, _durable, _outbox);
             DrainOutbox();
@@ -74,7 +81,8 @@ internal sealed class CommitParticipant : IDisposable
             _core.Wake(now, _outbox);
             DrainOutbox();
         }
-        if (_nextScanAt > now.Micros) return;
+        if (_nextScanAt > now.Micros)
+            return;
         _nextScanAt = now.Micros + RecoveryScanMicros;
         Resource.ScanPrepared();
     }
@@ -86,7 +94,8 @@ internal sealed class CommitParticipant : IDisposable
     /// </summary>
     private void OnResourceResponse(ResourceMessage response)
     {
-        if (_turn.IsClosing || (response.Reply == ResourceReply.Holds && !_turn.HasKnownCoordinator(Number, response.Id))) return;
+        if (_turn.IsClosing || (response.Reply == ResourceReply.Holds && !_turn.HasKnownCoordinator(Number, response.Id)))
+            return;
         Receive(_turn.Now, Sender.Host, ResourceMessage.Of(response.Reply, response.Id));
     }
 
@@ -96,12 +105,21 @@ internal sealed class CommitParticipant : IDisposable
         {
             switch (action.Kind)
             {
-                case OutboxActionKind.Persist: _log.Gather(action, _outbox.EntriesOf(action)); break;
+                case OutboxActionKind.Persist:
+                    _log.Gather(action, _outbox.EntriesOf(action));
+                    break;
                 case OutboxActionKind.Send when action.Ticket > _durable:
-                    _pendingMessages.Add(new PendingMessage(action.Ticket, action.To, action.Message!)); break;
-                case OutboxActionKind.Send: _turn.Send(Number, action.To, action.Message!); break;
-                case OutboxActionKind.Ask: Resource.Enqueue(ResourceMessage.Decode(action.Result.Span)); break;
-                case OutboxActionKind.Answer: _turn.Answer(action.Proposal, action.Answer, action.Text); break;
+                    _pendingMessages.Add(new PendingMessage(action.Ticket, action.To, action.Message!));
+                    break;
+                case OutboxActionKind.Send:
+                    _turn.Send(Number, action.To, action.Message!);
+                    break;
+                case OutboxActionKind.Ask:
+                    Resource.Enqueue(ResourceMessage.Decode(action.Result.Span));
+                    break;
+                case OutboxActionKind.Answer:
+                    _turn.Answer(action.Proposal, action.Answer, action.Text);
+                    break;
             }
         }
         _outbox.Clear();

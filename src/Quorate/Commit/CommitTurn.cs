@@ -15,6 +15,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     private const int MaxVoting = 1024;
 
     private readonly Queue<(CommitRequest Request, Action<AnswerKind, string?> Answer)> _queuedCommits = new();
+
     /// <summary>Identifies this kind of process in the handshake, so that it and cluster members reject each other.</summary>
     private const ulong Cluster = 0x32_50_43_31; // "2PC1"
 
@@ -38,17 +39,21 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         (_store, _eventLog, PrepareTimeout) = (store, eventLog, options.PrepareTimeout);
         _remoteAddresses = new(options.Elsewhere);
         Self = new ReplicaId((byte)options.Here.Keys.Min());
-        foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
+        foreach (int number in options.Here.Keys)
+            _processes.Add(new ReplicaId((byte)number), Self);
         foreach (var (number, address) in _remoteAddresses)
-            _processes.Add(new ReplicaId((byte)number),
-                new ReplicaId((byte)_remoteAddresses.Where(e => e.Value == address).Min(e => e.Key)));
+            _processes.Add(
+                new ReplicaId((byte)number),
+                new ReplicaId((byte)_remoteAddresses.Where(e => e.Value == address).Min(e => e.Key))
+            );
         // The run includes the directory ID, so a directory that was wiped never reuses a transaction name.
         var identity = store.Identity;
         Run = unchecked(identity.Directory + identity.Run);
         _mesh = new Mesh(network, eventLog, new MeshIdentity(Self, identity.Directory, identity.Run, Cluster, 1, options.Address), this);
         foreach (var (number, resource) in options.Here.OrderBy(h => h.Key))
             _participants.Add(new CommitParticipant(number, resource, store.Journal.Partition(number), this, post, eventLog));
-        if (_remoteAddresses.Count > 0) _mesh.Listen(options.Address);
+        if (_remoteAddresses.Count > 0)
+            _mesh.Listen(options.Address);
     }
 
     /// <summary>The lowest-numbered local resource. Its core coordinates the transactions that begin in this process.</summary>
@@ -70,7 +75,8 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         Now = now;
         _mesh.SetPeers([.. _processes.Values.Distinct().Where(p => p != Self).Select(p => (p, _remoteAddresses[p.Value]))]);
         var all = new ClusterConfiguration(_processes.Keys.Select(static number => new ConfiguredMember(number, 0, true, "")));
-        foreach (var participant in _participants) participant.Start(now, Run, all);
+        foreach (var participant in _participants)
+            participant.Start(now, Run, all);
     }
 
     public void BeginTurn(Instant now)
@@ -85,32 +91,36 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         if (IsClosing)
         {
             _store.Poll(now);
-            if (_store.IsClosed) Closed!();
+            if (_store.IsClosed)
+                Closed!();
             return _store.NextWake;
         }
         do
         {
             PollParticipants();
             _store.Poll(now);
-            if (_store.Failed is { } failed) throw failed; // stops the loop, because pending writes may be lost
-        }
-        while (_participants.Exists(static p => p.HasNewDurableWrites));
+            if (_store.Failed is { } failed)
+                throw failed; // stops the loop, because pending writes may be lost
+        } while (_participants.Exists(static p => p.HasNewDurableWrites));
         _mesh.Poll(now);
         long wake = CanBeginCommit ? 0 : Math.Min(_store.NextWake, _mesh.NextWake);
-        foreach (var participant in _participants) wake = Math.Min(wake, participant.NextWake);
+        foreach (var participant in _participants)
+            wake = Math.Min(wake, participant.NextWake);
         return wake;
     }
 
     /// <summary>Requests a commit. The callback runs in a later turn, or never if this process stops first.</summary>
     public void Commit(CommitRequest request, Action<AnswerKind, string?> answer)
     {
-        if (IsClosing) return;
+        if (IsClosing)
+            return;
         _queuedCommits.Enqueue((request, answer));
     }
 
     public void Answer(long proposal, AnswerKind answer, string? reason)
     {
-        if (_pendingCommits.Remove(proposal, out var callback)) callback(answer, reason);
+        if (_pendingCommits.Remove(proposal, out var callback))
+            callback(answer, reason);
     }
 
     /// <summary>Starts flushing pending writes to disk.</summary>
@@ -122,7 +132,8 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public void Dispose()
     {
-        foreach (var participant in _participants) participant.Dispose();
+        foreach (var participant in _participants)
+            participant.Dispose();
         _store.Dispose();
     }
 
@@ -138,7 +149,8 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
             _messages.Enqueue(new QueuedMessage(from, to, message));
             return;
         }
-        if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame) return; // the core retries
+        if (_mesh.Begin(process, FrameKind.Protocol) is not { } frame)
+            return; // the core retries
         frame.Byte(to.Value);
         frame.Byte(from.Value);
         _codec.Encode(message, _participants[0].Entries, frame);
@@ -147,10 +159,13 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)
     {
-        if (kind != FrameKind.Protocol) return true;
-        if (body.Length < 2 || _codec.Decode(body[2..], _chunks, default) is not { } message) return false;
+        if (kind != FrameKind.Protocol)
+            return true;
+        if (body.Length < 2 || _codec.Decode(body[2..], _chunks, default) is not { } message)
+            return false;
         var (to, sender) = (new ReplicaId(body[0]), new ReplicaId(body[1]));
-        if (_processes.GetValueOrDefault(sender) != from.Id || FindParticipant(to) is null) return false;
+        if (_processes.GetValueOrDefault(sender) != from.Id || FindParticipant(to) is null)
+            return false;
         _messages.Enqueue(new QueuedMessage(sender, to, message));
         return true;
     }
@@ -170,10 +185,15 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     /// <summary>Returns whether the transaction's coordinator can be queried. One that lost its data must not presume an abort.</summary>
     public bool HasKnownCoordinator(ReplicaId resource, TransactionId id)
     {
-        if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || BeganInThisDirectory(id))) return true;
+        if (_processes.TryGetValue(id.Coordinator, out var process) && (process != Self || BeganInThisDirectory(id)))
+            return true;
         if (_orphanedTransactions.Add(id))
-            _eventLog.Log(LogEvent.Waiting, 2, $"resource {resource.Value} has prepared {TransactionName.Format(id)}, but its " +
-                "coordinator's records are lost: check the outcome at the other resources, then commit or roll it back manually");
+            _eventLog.Log(
+                LogEvent.Waiting,
+                2,
+                $"resource {resource.Value} has prepared {TransactionName.Format(id)}, but its "
+                    + "coordinator's records are lost: check the outcome at the other resources, then commit or roll it back manually"
+            );
         return false;
     }
 
@@ -191,10 +211,12 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
             _pendingCommits.Add(++_proposals, answer);
             FindParticipant(Self)!.Propose(Now, _proposals, request);
         }
-        foreach (var participant in _participants) participant.Poll(Now);
+        foreach (var participant in _participants)
+            participant.Poll(Now);
         while (_messages.TryDequeue(out var message))
         {
-            if (message.Message is Inquiry m && m.Id.Coordinator == message.To && !HasKnownCoordinator(message.From, m.Id)) continue;
+            if (message.Message is Inquiry m && m.Id.Coordinator == message.To && !HasKnownCoordinator(message.From, m.Id))
+                continue;
             FindParticipant(message.To)!.Receive(Now, new Sender(message.From), message.Message);
         }
     }

@@ -7,11 +7,16 @@ namespace Quorate.Commit;
 /// Calls a resource on behalf of its core, off the event loop, and retries failed calls. Calls are sequential within a transaction and
 /// concurrent across transactions. Requests come from the event loop, and results are posted back to it.
 /// </summary>
-internal sealed class ResourceCalls(int number, ICommitResource resource, Action<Action> post, Action<ResourceMessage> respond,
-    IEventLog eventLog)
-    : IDisposable
+internal sealed class ResourceCalls(
+    int number,
+    ICommitResource resource,
+    Action<Action> post,
+    Action<ResourceMessage> respond,
+    IEventLog eventLog
+) : IDisposable
 {
-    private const int InitialRetryDelayMillis = 50, MaxRetryDelayMillis = 5_000;
+    private const int InitialRetryDelayMillis = 50,
+        MaxRetryDelayMillis = 5_000;
 
     /// <summary>Lets the coordinator time out first, so that the outcome names the timeout instead of a No vote.</summary>
     private static readonly TimeSpan s_cancelDelay = TimeSpan.FromMilliseconds(50);
@@ -36,7 +41,8 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
     /// <summary>Queries the prepared transactions. Skips those with a concurrent call, whose result is more recent.</summary>
     public void ScanPrepared()
     {
-        if (_touchedDuringScan is not null) return;
+        if (_touchedDuringScan is not null)
+            return;
         _touchedDuringScan = [.. _chains.Keys];
         _scan = Task.Run(ScanPreparedAsync);
     }
@@ -59,17 +65,20 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
         {
             ResourceCommand.Prepare => await PrepareAsync(name).ConfigureAwait(false),
             ResourceCommand.Commit => await RetryAsync("commit " + name, async stopped =>
-            {
-                await resource.CommitAsync(name, stopped).ConfigureAwait(false);
-                return ResourceReply.Done;
-            }).ConfigureAwait(false),
+                {
+                    await resource.CommitAsync(name, stopped).ConfigureAwait(false);
+                    return ResourceReply.Done;
+                })
+                .ConfigureAwait(false),
             _ => await AbortAsync(name).ConfigureAwait(false) ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
         post(() =>
         {
             var callChain = _chains[request.Id];
-            if (callChain.Count == 1) _chains.Remove(request.Id);
-            else _chains[request.Id] = callChain with { Count = callChain.Count - 1 };
+            if (callChain.Count == 1)
+                _chains.Remove(request.Id);
+            else
+                _chains[request.Id] = callChain with { Count = callChain.Count - 1 };
             respond(new ResourceMessage(request.Id, (byte)reply));
         });
     }
@@ -121,8 +130,14 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
             {
                 var answer = await ask(_stopped.Token).ConfigureAwait(false);
                 if (failures > 0)
-                    eventLog.Log(LogEvent.Protocol, 1, string.Create(CultureInfo.InvariantCulture,
-                        $"resource {number} was able to {what} after {failures} failed attempts"));
+                    eventLog.Log(
+                        LogEvent.Protocol,
+                        1,
+                        string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"resource {number} was able to {what} after {failures} failed attempts"
+                        )
+                    );
                 return answer;
             }
             catch (Exception failed) when (!_stopped.IsCancellationRequested)

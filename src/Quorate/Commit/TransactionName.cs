@@ -15,10 +15,14 @@ internal static class TransactionName
     public static TransactionId? ParseId(string name)
     {
         string[] words = name.Split('-');
-        if (words.Length != 4 || words[0] != Prefix) return null;
-        if (!byte.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out byte coordinator)) return null;
-        if (!ulong.TryParse(words[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong run)) return null;
-        if (!ulong.TryParse(words[3], NumberStyles.None, CultureInfo.InvariantCulture, out ulong number)) return null;
+        if (words.Length != 4 || words[0] != Prefix)
+            return null;
+        if (!byte.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out byte coordinator))
+            return null;
+        if (!ulong.TryParse(words[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong run))
+            return null;
+        if (!ulong.TryParse(words[3], NumberStyles.None, CultureInfo.InvariantCulture, out ulong number))
+            return null;
         var id = new TransactionId(new ReplicaId(coordinator), run, number);
         return Format(id) == name ? id : null;
     }

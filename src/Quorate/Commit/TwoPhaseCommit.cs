@@ -51,19 +51,35 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         MemberStore? store = null;
         try
         {
-            store = MemberStore.Open(_disk, new StorageOptions
-            {
-                DataDirectory = Path.GetFullPath(options.Data), Self = new ReplicaId((byte)options.Here.Keys.Min()),
+            store = MemberStore.Open(
+                _disk,
+                new StorageOptions
+                {
+                    DataDirectory = Path.GetFullPath(options.Data),
+                    Self = new ReplicaId((byte)options.Here.Keys.Min()),
                     HasUnreplicatedRecords = true,
-                SegmentBytes = SegmentBytes, MaxEntryBytes = MaxEntryBytes,
-                MayResetDirectory = static _ => false, // no other process has a copy of these votes
-            }, new SystemSeed(), _eventLog);
-            _certificates = options.TlsCertificate.Length == 0 ? null : new Certificates(
-                new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
-                (level, text) => _eventLog.Log(LogEvent.Certificate, level, text));
-            INetwork links = _certificates is null ? _network
-                : new TlsNetwork(_network, _certificates, ClientCertificatePolicy.Need,
-                    new HandshakeFailureLog(_eventLog, areMembers: true));
+                    SegmentBytes = SegmentBytes,
+                    MaxEntryBytes = MaxEntryBytes,
+                    MayResetDirectory = static _ => false, // no other process has a copy of these votes
+                },
+                new SystemSeed(),
+                _eventLog
+            );
+            _certificates =
+                options.TlsCertificate.Length == 0
+                    ? null
+                    : new Certificates(
+                        new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsPassword, options.TlsAuthority),
+                        (level, text) => _eventLog.Log(LogEvent.Certificate, level, text)
+                    );
+            INetwork links = _certificates is null
+                ? _network
+                : new TlsNetwork(
+                    _network,
+                    _certificates,
+                    ClientCertificatePolicy.Need,
+                    new HandshakeFailureLog(_eventLog, areMembers: true)
+                );
             _turn = new CommitTurn(options, store, links, _network.Post, _eventLog);
         }
         catch (Exception no)
@@ -82,8 +98,13 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
             IsStarting = true, // no sessions depend on this loop, so slow turns are not logged
         };
         _turn.Closed = _eventLoop.Stop;
-        if (_certificates is not null) _certificateTimer = new Timer(_ => _certificates.CheckForChanges(), null, s_certificateCheckInterval,
-            s_certificateCheckInterval);
+        if (_certificates is not null)
+            _certificateTimer = new Timer(
+                _ => _certificates.CheckForChanges(),
+                null,
+                s_certificateCheckInterval,
+                s_certificateCheckInterval
+            );
     }
 
     /// <summary>Gets a task that completes when this instance has stopped.</summary>
@@ -100,7 +121,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     public static TwoPhaseCommit Start(TwoPhaseCommitOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.Validate() is { } wrong) throw new QuorateConfigurationException(wrong);
+        if (options.Validate() is { } wrong)
+            throw new QuorateConfigurationException(wrong);
         var commit = new TwoPhaseCommit(options);
         commit._turn.Start(BootClock.Now());
         commit._eventLoop.Start();
@@ -114,7 +136,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         ulong number = Interlocked.Increment(ref _transactions);
         _begun[number] = true;
-        if (number > MaxOpen) _begun.TryRemove(number - MaxOpen, out _);
+        if (number > MaxOpen)
+            _begun.TryRemove(number - MaxOpen, out _);
         return TransactionName.Format(new TransactionId(_turn.Self, _turn.Run, number));
     }
 
@@ -129,8 +152,11 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     /// <exception cref="QuorateOutcomeUnknownException">
     /// This process is stopping, this method was already called for the transaction, or the transaction began before the last restart.
     /// </exception>
-    public async Task<CommitOutcome> CommitAsync(string transaction, IEnumerable<int> resources,
-        CancellationToken cancellationToken = default)
+    public async Task<CommitOutcome> CommitAsync(
+        string transaction,
+        IEnumerable<int> resources,
+        CancellationToken cancellationToken = default
+    )
     {
         if (TransactionName.ParseId(transaction) is not { } id || id.Coordinator != _turn.Self)
             throw new ArgumentException($"Transaction '{transaction}' was not begun by this process.", nameof(transaction));
@@ -157,7 +183,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     /// <summary>Stops this instance. Prepared transactions stay prepared until the next start.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_ended.Task.IsCompleted) _eventLoop.Post(_turn.BeginClose);
+        if (!_ended.Task.IsCompleted)
+            _eventLoop.Post(_turn.BeginClose);
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
     }
@@ -169,8 +196,10 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
     {
         try
         {
-            if (_certificateTimer is not null) await _certificateTimer.DisposeAsync().ConfigureAwait(false);
-            foreach (var resource in _turn.Resources) await resource.StopAsync().ConfigureAwait(false);
+            if (_certificateTimer is not null)
+                await _certificateTimer.DisposeAsync().ConfigureAwait(false);
+            foreach (var resource in _turn.Resources)
+                await resource.StopAsync().ConfigureAwait(false);
             _turn.Dispose();
             _disk.Dispose();
         }

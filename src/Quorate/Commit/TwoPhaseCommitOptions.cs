@@ -56,20 +56,26 @@ public sealed class TwoPhaseCommitOptions
     /// <summary>Returns a one-line error, or null if the options are valid.</summary>
     internal string? Validate()
     {
-        if (Here.Count == 0) return "Here: specify at least one resource";
+        if (Here.Count == 0)
+            return "Here: specify at least one resource";
         if (PrepareTimeout < TimeSpan.FromMilliseconds(1) || PrepareTimeout > TimeSpan.FromDays(1))
             return "PrepareTimeout: the value must be from 1 millisecond to 1 day";
         foreach (int number in Here.Keys.Concat(Elsewhere.Keys))
-            if (number is < 1 or > 254) return $"resource {number}: the number must be from 1 to 254";
+            if (number is < 1 or > 254)
+                return $"resource {number}: the number must be from 1 to 254";
         foreach (var (number, address) in Elsewhere)
         {
-            if (Here.ContainsKey(number)) return $"resource {number} is listed in both Here and Elsewhere: remove it from one of them";
-            if (Quorate.Address.Parse(address, out string why) is null) return $"Elsewhere: resource {number}: {why}";
+            if (Here.ContainsKey(number))
+                return $"resource {number} is listed in both Here and Elsewhere: remove it from one of them";
+            if (Quorate.Address.Parse(address, out string why) is null)
+                return $"Elsewhere: resource {number}: {why}";
         }
-        if (Elsewhere.Count > 0 && Quorate.Address.Parse(Address, out string reason) is null) return $"Address: {reason}";
+        if (Elsewhere.Count > 0 && Quorate.Address.Parse(Address, out string reason) is null)
+            return $"Address: {reason}";
         if (TlsCertificate.Length > 0)
             return TlsAuthority.Length > 0 ? null : "TlsAuthority: specify the CA that issued the certificates of the other processes";
         return TlsKey.Length + TlsAuthority.Length > 0
-            ? "TlsCertificate: a certificate is required if TlsKey or TlsAuthority is set" : null;
+            ? "TlsCertificate: a certificate is required if TlsKey or TlsAuthority is set"
+            : null;
     }
 }

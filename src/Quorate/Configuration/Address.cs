@@ -14,11 +14,15 @@ public readonly record struct Address(string Host, int Port)
     public static Address? Parse(string text, out string reason)
     {
         text = text.Trim();
-        int scheme = text.IndexOf("://", StringComparison.Ordinal), colon = text.LastIndexOf(':');
-        string host = colon < 0 ? text : text[..colon], port = colon < 0 ? "" : text[(colon + 1)..];
+        int scheme = text.IndexOf("://", StringComparison.Ordinal),
+            colon = text.LastIndexOf(':');
+        string host = colon < 0 ? text : text[..colon],
+            port = colon < 0 ? "" : text[(colon + 1)..];
         bool bracketed = host.StartsWith('[') && host.EndsWith(']');
-        if (bracketed) host = host[1..^1];
-        reason = text.Length == 0 ? "it is empty"
+        if (bracketed)
+            host = host[1..^1];
+        reason =
+            text.Length == 0 ? "it is empty"
             : scheme >= 0 ? $"omit the scheme and write {text[(scheme + 3)..].TrimEnd('/')}"
             : colon < 0 && IsPort(text, out _) ? $"the host is missing; did you mean 127.0.0.1:{text}?"
             : colon < 0 || port.Length == 0 || (text.StartsWith('[') && text.EndsWith(']')) ? "the port is missing"
@@ -32,13 +36,14 @@ public readonly record struct Address(string Host, int Port)
     }
 
     /// <summary>Formats the address as HOST:PORT.</summary>
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal)
-        ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
-        : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
+    public override string ToString() =>
+        Host.Contains(':', StringComparison.Ordinal)
+            ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
+            : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
 
     /// <summary>Whether only this machine can reach the address.</summary>
-    internal bool IsLoopback => Host == "localhost"
-        || (System.Net.IPAddress.TryParse(Host, out var ip) && System.Net.IPAddress.IsLoopback(ip));
+    internal bool IsLoopback =>
+        Host == "localhost" || (System.Net.IPAddress.TryParse(Host, out var ip) && System.Net.IPAddress.IsLoopback(ip));
 
     private static bool IsPort(string text, out int port) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port <= 65535;

@@ -7,7 +7,9 @@ namespace Quorate;
 /// </summary>
 internal static partial class EnvironmentSettings
 {
-    public const string Source = "the environment", ConfigFile = "QUORATE_CONFIG", ZooCfg = "QUORATE_ZOO_CFG";
+    public const string Source = "the environment",
+        ConfigFile = "QUORATE_CONFIG",
+        ZooCfg = "QUORATE_ZOO_CFG";
 
     /// <summary>Set by the container image, whose other variables are defaults that yield to a ZooKeeper configuration.</summary>
     public const string Image = "QUORATE_IN_CONTAINER";
@@ -30,9 +32,14 @@ internal static partial class EnvironmentSettings
         foreach (var (written, value) in variables)
         {
             var match = SettingPattern().Match(written);
-            if (!match.Success || TestPattern().IsMatch(written) || KubernetesPattern().IsMatch(written)
+            if (
+                !match.Success
+                || TestPattern().IsMatch(written)
+                || KubernetesPattern().IsMatch(written)
                 || written is Fence or Password or Servers or StackTrace or ZooCfg or Image
-                || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
+                || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)
+            )
+                continue;
             yield return new GivenSetting(match.Groups["name"].Value.Replace("__", ".", StringComparison.Ordinal), value, Source, written);
         }
     }

@@ -10,7 +10,8 @@ namespace Quorate;
 /// </summary>
 internal sealed class JsonSettings
 {
-    private const string Section = "Quorate.", ExampleHint = """expected a file such as {"id": 1, "data": "d1"}""";
+    private const string Section = "Quorate.",
+        ExampleHint = """expected a file such as {"id": 1, "data": "d1"}""";
     private readonly byte[] _utf8;
     private readonly string _file;
     private readonly List<GivenSetting> _given = [];
@@ -30,19 +31,24 @@ internal sealed class JsonSettings
         catch (Exception no) when (no is JsonException or InvalidOperationException)
         {
             string place = no is JsonException { LineNumber: { } line, BytePositionInLine: { } column }
-                ? string.Create(CultureInfo.InvariantCulture, $"line {line + 1}, column {column + 1}") : "it contains invalid UTF-8";
+                ? string.Create(CultureInfo.InvariantCulture, $"line {line + 1}, column {column + 1}")
+                : "it contains invalid UTF-8";
             throw new QuorateConfigurationException($"{file} is not valid JSON ({place}); {ExampleHint}", no);
         }
-        if (!settings._hasSection) return (settings._given, []);
+        if (!settings._hasSection)
+            return (settings._given, []);
         var inSection = settings._given.ToLookup(static g => g.Name.StartsWith(Section, StringComparison.OrdinalIgnoreCase));
         return ([.. inSection[true].Select(static g => g with { Name = g.Name[Section.Length..] })], [.. inSection[false]]);
     }
 
     private void ReadAll()
     {
-        if (_utf8.AsSpan().Trim(" \t\r\n"u8).IsEmpty) throw new QuorateConfigurationException($"{_file} is empty; {ExampleHint}");
-        var reader =
-            new Utf8JsonReader(_utf8, new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
+        if (_utf8.AsSpan().Trim(" \t\r\n"u8).IsEmpty)
+            throw new QuorateConfigurationException($"{_file} is empty; {ExampleHint}");
+        var reader = new Utf8JsonReader(
+            _utf8,
+            new JsonReaderOptions { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true }
+        );
         reader.Read();
         if (reader.TokenType != JsonTokenType.StartObject)
             throw new QuorateConfigurationException($"{_file} must be one JSON object; {ExampleHint}");
@@ -76,16 +82,20 @@ internal sealed class JsonSettings
     /// <summary>Joins an array of scalars with commas. Any other array stays JSON, which no setting accepts.</summary>
     private string ReadValue(ref Utf8JsonReader reader)
     {
-        if (reader.TokenType == JsonTokenType.String) return reader.GetString()!;
-        if (reader.TokenType != JsonTokenType.StartArray) return Encoding.UTF8.GetString(reader.ValueSpan);
+        if (reader.TokenType == JsonTokenType.String)
+            return reader.GetString()!;
+        if (reader.TokenType != JsonTokenType.StartArray)
+            return Encoding.UTF8.GetString(reader.ValueSpan);
         int start = (int)reader.TokenStartIndex;
         var parts = new List<string>();
         bool isPlain = true;
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
             isPlain &= reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.StartArray);
-            if (isPlain) parts.Add(ReadValue(ref reader));
-            else reader.Skip();
+            if (isPlain)
+                parts.Add(ReadValue(ref reader));
+            else
+                reader.Skip();
         }
         return isPlain ? string.Join(',', parts) : Encoding.UTF8.GetString(_utf8.AsSpan(start, (int)reader.BytesConsumed - start));
     }

@@ -11,28 +11,36 @@ internal static class PortSettings
     /// <summary>Returns an address at which TLS clients arrive, and prefers one that other machines can reach.</summary>
     public static Address? WidestTlsAddress(QuorateOptions options) =>
         options.Compatibility.TlsOnClientPort && options.SecureAddress() is not { IsLoopback: false }
-            ? Address.Parse(options.ZooKeeper, out _) : options.SecureAddress();
+            ? Address.Parse(options.ZooKeeper, out _)
+            : options.SecureAddress();
 
     public static ClientCertificatePolicy PeerCertificateMode(CompatibilityOptions options) =>
         Enum.Parse<ClientCertificatePolicy>(options.TlsMembersClientAuth, ignoreCase: true);
 
-    public static TlsRules ClientRules(CompatibilityOptions options) => new(options.TlsProtocols, options.TlsCipherSuites)
-    {
-        ChecksClientName = options.TlsVerifyClientHosts, UsesReverseDns = options.TlsReverseDns, TrustsAsJava = options.DataDir.Length > 0,
-    };
+    public static TlsRules ClientRules(CompatibilityOptions options) =>
+        new(options.TlsProtocols, options.TlsCipherSuites)
+        {
+            ChecksClientName = options.TlsVerifyClientHosts,
+            UsesReverseDns = options.TlsReverseDns,
+            TrustsAsJava = options.DataDir.Length > 0,
+        };
 
     /// <summary>Returns the files for encrypted links between members, or null if there is no certificate.</summary>
     public static TlsFiles? PeerFiles(QuorateOptions options)
     {
         var more = options.Compatibility;
-        bool hasOwnKey = more.TlsMembersCertificate.Length > 0, hasOwnTrust = SettingValues.Flag(options.TlsMembers, out _) is not null;
+        bool hasOwnKey = more.TlsMembersCertificate.Length > 0,
+            hasOwnTrust = SettingValues.Flag(options.TlsMembers, out _) is not null;
         bool hasOwnPassword = hasOwnTrust && (hasOwnKey || more.TlsMembersAuthorityPassword.Length > 0);
         var files = hasOwnKey ? new TlsFiles(more.TlsMembersCertificate, Password: more.TlsMembersPassword) : options.TlsFiles;
-        return files is null ? null : files with
-        {
-            Authority = hasOwnTrust ? options.TlsMembers : options.TlsAuthority, Rules = PeerRules(more),
-            AuthorityPassword = hasOwnPassword ? more.TlsMembersAuthorityPassword : options.TlsAuthorityPassword,
-        };
+        return files is null
+            ? null
+            : files with
+            {
+                Authority = hasOwnTrust ? options.TlsMembers : options.TlsAuthority,
+                Rules = PeerRules(more),
+                AuthorityPassword = hasOwnPassword ? more.TlsMembersAuthorityPassword : options.TlsAuthorityPassword,
+            };
     }
 
     /// <summary>Returns the first error, or null if the options are valid.</summary>
@@ -41,30 +49,37 @@ internal static class PortSettings
         var more = options.Compatibility;
         if (PlainAddress(options) is null && (options.SecureAddress() is null || more.TlsOnClientPort))
             return "zookeeper: 'none' needs a separate TLS port: set secureClientPort and tlsCertificate, and not tlsOnClientPort";
-        if (more.TlsOnClientPort && options.TlsFiles is null) return "tlsOnClientPort: TLS needs a certificate: set tlsCertificate";
+        if (more.TlsOnClientPort && options.TlsFiles is null)
+            return "tlsOnClientPort: TLS needs a certificate: set tlsCertificate";
         if (more.TlsMembersCertificate.Length > 0 && options.PeerTlsFiles is null)
             return "tlsMembersCertificate: links between members would not be encrypted: set tlsMembers";
         if (more.TlsMembersClientAuth.ToUpperInvariant() is not ("NONE" or "WANT" or "NEED"))
             return $"tlsMembersClientAuth: '{more.TlsMembersClientAuth}' is not allowed; it must be none, want or need";
         if (more.TlsMembersVerifyHosts is not ("none" or "dialed" or "server" or "both"))
             return $"tlsMembersVerifyHosts: '{more.TlsMembersVerifyHosts}' is not allowed; it must be none, dialed, server or both";
-        if (!more.AdminServerPath.StartsWith('/')) return $"adminServerPath: '{more.AdminServerPath}' is not allowed; it must begin with /";
-        return CheckRules("tlsProtocols", new(more.TlsProtocols)) ?? CheckRules("tlsCipherSuites", ClientRules(more))
-            ?? CheckRules("tlsMembersProtocols", new(more.TlsMembersProtocols)) ?? CheckRules("tlsMembersCipherSuites", PeerRules(more))
-            ?? CheckListener("adminServer", more.AdminServer, options) ?? CheckListener("prometheus", more.Prometheus, options);
+        if (!more.AdminServerPath.StartsWith('/'))
+            return $"adminServerPath: '{more.AdminServerPath}' is not allowed; it must begin with /";
+        return CheckRules("tlsProtocols", new(more.TlsProtocols))
+            ?? CheckRules("tlsCipherSuites", ClientRules(more))
+            ?? CheckRules("tlsMembersProtocols", new(more.TlsMembersProtocols))
+            ?? CheckRules("tlsMembersCipherSuites", PeerRules(more))
+            ?? CheckListener("adminServer", more.AdminServer, options)
+            ?? CheckListener("prometheus", more.Prometheus, options);
     }
 
-    private static TlsRules PeerRules(CompatibilityOptions options) => new(options.TlsMembersProtocols, options.TlsMembersCipherSuites)
-    {
-        ServerName = options.TlsMembersVerifyHosts switch
+    private static TlsRules PeerRules(CompatibilityOptions options) =>
+        new(options.TlsMembersProtocols, options.TlsMembersCipherSuites)
         {
-            "none" => ServerNameCheck.None,
-            "server" or "both" => ServerNameCheck.HostOrAddress,
-            _ => ServerNameCheck.Dialed,
-        },
-        ChecksClientName = options.TlsMembersVerifyHosts == "both", UsesReverseDns = options.TlsMembersReverseDns,
-        TrustsAsJava = options.DataDir.Length > 0,
-    };
+            ServerName = options.TlsMembersVerifyHosts switch
+            {
+                "none" => ServerNameCheck.None,
+                "server" or "both" => ServerNameCheck.HostOrAddress,
+                _ => ServerNameCheck.Dialed,
+            },
+            ChecksClientName = options.TlsMembersVerifyHosts == "both",
+            UsesReverseDns = options.TlsMembersReverseDns,
+            TrustsAsJava = options.DataDir.Length > 0,
+        };
 
     private static string? CheckRules(string setting, TlsRules rules)
     {
@@ -79,7 +94,9 @@ internal static class PortSettings
         }
     }
 
-    private static string? CheckListener(string setting, string address, QuorateOptions options) => address.Length == 0 ? null
+    private static string? CheckListener(string setting, string address, QuorateOptions options) =>
+        address.Length == 0 ? null
         : Address.Parse(address, out string reason) is null ? $"{setting}: '{address}' is not HOST:PORT: {reason}"
-        : options.HasClientPort ? null : $"{setting}: this kind of member serves no ZooKeeper clients: remove the setting";
+        : options.HasClientPort ? null
+        : $"{setting}: this kind of member serves no ZooKeeper clients: remove the setting";
 }

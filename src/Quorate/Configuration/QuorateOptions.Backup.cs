@@ -16,9 +16,12 @@ public sealed partial class QuorateOptions
 
     private string? CheckBackups()
     {
-        if (BackupIntervalMs < 1_000) return InvalidValue("backupIntervalMs", BackupIntervalMs, "at least 1000 milliseconds, such as 6h");
-        if (BackupRetention < 1) return InvalidValue("backupRetention", BackupRetention, "1 or more");
+        if (BackupIntervalMs < 1_000)
+            return InvalidValue("backupIntervalMs", BackupIntervalMs, "at least 1000 milliseconds, such as 6h");
+        if (BackupRetention < 1)
+            return InvalidValue("backupRetention", BackupRetention, "1 or more");
         return BackupDirectory.Length > 0 && (IsRingAlone || !GroupProtocol.Names.Contains(Protocol))
-            ? InvalidValue("backupDirectory", BackupDirectory, "empty, because only members with a client port support backups") : null;
+            ? InvalidValue("backupDirectory", BackupDirectory, "empty, because only members with a client port support backups")
+            : null;
     }
 }

@@ -11,7 +11,8 @@ namespace Quorate;
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label", "partition-by"];
-    private string _groups = "", _labels = "";
+    private string _groups = "",
+        _labels = "";
 
     /// <summary>Gets or sets this member's labels, such as <c>zone=a,rack=r3</c>.</summary>
     /// <remarks>
@@ -31,10 +32,13 @@ public sealed partial class QuorateOptions
 
     private string? CheckLabels() =>
         Wire.Labels.Parse(Labels, isChoice: false, out string reason) is null ? "labels: " + reason
-            : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
-                ? InvalidValue("labels", Labels,
-                    $"empty when {(IsRingAlone ? "totem=" + Totem : "the protocol is " + Protocol)}, which does not use labels")
-            : null;
+        : Labels.Length > 0 && (IsRingAlone || Protocol == "caspaxos")
+            ? InvalidValue(
+                "labels",
+                Labels,
+                $"empty when {(IsRingAlone ? "totem=" + Totem : "the protocol is " + Protocol)}, which does not use labels"
+            )
+        : null;
 
     /// <summary>
     /// Gets or sets the partition groups that must exist, such as <c>orders=8,cache=4:primary-backup</c>. The leader creates any of these
@@ -65,16 +69,27 @@ public sealed partial class QuorateOptions
                 return $"groups: '{part}' after '{before}' may be a label or a group: write '{before}:label=...' for a label, or "
                     + $"'{part}:' for a group";
             before = part;
-            if (Parse(part, out string wrong) is not { } group) return $"groups: '{part}': {wrong}";
-            if (GroupCatalog.ValidateGroup(group.Name, group.Protocol ?? GroupRow.DefaultProtocol,
-                group.Partitions ?? GroupRow.DefaultPartitions,
-                group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {RefusalTexts.Reword(refusal)}";
+            if (Parse(part, out string wrong) is not { } group)
+                return $"groups: '{part}': {wrong}";
+            if (
+                GroupCatalog.ValidateGroup(
+                    group.Name,
+                    group.Protocol ?? GroupRow.DefaultProtocol,
+                    group.Partitions ?? GroupRow.DefaultPartitions,
+                    group.Replicas ?? 0
+                ) is
+                { } refusal
+            )
+                return $"groups: '{part}': {RefusalTexts.Reword(refusal)}";
             if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level)
                 return $"groups: '{part}': {RefusalTexts.Reword(level)}";
-            if (group is { IsByKey: true, Protocol: GroupRow.Gossip }) return $"groups: '{part}': a gossip group has no partitions";
-            if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
+            if (group is { IsByKey: true, Protocol: GroupRow.Gossip })
+                return $"groups: '{part}': a gossip group has no partitions";
+            if (!names.Add(group.Name))
+                return $"groups: {group.Name} appears twice in {Groups}";
         }
-        return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
+        return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab"
+            ? null
             : InvalidValue("groups", Groups, $"empty when the protocol is {Protocol}: groups need raft, multi-paxos or zab");
     }
 
@@ -83,19 +98,21 @@ public sealed partial class QuorateOptions
     {
         string[] words = part.Split(':');
         int equals = words[0].IndexOf('=', StringComparison.Ordinal);
-        if (equals >= 0) words = [words[0][..equals], words[0][(equals + 1)..], .. words[1..]];
+        if (equals >= 0)
+            words = [words[0][..equals], words[0][(equals + 1)..], .. words[1..]];
         var group = new ConfiguredGroup(words[0]);
-        wrong = words is [var alone] && alone.All(char.IsAsciiDigit)
-            ? "a group needs a name: write NAME=PARTITIONS, as in orders=8" : "";
+        wrong = words is [var alone] && alone.All(char.IsAsciiDigit) ? "a group needs a name: write NAME=PARTITIONS, as in orders=8" : "";
         foreach (string word in words[1..])
-            if (wrong.Length == 0 && word.Length > 0) (group, wrong) = With(group, word);
+            if (wrong.Length == 0 && word.Length > 0)
+                (group, wrong) = With(group, word);
         return wrong.Length == 0 ? group : null;
     }
 
     /// <summary>Detects label=zone=a,b, which is valid on the command line. Here a comma starts the next group.</summary>
     private static bool IsMeantAsLabel(string part, string before)
     {
-        if (part.Contains(':', StringComparison.Ordinal) || !before.Contains(":label", StringComparison.OrdinalIgnoreCase)) return false;
+        if (part.Contains(':', StringComparison.Ordinal) || !before.Contains(":label", StringComparison.OrdinalIgnoreCase))
+            return false;
         int equals = part.IndexOf('=', StringComparison.Ordinal);
         return equals < 0 || part[..equals].ToLowerInvariant() is Wire.Labels.Zone or Wire.Labels.Rack;
     }
@@ -112,11 +129,14 @@ public sealed partial class QuorateOptions
             "replicas" when isNumber => (group with { Replicas = number }, ""),
             "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
             "partition-by" => SettingValues.MatchChoice(value, ["name", "key"]) is ("name" or "key") and var by
-                ? (group with { IsByKey = by == "key" }, "") : (group, $"partition-by is name or key, not '{value}'"),
+                ? (group with { IsByKey = by == "key" }, "")
+                : (group, $"partition-by is name or key, not '{value}'"),
             "" or "protocol" => (group with { Protocol = SettingValues.MatchChoice(value, GroupCatalog.Protocols) }, ""),
             "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
-            "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,
-                out string reason) is { } labels ? (group with { Labels = labels }, "") : (group, reason),
+            "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true, out string reason)
+                is { } labels
+                ? (group with { Labels = labels }, "")
+                : (group, reason),
             _ => (group, $"unknown group option '{name}': use {Or(s_groupOptions)}"),
         };
     }
@@ -136,13 +156,16 @@ public sealed partial class QuorateOptions
                 yield return given;
                 continue;
             }
-            if (first.Name is null) first = given;
-            string name = given.Name[7..], value = SettingValues.Unquote(given.Value);
+            if (first.Name is null)
+                first = given;
+            string name = given.Name[7..],
+                value = SettingValues.Unquote(given.Value);
             int dot = name.LastIndexOfAny(['.', ':']);
             string last = name[(dot + 1)..];
             if (LabelsOfGroup().Match(name) is { Success: true } labels)
                 (name, value) = (labels.Groups["group"].Value, LabelOptions(labels.Groups["key"].Value, value));
-            else if (dot > 0 && IsGroupOption(last)) (name, value) = (name[..dot], $"{last}={value}");
+            else if (dot > 0 && IsGroupOption(last))
+                (name, value) = (name[..dot], $"{last}={value}");
             int at = parts.FindIndex(p => p.Name == name);
             if (at < 0)
             {
@@ -152,7 +175,13 @@ public sealed partial class QuorateOptions
             bool isOfList = name.All(char.IsAsciiDigit) && !char.IsAsciiDigit(value.FirstOrDefault('0'));
             parts[at] = (name, isOfList ? value : $"{parts[at].Said}:{value}");
         }
-        if (parts.Count > 0) yield return first with { Name = "groups", Written = "", Value = string.Join(',', parts.Select(p => p.Said)) };
+        if (parts.Count > 0)
+            yield return first with
+            {
+                Name = "groups",
+                Written = "",
+                Value = string.Join(',', parts.Select(p => p.Said)),
+            };
     }
 
     /// <summary>Converts zone=a,b to label=zone=a:label=zone=b, because a comma would start the next group.</summary>
@@ -162,7 +191,8 @@ public sealed partial class QuorateOptions
         foreach (string part in SettingValues.SplitList(value))
         {
             int equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (equals >= 0) key = part[..equals];
+            if (equals >= 0)
+                key = part[..equals];
             words.Add("label=" + (equals >= 0 || key.Length == 0 ? part : $"{key}={part}"));
         }
         return string.Join(':', words);

@@ -21,12 +21,15 @@ public sealed partial class QuorateOptions
     internal MemoryLimits MemoryLimitsFor(long heapBytes)
     {
         var defaults = MemoryLimits.For(heapBytes);
-        return new MemoryLimits(Math.Min(MemoryBudget > 0 ? MemoryBudget : defaults.Data, MemoryLimits.Max),
-            Math.Min(ClientMemoryBudget > 0 ? ClientMemoryBudget : defaults.Clients, MemoryLimits.Max));
+        return new MemoryLimits(
+            Math.Min(MemoryBudget > 0 ? MemoryBudget : defaults.Data, MemoryLimits.Max),
+            Math.Min(ClientMemoryBudget > 0 ? ClientMemoryBudget : defaults.Clients, MemoryLimits.Max)
+        );
     }
 
     private string? CheckMemory() =>
         MemoryBudget is not 0 and < MemoryLimits.MinData ? InvalidValue("memoryBudget", MemoryBudget, "0, or at least 1048576 bytes")
         : ClientMemoryBudget is not 0 and < MemoryLimits.MinClients
-            ? InvalidValue("clientMemoryBudget", ClientMemoryBudget, "0, or at least 8388608 bytes") : null;
+            ? InvalidValue("clientMemoryBudget", ClientMemoryBudget, "0, or at least 8388608 bytes")
+        : null;
 }

@@ -78,29 +78,39 @@ public sealed partial class QuorateOptions
     public string AuditLog { get; set; } = "";
 
     /// <summary>The TLS files, or null if no certificate is configured.</summary>
-    internal TlsFiles? TlsFiles => TlsCertificate.Length == 0 ? null
-        : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword)
-            { Rules = PortSettings.ClientRules(Compatibility) };
+    internal TlsFiles? TlsFiles =>
+        TlsCertificate.Length == 0
+            ? null
+            : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword)
+            {
+                Rules = PortSettings.ClientRules(Compatibility),
+            };
 
     internal ClientCertificatePolicy ClientCertificateMode =>
-        (TlsClients.Length > 0 ? TlsClients : TlsAuthority.Length > 0 ? "need" : "none") switch
-    {
-        "need" => ClientCertificatePolicy.Need,
-        "want" => ClientCertificatePolicy.Want,
-        _ => ClientCertificatePolicy.None,
-    };
+        (
+            TlsClients.Length > 0 ? TlsClients
+            : TlsAuthority.Length > 0 ? "need"
+            : "none"
+        ) switch
+        {
+            "need" => ClientCertificatePolicy.Need,
+            "want" => ClientCertificatePolicy.Want,
+            _ => ClientCertificatePolicy.None,
+        };
 
     /// <summary>Returns the listen address for TLS clients, or null if there is none.</summary>
     internal Address? SecureAddress()
     {
-        if (SecureClientPort.Length == 0 || TlsCertificate.Length == 0) return null;
+        if (SecureClientPort.Length == 0 || TlsCertificate.Length == 0)
+            return null;
         bool isPort = ushort.TryParse(SecureClientPort, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port);
         return isPort ? new Address(Address.Parse(ZooKeeper, out _)?.Host ?? "127.0.0.1", port) : Address.Parse(SecureClientPort, out _);
     }
 
     private string? CheckTls()
     {
-        if (TlsClients.Length > 0 && !s_tlsClients.Contains(TlsClients)) return InvalidValue("tlsClients", TlsClients, Or(s_tlsClients));
+        if (TlsClients.Length > 0 && !s_tlsClients.Contains(TlsClients))
+            return InvalidValue("tlsClients", TlsClients, Or(s_tlsClients));
         bool isPort = ushort.TryParse(SecureClientPort, NumberStyles.None, CultureInfo.InvariantCulture, out _);
         if (SecureClientPort.Length > 0 && !isPort && Address.Parse(SecureClientPort, out string reason) is null)
             return InvalidAddress("secureClientPort", SecureClientPort, "a port or HOST:PORT", reason);
@@ -109,11 +119,13 @@ public sealed partial class QuorateOptions
         if (!HasClientPort && Users.Length + AuditLog.Length > 0)
         {
             string kind = IsRingAlone ? $"totem={Totem}" : $"the protocol {Protocol}";
-            return Users.Length > 0 ? $"users: not supported with {kind}: remove the setting, and protect changes with httpChanges=operator"
+            return Users.Length > 0
+                ? $"users: not supported with {kind}: remove the setting, and protect changes with httpChanges=operator"
                 : $"auditLog: not supported with {kind}: remove the setting";
         }
         bool membersToo = SecuresMembers;
-        if (membersToo && PeerTlsFiles is null) return "tlsMembers: each member needs a certificate: set tlsCertificate";
+        if (membersToo && PeerTlsFiles is null)
+            return "tlsMembers: each member needs a certificate: set tlsCertificate";
         if (membersToo && PeerTlsFiles is { Authority: "" })
             return "tlsMembers: specify the CA of the members' certificates: set tlsAuthority, or set tlsMembers to the CA file";
         if (membersToo && Keys.Length > 0)

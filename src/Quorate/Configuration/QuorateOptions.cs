@@ -12,8 +12,14 @@ namespace Quorate;
 /// </summary>
 public sealed partial class QuorateOptions
 {
-    private string _protocol = "raft", _quorums = "majority", _election = "fast", _totem = "log",
-        _storage = "disk", _fourLetterWords = "", _logLevel = "info", _logFormat = "text";
+    private string _protocol = "raft",
+        _quorums = "majority",
+        _election = "fast",
+        _totem = "log",
+        _storage = "disk",
+        _fourLetterWords = "",
+        _logLevel = "info",
+        _logFormat = "text";
     private string _httpChanges = "operator";
 
     /// <summary>Gets or sets this member's ID in its cluster, from 1 to 254. The default is 1.</summary>
@@ -277,12 +283,14 @@ public sealed partial class QuorateOptions
     public IReadOnlyList<(byte Id, string Address)> ParseMembers() => TryParseMembers(Members, out var members) is null ? members : [];
 
     /// <summary>Returns the options for the protocol core.</summary>
-    internal AgreementOptions Agreement() => new()
-    {
-        Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast,
-        MaxEntryBytes = EntryBytes,
-        ElectionTimeoutMicros = ElectionTimeoutMs * Instant.MicrosPerMilli, ElectionWaitMicros = ElectionWaitMs * Instant.MicrosPerMilli,
-    };
+    internal AgreementOptions Agreement() =>
+        new()
+        {
+            Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast,
+            MaxEntryBytes = EntryBytes,
+            ElectionTimeoutMicros = ElectionTimeoutMs * Instant.MicrosPerMilli,
+            ElectionWaitMicros = ElectionWaitMs * Instant.MicrosPerMilli,
+        };
 
     private string? TryParseMembers(string text, out List<(byte Id, string Address)> members)
     {
@@ -296,23 +304,33 @@ public sealed partial class QuorateOptions
         foreach (string part in parts)
         {
             int equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (equals < 0 || !byte.TryParse(part.AsSpan(0, equals), NumberStyles.None, CultureInfo.InvariantCulture, out byte id)
-                || id is 0 or 255)
+            if (
+                equals < 0
+                || !byte.TryParse(part.AsSpan(0, equals), NumberStyles.None, CultureInfo.InvariantCulture, out byte id)
+                || id is 0 or 255
+            )
                 return $"'{part}' is not ID=HOST:PORT with an id from 1 to 254";
             string address = part[(equals + 1)..];
-            if (Address.Parse(address, out string reason) is not { } parsed) return $"'{part}': {reason}";
-            if (parsed.Port == 0) return $"'{part}': a member needs a fixed port, not 0";
+            if (Address.Parse(address, out string reason) is not { } parsed)
+                return $"'{part}': {reason}";
+            if (parsed.Port == 0)
+                return $"'{part}': a member needs a fixed port, not 0";
             foreach (var other in members)
             {
-                if (other.Id == id) return $"id {id.ToString(CultureInfo.InvariantCulture)} appears twice in {text}";
-                if (other.Address == address) return $"the address {address} appears twice in {text}";
+                if (other.Id == id)
+                    return $"id {id.ToString(CultureInfo.InvariantCulture)} appears twice in {text}";
+                if (other.Address == address)
+                    return $"the address {address} appears twice in {text}";
             }
             members.Add((id, address));
         }
-        if (WindowCapacity.ValidateCount(members.Count) is { } tooMany) return tooMany;
+        if (WindowCapacity.ValidateCount(members.Count) is { } tooMany)
+            return tooMany;
         if (members.Count > Limits.MaxVoters && !WindowCapacity.ShrinksWith(Protocol))
-            return string.Create(CultureInfo.InvariantCulture,
-                $"{members.Count} members are listed, but at most {Limits.MaxVoters} may vote");
+            return string.Create(
+                CultureInfo.InvariantCulture,
+                $"{members.Count} members are listed, but at most {Limits.MaxVoters} may vote"
+            );
         members.Sort((a, b) => a.Id.CompareTo(b.Id));
         return null;
     }

@@ -35,26 +35,29 @@ internal static partial class SettingValues
     /// <summary>Returns the matching allowed value, ignoring case and punctuation, or else the text, which validation rejects.</summary>
     public static string MatchChoice(string text, IEnumerable<string> allowed)
     {
-        string plain = Unquote(text), letters = Normalize(plain);
+        string plain = Unquote(text),
+            letters = Normalize(plain);
         return allowed.FirstOrDefault(a => Normalize(a) == letters) ?? plain;
     }
 
     /// <summary>Normalizes a log level, also accepting the .NET names.</summary>
-    public static string Level(string text, IEnumerable<string> allowed) => Normalize(Unquote(text)) switch
-    {
-        "trace" or "verbose" => "debug",
-        "information" => "info",
-        "warning" => "warn",
-        "critical" or "fatal" => "error",
-        _ => MatchChoice(text, allowed),
-    };
+    public static string Level(string text, IEnumerable<string> allowed) =>
+        Normalize(Unquote(text)) switch
+        {
+            "trace" or "verbose" => "debug",
+            "information" => "info",
+            "warning" => "warn",
+            "critical" or "fatal" => "error",
+            _ => MatchChoice(text, allowed),
+        };
 
     /// <summary>Keeps only letters and digits, in lowercase, so that jute.maxbuffer and JUTE_MAXBUFFER compare equal.</summary>
     public static string Normalize(string text)
     {
         var letters = new StringBuilder(text.Length);
         foreach (char c in text)
-            if (char.IsLetterOrDigit(c)) letters.Append(char.ToLowerInvariant(c));
+            if (char.IsLetterOrDigit(c))
+                letters.Append(char.ToLowerInvariant(c));
         return letters.ToString();
     }
 
@@ -69,37 +72,45 @@ internal static partial class SettingValues
         if (unit == SettingUnit.Millis && Durations.Parse(plain) is { } span)
         {
             return span.Ticks % TimeSpan.TicksPerMillisecond != 0 && !plain.Contains(':', StringComparison.Ordinal)
-                ? "is not a whole number of milliseconds" : InRange(span.Ticks / TimeSpan.TicksPerMillisecond, min, max, out number);
+                ? "is not a whole number of milliseconds"
+                : InRange(span.Ticks / TimeSpan.TicksPerMillisecond, min, max, out number);
         }
         var match = WithUnit().Match(plain);
-        if (!match.Success) return unit switch
-        {
-            SettingUnit.Millis => "is not a number of milliseconds, as in 2000 or 2s",
-            SettingUnit.Bytes => "is not a number of bytes, as in 67108864 or 64MiB",
-            _ => "is not a number",
-        };
-        string digits = match.Groups["digits"].Value.Replace("_", "", StringComparison.Ordinal), name = match.Groups["unit"].Value;
-        if (!long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long count)) return "is too large";
+        if (!match.Success)
+            return unit switch
+            {
+                SettingUnit.Millis => "is not a number of milliseconds, as in 2000 or 2s",
+                SettingUnit.Bytes => "is not a number of bytes, as in 67108864 or 64MiB",
+                _ => "is not a number",
+            };
+        string digits = match.Groups["digits"].Value.Replace("_", "", StringComparison.Ordinal),
+            name = match.Groups["unit"].Value;
+        if (!long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long count))
+            return "is too large";
         return Factor(digits, name, unit, out long factor) ?? InRange((decimal)count * factor, min, max, out number);
     }
 
     private static string? InRange(decimal value, long min, long max, out long number)
     {
         number = value >= min && value <= max ? (long)value : 0;
-        return value > max ? "is too large" : value < min ? "is too small" : null;
+        return value > max ? "is too large"
+            : value < min ? "is too small"
+            : null;
     }
 
     private static string? Factor(string digits, string name, SettingUnit unit, out long factor)
     {
         factor = 1;
-        if (name.Length == 0) return null;
+        if (name.Length == 0)
+            return null;
         string lower = name.ToLowerInvariant();
         if (unit == SettingUnit.Millis)
         {
             factor = Durations.MillisOf(name) ?? 0;
             return factor > 0 ? null : "has an unknown unit: use ms, s, m, min, h or d";
         }
-        if (unit == SettingUnit.None) return "is not a number";
+        if (unit == SettingUnit.None)
+            return "is not a number";
         factor = lower switch
         {
             "b" or "byte" or "bytes" => 1,
@@ -109,7 +120,8 @@ internal static partial class SettingValues
             "tib" => 1L << 40,
             _ => 0,
         };
-        if (factor > 0) return null;
+        if (factor > 0)
+            return null;
         int power = "kmgt".IndexOf(lower[0], StringComparison.Ordinal) + 1;
         if (power == 0 || lower.Length > 2 || (lower.Length == 2 && lower[1] != 'b'))
             return "has an unknown unit: use B, KiB, MiB or GiB";

@@ -33,14 +33,17 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         int before = _applied.Count;
         foreach (var given in Join("labels", Join("members", QuorateOptions.JoinGroups(layer))))
         {
-            if (Settings.Find(given.Name) is not { } setting) HandleUnknown(given, isOurs);
-            else if (embedded && setting.IsServeOnly) _serveOnly.Add(given.DisplayName);
+            if (Settings.Find(given.Name) is not { } setting)
+                HandleUnknown(given, isOurs);
+            else if (embedded && setting.IsServeOnly)
+                _serveOnly.Add(given.DisplayName);
             else if (IsLeftEmpty(setting, given))
                 AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): keeping the value {setting.Show(options)}");
             else
             {
                 ThrowIfConflicting(setting, _applied.Skip(before).FirstOrDefault(t => t.Setting == setting).Given, given);
-                if (SettingValues.Unquote(given.Value).Length == 0) WarnOfEmpty(setting, given);
+                if (SettingValues.Unquote(given.Value).Length == 0)
+                    WarnOfEmpty(setting, given);
                 if (setting.Put(options, given.Value) is { } wrong)
                     throw new QuorateConfigurationException($"{given.DisplayName}: '{given.Value}' ({given.Source}) {wrong}");
                 _applied.Add((setting, given));
@@ -58,21 +61,25 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     public void Ignore(IEnumerable<GivenSetting> outside)
     {
         foreach (var given in outside.Where(static g => Settings.Find(g.Name) is not null))
-            AddNotice(2,
-                $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section 'Quorate': move it into that section");
+            AddNotice(
+                2,
+                $"{given.DisplayName} ({given.Source}) is ignored, because it is outside the section 'Quorate': move it into that section"
+            );
     }
 
     /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
     public void Check()
     {
-        if (FindError(static _ => null) is { } wrong) throw new QuorateConfigurationException(wrong);
+        if (FindError(static _ => null) is { } wrong)
+            throw new QuorateConfigurationException(wrong);
     }
 
     /// <summary>Returns the first error in the combined options, or null.</summary>
     /// <param name="lowerSource">Returns the source of a setting that none of this reader's layers has specified, or null.</param>
     public string? FindError(Func<string, string?> lowerSource)
     {
-        if (options.Check() is not { } wrong) return null;
+        if (options.Check() is not { } wrong)
+            return null;
         string name = wrong.Split(':')[0];
         return !IsGiven(name) && lowerSource(name) is { } source ? $"{wrong} ({source})" : wrong + SourceOf(wrong);
     }
@@ -98,21 +105,27 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         if (ZooKeeperSettings.FindReplacement(given.Name) is { } instead)
         {
             string written = $"{given.DisplayName} ({given.Source})";
-            if (isOurs) throw new QuorateConfigurationException($"{written} has a different name in Quorate: {instead}");
+            if (isOurs)
+                throw new QuorateConfigurationException($"{written} has a different name in Quorate: {instead}");
             AddNotice(2, $"{written} is ignored, because it has a different name in Quorate: {instead}");
             return;
         }
         if (ZooKeeperSettings.Find(given.Name) is not ZooKeeperSetting.Unknown and var kind)
         {
-            if (ZooKeeperSettings.FindCounterpart(given.Name) is not { } own) _zooKeeper.Add((kind, given.DisplayName));
-            else AddNotice(2, $"{given.DisplayName} ({given.Source}) is ignored: set {own}, or use `quorate serve --zoo-cfg FILE`");
+            if (ZooKeeperSettings.FindCounterpart(given.Name) is not { } own)
+                _zooKeeper.Add((kind, given.DisplayName));
+            else
+                AddNotice(2, $"{given.DisplayName} ({given.Source}) is ignored: set {own}, or use `quorate serve --zoo-cfg FILE`");
             return;
         }
         string? near = Settings.Nearest(given.Name, Settings.All.Select(s => s.Name))
             ?? Settings.Nearest(given.Name, ZooKeeperSettings.All);
-        if (near is not null && !isOurs) near = Setting.EnvironmentNameOf(near);
-        string what = $"there is no setting '{given.DisplayName}' ({given.Source})", hint = near is null ? "" : $"; did you mean {near}?";
-        if (isOurs) throw new QuorateConfigurationException(what + hint);
+        if (near is not null && !isOurs)
+            near = Setting.EnvironmentNameOf(near);
+        string what = $"there is no setting '{given.DisplayName}' ({given.Source})",
+            hint = near is null ? "" : $"; did you mean {near}?";
+        if (isOurs)
+            throw new QuorateConfigurationException(what + hint);
         AddNotice(2, $"{what}, so it is ignored{hint}");
     }
 
@@ -124,19 +137,29 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         var parts = new List<GivenSetting>();
         foreach (var given in layer)
         {
-            if (IsPartOf(name, given.Name)) parts.Add(given);
-            else yield return given;
+            if (IsPartOf(name, given.Name))
+                parts.Add(given);
+            else
+                yield return given;
         }
-        if (parts.Count == 0) yield break;
+        if (parts.Count == 0)
+            yield break;
         var texts = parts.Select(p =>
-            p.Value.Contains('=', StringComparison.Ordinal) ? p.Value : p.Name[(name.Length + 1)..] + "=" + p.Value);
-        yield return parts[0] with { Name = name, Written = "", Value = string.Join(',', texts) };
+            p.Value.Contains('=', StringComparison.Ordinal) ? p.Value : p.Name[(name.Length + 1)..] + "=" + p.Value
+        );
+        yield return parts[0] with
+        {
+            Name = name,
+            Written = "",
+            Value = string.Join(',', texts),
+        };
     }
 
     private static bool IsPartOf(string name, string given) =>
-        given.Length > name.Length + 1 && given.StartsWith(name, StringComparison.OrdinalIgnoreCase)
-            && given[name.Length] is '.' or ':' or '_'
-            && (name != "members" || char.IsAsciiDigit(given[^1]));
+        given.Length > name.Length + 1
+        && given.StartsWith(name, StringComparison.OrdinalIgnoreCase)
+        && given[name.Length] is '.' or ':' or '_'
+        && (name != "members" || char.IsAsciiDigit(given[^1]));
 
     /// <summary>
     /// Returns whether an empty value is ignored. Scripts and templates write <c>QUORATE_STORAGE=</c> when they have no value, so it
@@ -146,25 +169,29 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         bool protects = SecuritySettings.Has(setting);
         Mutants.Swap(Mutant.EmptySettingClearsSecurity, ref protects, false);
-        return SettingValues.Unquote(given.Value).Length == 0 && !given.Source.StartsWith("--", StringComparison.Ordinal)
+        return SettingValues.Unquote(given.Value).Length == 0
+            && !given.Source.StartsWith("--", StringComparison.Ordinal)
             && setting.Get(protects ? options : new QuorateOptions()).Length > 0;
     }
 
     /// <summary>Warns of an empty value that takes effect, if it clears an earlier value or leaves a protection off.</summary>
     private void WarnOfEmpty(Setting setting, in GivenSetting given)
     {
-        if (SecuritySettings.EffectOfEmpty(setting) is { } effect) AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): {effect}");
+        if (SecuritySettings.EffectOfEmpty(setting) is { } effect)
+            AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): {effect}");
         else if (setting.Get(options).Length > 0)
             AddNotice(2, $"{given.DisplayName} is empty ({given.Source}): the earlier value {setting.Show(options)} is cleared");
     }
 
     private static void ThrowIfConflicting(Setting setting, in GivenSetting before, in GivenSetting given)
     {
-        if (before.Name is null || SettingValues.Unquote(before.Value) == SettingValues.Unquote(given.Value)) return;
+        if (before.Name is null || SettingValues.Unquote(before.Value) == SettingValues.Unquote(given.Value))
+            return;
         var (first, second) = setting.IsSecret ? ("one value", "another") : ($"'{before.Value}'", $"'{given.Value}'");
         throw new QuorateConfigurationException(
             $"{given.DisplayName} is given twice: {first} ({before.DisplayName}, {before.Source}) "
-            + $"and {second} ({given.DisplayName}, {given.Source}); remove one of them");
+                + $"and {second} ({given.DisplayName}, {given.Source}); remove one of them"
+        );
     }
 
     /// <summary>Returns the source of a rejected value, or an empty string for a flag, which the user has just typed.</summary>
@@ -172,7 +199,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         string name = wrong.Split(':')[0];
         var given = _applied.LastOrDefault(t => t.Setting.Name == name).Given;
-        return given.Name is null || given.Source.StartsWith("--", StringComparison.Ordinal) ? ""
+        return given.Name is null || given.Source.StartsWith("--", StringComparison.Ordinal)
+            ? ""
             : string.Create(CultureInfo.InvariantCulture, $" ({given.Source})");
     }
 
@@ -182,6 +210,7 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     {
         string[] names = [.. _zooKeeper.Where(z => z.Kind == kind).Select(static z => z.Name)];
         string subject = names.Length == 1 ? "this ZooKeeper setting has" : "these ZooKeeper settings have";
-        if (names.Length > 0) AddNotice(level, $"{string.Join(", ", names)}: {subject} no effect in Quorate{consequence}");
+        if (names.Length > 0)
+            AddNotice(level, $"{string.Join(", ", names)}: {subject} no effect in Quorate{consequence}");
     }
 }

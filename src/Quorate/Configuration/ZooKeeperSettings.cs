@@ -30,7 +30,8 @@ internal enum ZooKeeperSetting : byte
 /// </summary>
 internal static partial class ZooKeeperSettings
 {
-    private static readonly string[] s_ignored = Names("""
+    private static readonly string[] s_ignored = Names(
+        """
         initLimit syncLimit electionAlg leaderServes connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorumListenOnAllIPs
         quorum.cnxn.threads.size
         peerType standaloneEnabled reconfigEnabled dynamicConfigFile oraclePath localSessionsEnabled localSessionsUpgradingEnabled
@@ -77,15 +78,19 @@ internal static partial class ZooKeeperSettings
         IPAuthenticationProvider.usexforwardedfor log.dir log.file log.threshold log.maxfilesize log.maxbackupindex root.logger
         console.threshold
         tracelog.dir tracelog.file auditlog.file auditlog.threshold jmx.log4j.disable jmx.log4j.mbean
-        """);
+        """
+    );
 
-    private static readonly string[] s_encryption = Names("""
+    private static readonly string[] s_encryption = Names(
+        """
         sslQuorumReloadCertFiles portUnification client.portUnification client.certReload
         fips-mode admin.forceHttps admin.needClientAuth
         netty.server.earlyDropSecureConnectionHandshakes
-        """);
+        """
+    );
 
-    private static readonly string[] s_login = Names("""
+    private static readonly string[] s_login = Names(
+        """
         authProvider enforce.auth.enabled enforce.auth.schemes sessionRequireClientSASLAuth allowSaslFailedClients requireKerberosConfig
         letAnySaslUserDoX
         superUser X509AuthenticationProvider.superUser SASLAuthenticationProvider.superPassword ensembleAuthName sasl.serverconfig
@@ -93,14 +98,16 @@ internal static partial class ZooKeeperSettings
         kerberos.canonicalizeHostNames kerberos.minReLoginTimeMs kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal
         quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl quorum.auth.learner.loginContext
         quorum.auth.server.loginContext quorum.auth.kerberos.servicePrincipal
-        """);
+        """
+    );
 
     /// <summary>All names, for suggesting corrections of typos.</summary>
     public static IEnumerable<string> All => s_ignored.Concat(s_encryption).Concat(s_login);
 
     public static ZooKeeperSetting Find(string name)
     {
-        string plain = WithoutPrefix(name), letters = SettingValues.Normalize(plain);
+        string plain = WithoutPrefix(name),
+            letters = SettingValues.Normalize(plain);
         bool IsAmong(string[] names) => names.Any(n => SettingValues.Normalize(n) == letters);
         return letters is "sslcrl" or "sslocsp" or "sslquorumcrl" or "sslquorumocsp" ? ZooKeeperSetting.Revocation
             : letters is "auditenable" ? ZooKeeperSetting.Audit
@@ -126,45 +133,49 @@ internal static partial class ZooKeeperSettings
     }
 
     /// <summary>Returns the setting of Quorate that an ignored key would reach through zoo.cfg, or null.</summary>
-    public static string? FindCounterpart(string name) => SettingValues.Normalize(WithoutPrefix(name)) switch
-    {
-        "datalogdir" => "data",
-        "dynamicconfigfile" => "members",
-        "quorumlistenonallips" => "peer",
-        "reconfigenabled" => "allowReconfig",
-        "skipacl" => "checkAcls",
-        "adminenableserver" or "adminserveraddress" or "adminserverport" => "adminServer",
-        "admincommandurl" => "adminServerPath",
-        "metricsproviderclassname" or "metricsproviderhttphost" or "metricsproviderhttpport" => "prometheus",
-        "enforceauthenabled" or "enforceauthschemes" or "sessionrequireclientsaslauth" => "requiredAuthSchemes",
-        "allowsaslfailedclients" => "saslAllowFailed",
-        "saslserverconfig" => "jaasSection",
-        "superuser" => "saslSuperUsers",
-        "saslauthenticationprovidersuperpassword" => "saslSuperPassword",
-        "x509authenticationprovidersuperuser" => "x509SuperUser",
-        "digestauthenticationproviderdigestalg" => "digestAlgorithm",
-        "clientportunification" => "tlsOnClientPort",
-        "sslprotocol" or "sslenabledprotocols" => "tlsProtocols",
-        "sslciphersuites" => "tlsCipherSuites",
-        "sslclienthostnameverification" => "tlsVerifyClientHosts",
-        "sslquorumprotocol" or "sslquorumenabledprotocols" => "tlsMembersProtocols",
-        "sslquorumciphersuites" => "tlsMembersCipherSuites",
-        "sslquorumclientauth" => "tlsMembersClientAuth",
-        "sslquorumhostnameverification" or "sslquorumclienthostnameverification" => "tlsMembersVerifyHosts",
-        "sslquorumkeystorelocation" => "tlsMembersCertificate",
-        "sslquorumkeystorepassword" => "tlsMembersPassword",
-        "sslquorumtruststorelocation" => "tlsMembers",
-        "sslquorumtruststorepassword" => "tlsMembersAuthorityPassword",
-        _ => null,
-    };
+    public static string? FindCounterpart(string name) =>
+        SettingValues.Normalize(WithoutPrefix(name)) switch
+        {
+            "datalogdir" => "data",
+            "dynamicconfigfile" => "members",
+            "quorumlistenonallips" => "peer",
+            "reconfigenabled" => "allowReconfig",
+            "skipacl" => "checkAcls",
+            "adminenableserver" or "adminserveraddress" or "adminserverport" => "adminServer",
+            "admincommandurl" => "adminServerPath",
+            "metricsproviderclassname" or "metricsproviderhttphost" or "metricsproviderhttpport" => "prometheus",
+            "enforceauthenabled" or "enforceauthschemes" or "sessionrequireclientsaslauth" => "requiredAuthSchemes",
+            "allowsaslfailedclients" => "saslAllowFailed",
+            "saslserverconfig" => "jaasSection",
+            "superuser" => "saslSuperUsers",
+            "saslauthenticationprovidersuperpassword" => "saslSuperPassword",
+            "x509authenticationprovidersuperuser" => "x509SuperUser",
+            "digestauthenticationproviderdigestalg" => "digestAlgorithm",
+            "clientportunification" => "tlsOnClientPort",
+            "sslprotocol" or "sslenabledprotocols" => "tlsProtocols",
+            "sslciphersuites" => "tlsCipherSuites",
+            "sslclienthostnameverification" => "tlsVerifyClientHosts",
+            "sslquorumprotocol" or "sslquorumenabledprotocols" => "tlsMembersProtocols",
+            "sslquorumciphersuites" => "tlsMembersCipherSuites",
+            "sslquorumclientauth" => "tlsMembersClientAuth",
+            "sslquorumhostnameverification" or "sslquorumclienthostnameverification" => "tlsMembersVerifyHosts",
+            "sslquorumkeystorelocation" => "tlsMembersCertificate",
+            "sslquorumkeystorepassword" => "tlsMembersPassword",
+            "sslquorumtruststorelocation" => "tlsMembers",
+            "sslquorumtruststorepassword" => "tlsMembersAuthorityPassword",
+            _ => null,
+        };
 
     /// <summary>Removes the prefix <c>zookeeper.</c>, which Java system properties have and zoo.cfg does not.</summary>
     public static string WithoutPrefix(string name)
     {
         const string prefix = "zookeeper";
-        return name.Length > prefix.Length + 1 && name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+        return
+            name.Length > prefix.Length + 1
+            && name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
             && name[prefix.Length] is '.' or '_' or ':'
-            ? name[(prefix.Length + 1)..] : name;
+            ? name[(prefix.Length + 1)..]
+            : name;
     }
 
     private static string[] Names(string names) => names.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);

@@ -12,7 +12,8 @@ internal abstract class CustomKind(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);
         ArgumentNullException.ThrowIfNull(primitive);
-        if (kind.Contains('/', StringComparison.Ordinal)) throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
+        if (kind.Contains('/', StringComparison.Ordinal))
+            throw new ArgumentException("The kind must not contain a slash.", nameof(kind));
         return new CustomKind<TRequest, TAnswer>(kind, primitive);
     }
 
@@ -42,7 +43,8 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
     private byte[] Invoke(CustomPrimitiveThread thread, byte[] request, Rows rows)
     {
         // These texts are replicated. The client rewords them (RefusalTexts).
-        if (thread.IsBusy) throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
+        if (thread.IsBusy)
+            throw new FunctionException($"an earlier request to the primitive \"{Name}\" has not ended yet at the leader");
         var seen = new CustomRowsAdapter(rows);
         byte[] answer = [];
         ExceptionDispatchInfo? failure = null;
@@ -58,7 +60,8 @@ internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive
             }
         });
         seen.End();
-        if (!inTime) throw new FunctionException($"the primitive \"{Name}\" takes longer than a tenth of a second: nothing changed");
+        if (!inTime)
+            throw new FunctionException($"the primitive \"{Name}\" takes longer than a tenth of a second: nothing changed");
         failure?.Throw();
         return answer;
     }

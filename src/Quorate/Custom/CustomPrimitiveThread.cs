@@ -10,7 +10,9 @@ namespace Quorate.Custom;
 internal sealed class CustomPrimitiveThread(string name)
 {
     /// <summary>The wait is counted in slices, so that it stretches on a busy machine, where both threads are delayed.</summary>
-    private const int WaitSlices = 10, SliceMillis = 10, IdleMillis = 10_000;
+    private const int WaitSlices = 10,
+        SliceMillis = 10,
+        IdleMillis = 10_000;
 
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _workAvailable = new(0);
@@ -30,10 +32,12 @@ internal sealed class CustomPrimitiveThread(string name)
         {
             _work = work;
             _workAvailable.Release();
-            if (_thread is null) (_thread = new Thread(Run) { IsBackground = true, Name = name }).Start();
+            if (_thread is null)
+                (_thread = new Thread(Run) { IsBackground = true, Name = name }).Start();
         }
         for (int turn = 0; turn < WaitSlices; turn++)
-            if (_done.Wait(SliceMillis)) return true;
+            if (_done.Wait(SliceMillis))
+                return true;
         return false;
     }
 
@@ -49,7 +53,8 @@ internal sealed class CustomPrimitiveThread(string name)
             }
             lock (_gate)
             {
-                if (_workAvailable.CurrentCount > 0) continue; // work has just arrived
+                if (_workAvailable.CurrentCount > 0)
+                    continue; // work has just arrived
                 _thread = null;
                 return;
             }

@@ -17,22 +17,26 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
 
     public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.TimeMillis);
 
-    public override T? Get<T>(string key) where T : default
+    public override T? Get<T>(string key)
+        where T : default
     {
         byte[]? value;
-        lock (_gate) value = RowsOrThrow().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? Copy(row.Value) : null;
+        lock (_gate)
+            value = RowsOrThrow().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? Copy(row.Value) : null;
         return value is null ? default : CustomValues.Read<T>(value);
     }
 
     public override void Set<T>(string key, T value)
     {
         byte[] written = CustomValues.Write(value);
-        lock (_gate) RowsOrThrow().SetValue(Encoding.UTF8.GetBytes(key), written);
+        lock (_gate)
+            RowsOrThrow().SetValue(Encoding.UTF8.GetBytes(key), written);
     }
 
     public override void Remove(string key)
     {
-        lock (_gate) RowsOrThrow().Delete(Encoding.UTF8.GetBytes(key));
+        lock (_gate)
+            RowsOrThrow().Delete(Encoding.UTF8.GetBytes(key));
     }
 
     public override IEnumerable<KeyValuePair<string, T>> Read<T>(string prefix)
@@ -81,12 +85,12 @@ internal static class CustomValues
 
     public static byte[] Write<T>(T value)
     {
-        if (value is byte[] bytes) return bytes;
+        if (value is byte[] bytes)
+            return bytes;
         var written = new ByteWriter();
         s_json.Write(value, written);
         return written.Written.ToArray();
     }
 
-    public static T Read<T>(byte[] value) =>
-        typeof(T) == typeof(byte[]) ? (T)(object)value : s_json.Read<T>(value);
+    public static T Read<T>(byte[] value) => typeof(T) == typeof(byte[]) ? (T)(object)value : s_json.Read<T>(value);
 }

@@ -12,9 +12,11 @@ internal sealed class EventLogQueue : IEventLog
     private readonly Channel<TimedLogEvent> _events;
     private long _dropped;
 
-    public EventLogQueue() => _events = Channel.CreateBounded<TimedLogEvent>(
-        new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
-        _ => Interlocked.Increment(ref _dropped));
+    public EventLogQueue() =>
+        _events = Channel.CreateBounded<TimedLogEvent>(
+            new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
+            _ => Interlocked.Increment(ref _dropped)
+        );
 
     public long Dropped => Interlocked.Read(ref _dropped);
 

@@ -22,8 +22,13 @@ public static class GroupMetrics
         new("quorate.ring.serving", "", "1 while this member is on a ring", false, f => f.Serving ? 1 : 0),
         new("quorate.ring.members", "{member}", "members on the current ring", false, f => f.Members),
         new("quorate.ring.messages", "{message}", "messages delivered since startup", true, f => f.Messages),
-        new("quorate.ring.configurations", "{configuration}", "configurations delivered since startup, including transitional ones", true,
-            f => f.Configurations),
+        new(
+            "quorate.ring.configurations",
+            "{configuration}",
+            "configurations delivered since startup, including transitional ones",
+            true,
+            f => f.Configurations
+        ),
         new("quorate.ring.waiting", "{message}", "messages sent by this member and not yet delivered", false, f => f.Waiting),
     ];
 
@@ -33,7 +38,8 @@ public static class GroupMetrics
     /// <summary>Returns the metrics of a ring member in the Prometheus text format.</summary>
     public static string Prometheus(RingGroup ring) => Text(s_ring, ring.Metrics, ring);
 
-    private static string Text<T>(MetricDefinition<T>[] metrics, T values, IServed member) where T : LoopMetrics
+    private static string Text<T>(MetricDefinition<T>[] metrics, T values, IServed member)
+        where T : LoopMetrics
     {
         int id = MemberRunner.Of(member).Options.Id;
         var text = new StringBuilder(2048);

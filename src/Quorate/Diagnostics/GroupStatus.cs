@@ -16,9 +16,12 @@ public sealed record GroupStatus
     /// Gets <c>degraded</c> if some partitions of a serving group are unavailable, <c>unavailable</c> if all are, and otherwise
     /// <see cref="State"/>.
     /// </summary>
-    public string Condition => State == "serving" && (Unavailable ?? Silent) is > 0 and var count
-        ? count == Partitions ? "unavailable" : "degraded"
-        : State;
+    public string Condition =>
+        State == "serving" && (Unavailable ?? Silent) is > 0 and var count
+            ? count == Partitions
+                ? "unavailable"
+                : "degraded"
+            : State;
 
     /// <summary>Gets the number of partitions that no reachable member serves, including those that this member does not hold.</summary>
     /// <remarks>The value is <see langword="null"/> if the member runs an older release.</remarks>

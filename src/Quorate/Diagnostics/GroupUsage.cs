@@ -11,18 +11,33 @@ namespace Quorate.Hosting;
 /// <param name="Unavailable">The number of partitions without a serving leader.</param>
 internal sealed record GroupUsage(string Name, long? Bytes, int Unavailable)
 {
-    public static MetricFamily<GroupUsage> Family { get; } = new([new("group", "quorate.group", g => g.Name)],
-    [
-        new("quorate.group.size", "By", "size of one copy of the group's keys and values", false, g => g.Bytes ?? double.NaN),
-        new("quorate.group.partitions.unavailable", "{partition}", "partitions of the group that have no serving leader", false,
-            g => g.Unavailable),
-        new("quorate.gossip.entries", "{entry}", "entries in this member's copy of the gossip group", false,
-            g => g.Gossip?.Entries ?? double.NaN),
-        new("quorate.gossip.caught_up", "", "1 once this member has fetched the gossip group from the other members", false,
-            g => Flag(g.Gossip?.IsCaughtUp)),
-        new("quorate.gossip.unshared", "", "1 while this member has entries of the gossip group that no other member has confirmed", false,
-            g => Flag(g.Gossip?.HoldsUnshared)),
-    ]);
+    public static MetricFamily<GroupUsage> Family { get; } =
+        new(
+            [new("group", "quorate.group", g => g.Name)],
+            [
+                new("quorate.group.size", "By", "size of one copy of the group's keys and values", false, g => g.Bytes ?? double.NaN),
+                new(
+                    "quorate.group.partitions.unavailable",
+                    "{partition}",
+                    "partitions of the group that have no serving leader",
+                    false,
+                    g => g.Unavailable
+                ),
+                new("quorate.gossip.entries", "{entry}", "entries in this member's copy of the gossip group", false, g =>
+                    g.Gossip?.Entries ?? double.NaN
+                ),
+                new("quorate.gossip.caught_up", "", "1 once this member has fetched the gossip group from the other members", false, g =>
+                    Flag(g.Gossip?.IsCaughtUp)
+                ),
+                new(
+                    "quorate.gossip.unshared",
+                    "",
+                    "1 while this member has entries of the gossip group that no other member has confirmed",
+                    false,
+                    g => Flag(g.Gossip?.HoldsUnshared)
+                ),
+            ]
+        );
 
     /// <summary>Gets the state of this member's copy, or null if the group does not use gossip.</summary>
     public (int Entries, bool IsCaughtUp, bool HoldsUnshared)? Gossip { get; init; }
@@ -35,9 +50,11 @@ internal sealed record GroupUsage(string Name, long? Bytes, int Unavailable)
 
     public static GroupUsage Of(Member member, GroupHealth group)
     {
-        if (group.Row.Protocol == GroupRow.Gossip) return OfGossip(member, group.Row.Name);
+        if (group.Row.Protocol == GroupRow.Gossip)
+            return OfGossip(member, group.Row.Name);
         long? bytes = 0;
-        foreach (var partition in group.Partitions) bytes += SizeOf(member, partition.Number);
+        foreach (var partition in group.Partitions)
+            bytes += SizeOf(member, partition.Number);
         return new GroupUsage(group.Row.Name, bytes, group.Partitions.Count(static p => !p.HasLeader));
     }
 
@@ -48,9 +65,13 @@ internal sealed record GroupUsage(string Name, long? Bytes, int Unavailable)
         return local is { Sessions.Serving: true } ? local.DataBytes : member.Loads.SizeOf(partition) ?? local?.DataBytes;
     }
 
-    private static GroupUsage OfGossip(Member member, string name) => (member.Groups!.Gossip as GossipGroups)?.Find(name) is { } core
-        ? new GroupUsage(name, core.State.Bytes, 0) { Gossip = (core.State.Count, core.IsCaughtUp, core.HoldsUnsharedData) }
-        : new GroupUsage(name, null, 0) { Gossip = (0, false, false) };
+    private static GroupUsage OfGossip(Member member, string name) =>
+        (member.Groups!.Gossip as GossipGroups)?.Find(name) is { } core
+            ? new GroupUsage(name, core.State.Bytes, 0) { Gossip = (core.State.Count, core.IsCaughtUp, core.HoldsUnsharedData) }
+            : new GroupUsage(name, null, 0) { Gossip = (0, false, false) };
 
-    private static double Flag(bool? value) => value is null ? double.NaN : value.Value ? 1 : 0;
+    private static double Flag(bool? value) =>
+        value is null ? double.NaN
+        : value.Value ? 1
+        : 0;
 }

@@ -15,24 +15,29 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
     public void Begin(int members)
     {
         string size = members == 1 ? "alone" : string.Create(CultureInfo.InvariantCulture, $"one of {members}");
-        string data = options.Storage == "memory" ? "no persistent data (storage memory)"
-            : $"data {Path.GetFullPath(options.Data)} (storage {options.Storage})";
+        string data =
+            options.Storage == "memory"
+                ? "no persistent data (storage memory)"
+                : $"data {Path.GetFullPath(options.Data)} (storage {options.Storage})";
         string who = string.Create(CultureInfo.InvariantCulture, $"member {options.Id}, {size}, protocol {options.Protocol}");
         eventLog.Log(LogEvent.Started, 1, $"quorate {QuorateVersion.Text} starts: {who}, {data}, process {Environment.ProcessId}");
-        foreach (var notice in options.Notices) eventLog.Log(LogEvent.Setting, notice.Level, notice.Text);
+        foreach (var notice in options.Notices)
+            eventLog.Log(LogEvent.Setting, notice.Level, notice.Text);
     }
 
     /// <summary>Checks and writes the marker file, once this process owns the data directory.</summary>
     /// <param name="bootId">An ID that changes when the machine boots; empty if unknown.</param>
     public void Opened(string bootId)
     {
-        if (options.Storage == "memory") return;
+        if (options.Storage == "memory")
+            return;
         if (new NewDirectory(options.Data, options.Storage).RestrictPermissions() is { } readable)
             eventLog.Log(LogEvent.Setting, 2, readable);
         _running = new RunningFile(Path.Join(Path.GetFullPath(options.Data), options.Storage), bootId);
-        if (_running.PreviousRun is { } before) eventLog.Log(LogEvent.Started, 2, $"the previous run did not shut down cleanly: {before}");
-        if (_running.Write() is { } wrong) eventLog.Log(LogEvent.Started, 1,
-            $"an unclean shutdown of this run will not be detected: {wrong}");
+        if (_running.PreviousRun is { } before)
+            eventLog.Log(LogEvent.Started, 2, $"the previous run did not shut down cleanly: {before}");
+        if (_running.Write() is { } wrong)
+            eventLog.Log(LogEvent.Started, 1, $"an unclean shutdown of this run will not be detected: {wrong}");
     }
 
     /// <summary>Logs the first stop request immediately, so that a user who pressed Ctrl-C gets feedback.</summary>
@@ -46,7 +51,9 @@ internal sealed class LifecycleLog(QuorateOptions options, IEventLog eventLog)
     public void Ended(Exception? failure)
     {
         _running?.Remove();
-        if (failure is null) eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_stopReason ?? "shutdown requested"}");
-        else eventLog.Log(LogEvent.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
+        if (failure is null)
+            eventLog.Log(LogEvent.Stopped, 1, $"stopped: {_stopReason ?? "shutdown requested"}");
+        else
+            eventLog.Log(LogEvent.Stopped, 3, $"stopped by a failure: {failure.Message.ReplaceLineEndings(" ")}");
     }
 }

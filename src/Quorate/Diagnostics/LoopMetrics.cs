@@ -20,6 +20,7 @@ internal record LoopMetrics
 
     /// <summary>The number of event loop turns longer than 50 ms since startup.</summary>
     public long SlowTurns { get; init; }
+
     /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
     public long LongestTurnMicros { get; init; }
 

@@ -24,8 +24,10 @@ public static class MemberReplay
     /// <exception cref="RecordException">The recording cannot be opened or restored.</exception>
     public static ReplayOutcome Run(string directory, string keyFile, Action<string>? trace = null, Action<int, string>? note = null)
     {
-        string key = keyFile.Length > 0 ? keyFile : RecordKeys.LocationOf(directory)
-            ?? throw new RecordException($"{directory} contains no flight record");
+        string key =
+            keyFile.Length > 0
+                ? keyFile
+                : RecordKeys.LocationOf(directory) ?? throw new RecordException($"{directory} contains no flight record");
         using var record = new RecordReader(directory, RecordKeys.Read(key));
         Func<string, string> digest = _ => Digest(record);
         var clock = new TurnClock();
@@ -33,7 +35,10 @@ public static class MemberReplay
         {
             Named =
             [
-                ("digest", digest), ("audit", new NullAudit()), ("clock", clock), ("notes", new CallbackEventLog(note)),
+                ("digest", digest),
+                ("audit", new NullAudit()),
+                ("clock", clock),
+                ("notes", new CallbackEventLog(note)),
                 ("process", new ProcessMetrics(_ => ReadProcessMetric(record), isReplay: true)),
                 ("credentials", new RecordedCredentials(record)),
             ],
@@ -48,8 +53,11 @@ public static class MemberReplay
         }
         catch (ImageException no)
         {
-            throw new RecordException($"{record.File}: cannot restore the checkpoint: {no.Message} " +
-                $"(written by version {record.Version}; this is version {QuorateVersion.Text})", no);
+            throw new RecordException(
+                $"{record.File}: cannot restore the checkpoint: {no.Message} "
+                    + $"(written by version {record.Version}; this is version {QuorateVersion.Text})",
+                no
+            );
         }
         return replay.Run();
     }
@@ -81,9 +89,7 @@ public static class MemberReplay
     /// <summary>Discards audit events, which the original run has already written.</summary>
     private sealed class NullAudit : IAudit
     {
-        public void Changed(in AuditedChange change)
-        {
-        }
+        public void Changed(in AuditedChange change) { }
     }
 
     private sealed class CallbackEventLog(Action<int, string>? note) : IEventLog

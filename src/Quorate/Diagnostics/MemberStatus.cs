@@ -10,7 +10,8 @@ namespace Quorate;
 public sealed record MemberStatus
 {
     // Null when read from the JSON of an older release.
-    private readonly string? _whyNotSafeToStop, _waitingFor;
+    private readonly string? _whyNotSafeToStop,
+        _waitingFor;
     private readonly IReadOnlyList<int>? _withoutVote;
 
     /// <summary>Gets the member's ID.</summary>
@@ -65,26 +66,47 @@ public sealed record MemberStatus
     public bool? SafeToStop { get; init; }
 
     /// <summary>Gets the reason why <see cref="SafeToStop"/> is false, or an empty string.</summary>
-    public string WhyNotSafeToStop { get => _whyNotSafeToStop ?? ""; init => _whyNotSafeToStop = value; }
+    public string WhyNotSafeToStop
+    {
+        get => _whyNotSafeToStop ?? "";
+        init => _whyNotSafeToStop = value;
+    }
 
     /// <summary>
     /// Gets a description of what this member still needs in order to become ready, or an empty string if the member has caught up.
     /// </summary>
-    public string WaitingFor { get => _waitingFor ?? ""; init => _waitingFor = value; }
+    public string WaitingFor
+    {
+        get => _waitingFor ?? "";
+        init => _waitingFor = value;
+    }
 
-    private readonly IReadOnlyList<string>? _memoryWarnings, _resourceWarnings; // null in the status of an earlier release
+    private readonly IReadOnlyList<string>? _memoryWarnings,
+        _resourceWarnings; // null in the status of an earlier release
 
     /// <summary>Gets a warning for each reachable member whose memory budget is nearly or completely used up.</summary>
-    public IReadOnlyList<string> MemoryWarnings { get => _memoryWarnings ?? []; init => _memoryWarnings = value; }
+    public IReadOnlyList<string> MemoryWarnings
+    {
+        get => _memoryWarnings ?? [];
+        init => _memoryWarnings = value;
+    }
 
     /// <summary>Gets a warning for each reachable member's disk that is slow or nearly full, and certificate that expires soon.</summary>
-    public IReadOnlyList<string> ResourceWarnings { get => _resourceWarnings ?? []; init => _resourceWarnings = value; }
+    public IReadOnlyList<string> ResourceWarnings
+    {
+        get => _resourceWarnings ?? [];
+        init => _resourceWarnings = value;
+    }
 
     /// <summary>Gets the time at which the first of this member's certificates expires, or <see langword="null"/> without TLS.</summary>
     public DateTimeOffset? CertificateExpiry { get; init; }
 
     /// <summary>Gets the IDs of the members that restarted without their data and cannot vote yet.</summary>
-    public IReadOnlyList<int> WithoutVote { get => _withoutVote ?? []; init => _withoutVote = value; }
+    public IReadOnlyList<int> WithoutVote
+    {
+        get => _withoutVote ?? [];
+        init => _withoutVote = value;
+    }
 
     /// <summary>
     /// Gets the member's role: <c>forming</c>, <c>standalone</c>, <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or

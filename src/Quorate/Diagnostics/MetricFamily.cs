@@ -16,11 +16,13 @@ internal sealed class MetricFamily<T>(MetricLabel<T>[] labels, MetricDefinition<
         foreach (var gauge in gauges)
         {
             string name = PrometheusText.NameOf(gauge);
-            if (Known(gauge, items).Any()) PrometheusText.Heading(text, name, gauge.Description);
+            if (Known(gauge, items).Any())
+                PrometheusText.Heading(text, name, gauge.Description);
             foreach (var item in Known(gauge, items))
             {
                 text.Append(CultureInfo.InvariantCulture, $"{name}{{id=\"{id}\"");
-                foreach (var label in labels) text.Append(CultureInfo.InvariantCulture, $",{label.Name}=\"{label.Read(item)}\"");
+                foreach (var label in labels)
+                    text.Append(CultureInfo.InvariantCulture, $",{label.Name}=\"{label.Read(item)}\"");
                 text.Append(CultureInfo.InvariantCulture, $"}} {gauge.Read(item)}\n");
             }
         }
@@ -30,9 +32,12 @@ internal sealed class MetricFamily<T>(MetricLabel<T>[] labels, MetricDefinition<
     {
         KeyValuePair<string, object?>[] Tags(T item) => [member, .. labels.Select(l => KeyValuePair.Create(l.Tag, (object?)l.Read(item)))];
         foreach (var gauge in gauges)
-            meter.CreateObservableGauge(gauge.Name,
+            meter.CreateObservableGauge(
+                gauge.Name,
                 () => Known(gauge, items()).Select(item => new Measurement<double>(gauge.Read(item), Tags(item))),
-                gauge.Unit.Length == 0 ? null : gauge.Unit, gauge.Description);
+                gauge.Unit.Length == 0 ? null : gauge.Unit,
+                gauge.Description
+            );
     }
 
     private static IEnumerable<T> Known(MetricDefinition<T> gauge, IEnumerable<T> items) => items.Where(i => !double.IsNaN(gauge.Read(i)));

@@ -12,7 +12,9 @@ internal sealed class PhaseTimer
 
     public void Observe(bool isActive)
     {
-        if (isActive) _since ??= BootClock.Micros();
-        else if (_since is { } since) (Total, _since) = ((Total.Count + 1, Total.Micros + BootClock.Micros() - since), null);
+        if (isActive)
+            _since ??= BootClock.Micros();
+        else if (_since is { } since)
+            (Total, _since) = ((Total.Count + 1, Total.Micros + BootClock.Micros() - since), null);
     }
 }

@@ -16,8 +16,10 @@ internal sealed class ProcessMetrics(Func<long, long>? through = null, bool isRe
     /// <summary>Adds the known values under their names in <c>mntr</c>.</summary>
     public void AddTo(List<KeyValuePair<string, string>> lines)
     {
-        if (Open is >= 0 and var open) lines.Add(new("open_file_descriptor_count", open.ToString(CultureInfo.InvariantCulture)));
-        if (Limit is >= 0 and var limit) lines.Add(new("max_file_descriptor_count", limit.ToString(CultureInfo.InvariantCulture)));
+        if (Open is >= 0 and var open)
+            lines.Add(new("open_file_descriptor_count", open.ToString(CultureInfo.InvariantCulture)));
+        if (Limit is >= 0 and var limit)
+            lines.Add(new("max_file_descriptor_count", limit.ToString(CultureInfo.InvariantCulture)));
     }
 
     private long Through(long value) => through is null ? value : through(value);

@@ -16,9 +16,16 @@ internal static class PrometheusText
     }
 
     public static string NameOf<T>(MetricDefinition<T> definition) =>
-        definition.Name.Replace('.', '_') + definition.Unit switch { "By" => "_bytes", "s" => "_seconds", _ => "" };
+        definition.Name.Replace('.', '_')
+        + definition.Unit switch
+        {
+            "By" => "_bytes",
+            "s" => "_seconds",
+            _ => "",
+        };
 
-    public static void Add<T>(StringBuilder text, string name, string about, bool counts, T value, int id) where T : IFormattable
+    public static void Add<T>(StringBuilder text, string name, string about, bool counts, T value, int id)
+        where T : IFormattable
     {
         string full = name + (counts ? "_total" : "");
         Heading(text, full, about, counts);
@@ -26,6 +33,11 @@ internal static class PrometheusText
     }
 
     public static void Heading(StringBuilder text, string name, string about, bool counts = false) =>
-        text.Append("# HELP ").Append(name).Append(' ').Append(about).Append("\n# TYPE ").Append(name)
+        text.Append("# HELP ")
+            .Append(name)
+            .Append(' ')
+            .Append(about)
+            .Append("\n# TYPE ")
+            .Append(name)
             .Append(counts ? " counter\n" : " gauge\n");
 }

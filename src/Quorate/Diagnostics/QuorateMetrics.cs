@@ -19,8 +19,9 @@ public sealed class QuorateMetrics : IDisposable
     private static readonly MetricDefinition<MemberMetrics>[] s_metrics =
     [
         new("quorate.replica.serving", "", "1 while clients are served", false, f => f.Serving ? 1 : 0),
-        new("quorate.replica.role", "", "0 follower, 1 pre-candidate, 2 candidate, 3 leader, 4 learner, 5 peer (leaderless)", false,
-            f => f.Role),
+        new("quorate.replica.role", "", "0 follower, 1 pre-candidate, 2 candidate, 3 leader, 4 learner, 5 peer (leaderless)", false, f =>
+            f.Role
+        ),
         new("quorate.replica.term", "", "the current term", false, f => (double)f.Term),
         new("quorate.replica.leader", "", "the leader's id, 0 for none", false, f => f.Leader),
         new("quorate.replica.commit", "{entry}", "the last committed log index", false, f => f.Commit),
@@ -30,57 +31,84 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.gossip.received", "By", "gossip messages received from other members", true, f => f.GossipReceivedBytes),
         new("quorate.gossip.queued", "By", "gossip messages that wait for a busy link", false, f => f.GossipQueuedBytes),
         new("quorate.elections", "{election}", "elections in which this member was a candidate", true, f => f.Elections),
-        new("quorate.mesh.refusals", "{link}", "peer connections that were refused, or closed because of invalid data",
-            true, f => f.Refusals),
+        new("quorate.mesh.refusals", "{link}", "peer connections that were refused, or closed because of invalid data", true, f =>
+            f.Refusals
+        ),
         new("quorate.mesh.frames", "{frame}", "frames sent to the other members", true, f => f.Frames),
         new("quorate.peers.sent", "By", "bytes sent to other members for membership and failure detection", true, f => f.PeerBytes),
         new("quorate.messages", "{message}", "client messages forwarded by this member", true, f => f.Messages),
-        new("quorate.messages.lost", "{message}", "messages dropped because subscribers at this member read too slowly",
-            true, f => f.MessagesLost),
-        new("quorate.journal.batches", "{batch}", "batches written to the journal; with storage=disk, each takes one disk sync", true,
-            f => f.Batches),
+        new("quorate.messages.lost", "{message}", "messages dropped because subscribers at this member read too slowly", true, f =>
+            f.MessagesLost
+        ),
+        new("quorate.journal.batches", "{batch}", "batches written to the journal; with storage=disk, each takes one disk sync", true, f =>
+            f.Batches
+        ),
         new("quorate.journal.low_space", "", "1 while the disk of this member is full", false, f => f.LowSpace ? 1 : 0),
-        new("quorate.writes.refused", "",
-            "1 while new writes are refused because too many disks are full, or a member's memory is full", false,
-            f => f.WritesRefused ? 1 : 0),
+        new(
+            "quorate.writes.refused",
+            "",
+            "1 while new writes are refused because too many disks are full, or a member's memory is full",
+            false,
+            f => f.WritesRefused ? 1 : 0
+        ),
         .. MemoryMetrics.Table,
         new("quorate.journal.damaged", "{entry}", "damaged entries of this member's log that are not repaired yet", false, f => f.Damaged),
         new("quorate.journal.damaged.highest", "{entry}", "the highest damaged log index, 0 for none", false, f => f.DamagedHighest),
-        new("quorate.journal.mended", "{entry}",
-            "damaged entries resolved since startup: repaired from a leader, or discarded as uncommitted", true,
-            f => f.Repaired),
-        new("quorate.stream.window", "By", "size of the client writes that this member has accepted but not yet applied", false,
-            f => f.WindowBytes),
+        new(
+            "quorate.journal.mended",
+            "{entry}",
+            "damaged entries resolved since startup: repaired from a leader, or discarded as uncommitted",
+            true,
+            f => f.Repaired
+        ),
+        new("quorate.stream.window", "By", "size of the client writes that this member has accepted but not yet applied", false, f =>
+            f.WindowBytes
+        ),
         new("quorate.sessions", "{session}", "sessions of the cluster", false, f => f.Sessions),
         new("quorate.connections", "{connection}", "client connections of this member", false, f => f.Connections),
         new("quorate.connections.rejected", "{connection}", "connections rejected by the per-address limit", true, f => f.Rejected),
         new("quorate.watches", "{watch}", "watches of this member's connections", false, f => f.Watches),
-        new("quorate.tree.nodes", "{node}", "znodes, as `mntr` counts them", false,
-            f => f.Nodes == 0 ? 0 : f.Nodes + QuorateMember.ExtraRootCount),
+        new("quorate.tree.nodes", "{node}", "znodes, as `mntr` counts them", false, f =>
+            f.Nodes == 0 ? 0 : f.Nodes + QuorateMember.ExtraRootCount
+        ),
         new("quorate.tree.size", "By", "total size of the znodes' paths and data", false, f => f.DataBytes),
         new("quorate.requests", "{request}", "requests read from clients", true, f => f.Received),
-        new("quorate.groups.troubled", "{group}",
+        new(
+            "quorate.groups.troubled",
+            "{group}",
             "groups that are stuck or that lack a leader, a voter or a replica: `quorate status` shows the reason",
-            false, f => f.TroubledGroups),
-        new("quorate.cluster.may_fail", "{member}",
+            false,
+            f => f.TroubledGroups
+        ),
+        new(
+            "quorate.cluster.may_fail",
+            "{member}",
             "members that may fail while every partition keeps serving; -1 if a partition is unavailable",
-            false, f => f.ClusterMayFail),
-        new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f => f.SafeToStop
-            ? 1 : 0),
+            false,
+            f => f.ClusterMayFail
+        ),
+        new("quorate.member.safe_to_stop", "", "1 while this member can stop without making any group unavailable", false, f =>
+            f.SafeToStop ? 1 : 0
+        ),
         new("quorate.member.caught_up", "", "1 once this member has caught up after its start", false, f => f.CaughtUp ? 1 : 0),
-        new("quorate.partitions.emptied", "{partition}",
-            "partitions at storage level 'memory' or 'mapped' that have lost their data since startup", true,
-            f => f.EmptiedPartitions),
-        new("quorate.partitions.moving", "{partition}", "partitions with a replica that is moving to another member", false,
-            f => f.MovingPartitions),
+        new(
+            "quorate.partitions.emptied",
+            "{partition}",
+            "partitions at storage level 'memory' or 'mapped' that have lost their data since startup",
+            true,
+            f => f.EmptiedPartitions
+        ),
+        new("quorate.partitions.moving", "{partition}", "partitions with a replica that is moving to another member", false, f =>
+            f.MovingPartitions
+        ),
         new("quorate.strand.allocated", "By", "bytes allocated by the event loop since startup", true, f => f.AllocatedBytes),
         new("quorate.loop.slow_turns", "{turn}", "event loop turns longer than 50 ms; the log has details", true, f => f.SlowTurns),
         new("quorate.loop.longest_turn", "s", "the longest event loop turn in the last minute", false, f => f.LongestTurnMicros / 1e6),
         new("quorate.record.written", "By", "bytes written by the flight recorder", true, f => f.RecordedBytes),
-        new("quorate.record.gaps", "{gap}", "recording segments that ended early because the disk was too slow", true,
-            f => f.RecordGaps),
-        new("quorate.record.opening", "us", "how long the flight recorder's last checkpoint blocked the event loop", false,
-            f => f.RecordOpeningMicros),
+        new("quorate.record.gaps", "{gap}", "recording segments that ended early because the disk was too slow", true, f => f.RecordGaps),
+        new("quorate.record.opening", "us", "how long the flight recorder's last checkpoint blocked the event loop", false, f =>
+            f.RecordOpeningMicros
+        ),
         new("quorate.record.opening.duration", "s", "quorate.record.opening in seconds", false, f => f.RecordOpeningMicros / 1e6),
         new("quorate.replies", "{reply}", "replies and events written to clients", true, f => f.Sent),
     ];
@@ -98,12 +126,18 @@ public sealed class QuorateMetrics : IDisposable
         {
             string? unit = definition.Unit.Length == 0 ? null : definition.Unit;
             Measurement<double> Measure() => new(definition.Read(member.Metrics), tag);
-            if (definition.IsCounter) _meter.CreateObservableCounter(definition.Name, Measure, unit, definition.Description);
-            else _meter.CreateObservableGauge(definition.Name, Measure, unit, definition.Description);
+            if (definition.IsCounter)
+                _meter.CreateObservableCounter(definition.Name, Measure, unit, definition.Description);
+            else
+                _meter.CreateObservableGauge(definition.Name, Measure, unit, definition.Description);
         }
         Backups.BackupMetrics.AddTo(_meter, member, tag);
-        _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null,
-            LevelMetric.Description);
+        _meter.CreateObservableGauge(
+            LevelMetric.Name,
+            () => new Measurement<int>(LevelMetric.Of(member), tag),
+            null,
+            LevelMetric.Description
+        );
         AddLinks(member, tag);
         var runner = MemberRunner.Of(member);
         PartitionMetrics.Family.AddTo(_meter, tag, () => member.Metrics.Partitions);
@@ -112,26 +146,50 @@ public sealed class QuorateMetrics : IDisposable
         MemberLag.Family.AddTo(_meter, tag, () => member.Metrics.Lags);
         DiskUsage.Family.AddTo(_meter, tag, () => [member.DiskUsage]);
         CertificateExpiry.Family.AddTo(_meter, tag, () => runner.Certificates);
-        foreach (var latency in LatencyMetric.All) latency.AddTo(_meter, tag, runner);
-        _meter.CreateObservableGauge("quorate.fsync.pending", () => new Measurement<double>(runner.PendingSync.TotalSeconds, tag), "s",
-            PendingSyncDescription);
-        _meter.CreateObservableGauge("quorate.protocol", () => member.Metrics.ProtocolValues.Where(w => w.Text is null)
-            .Select(w => new Measurement<double>(w.Value, tag, new("quorate.protocol.name", member.Options.Protocol),
-                new("quorate.protocol.figure", w.Name))), description: "protocol-specific metrics, identified by name");
+        foreach (var latency in LatencyMetric.All)
+            latency.AddTo(_meter, tag, runner);
+        _meter.CreateObservableGauge(
+            "quorate.fsync.pending",
+            () => new Measurement<double>(runner.PendingSync.TotalSeconds, tag),
+            "s",
+            PendingSyncDescription
+        );
+        _meter.CreateObservableGauge(
+            "quorate.protocol",
+            () =>
+                member
+                    .Metrics.ProtocolValues.Where(w => w.Text is null)
+                    .Select(w => new Measurement<double>(
+                        w.Value,
+                        tag,
+                        new("quorate.protocol.name", member.Options.Protocol),
+                        new("quorate.protocol.figure", w.Name)
+                    )),
+            description: "protocol-specific metrics, identified by name"
+        );
     }
 
     /// <summary>Adds the instruments for connections to other members.</summary>
     private void AddLinks(QuorateMember member, KeyValuePair<string, object?> tag)
     {
-        _meter.CreateObservableGauge("quorate.members.voting", () => new Measurement<int>(member.Metrics.Links.Voting, tag), "{member}",
-            "voting members of the cluster");
-        _meter.CreateObservableGauge("quorate.members.linked", () => new Measurement<int>(member.Metrics.Links.VotingLinked, tag),
+        _meter.CreateObservableGauge(
+            "quorate.members.voting",
+            () => new Measurement<int>(member.Metrics.Links.Voting, tag),
             "{member}",
-            "voting members connected to this member, including itself");
-        _meter.CreateObservableGauge("quorate.member.linked",
-            () => member.Metrics.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag,
-                new("quorate.member.id", (int)o.Id))), null,
-            "1 while this member is connected to the other member");
+            "voting members of the cluster"
+        );
+        _meter.CreateObservableGauge(
+            "quorate.members.linked",
+            () => new Measurement<int>(member.Metrics.Links.VotingLinked, tag),
+            "{member}",
+            "voting members connected to this member, including itself"
+        );
+        _meter.CreateObservableGauge(
+            "quorate.member.linked",
+            () => member.Metrics.Links.Others.Select(o => new Measurement<int>(o.Linked ? 1 : 0, tag, new("quorate.member.id", (int)o.Id))),
+            null,
+            "1 while this member is connected to the other member"
+        );
     }
 
     /// <summary>Disposes of the meter.</summary>
@@ -146,7 +204,8 @@ public sealed class QuorateMetrics : IDisposable
         var text = new StringBuilder(4096);
         var (metrics, id) = (member.Metrics, member.Options.Id);
         PrometheusText.Add(text, s_metrics, metrics, id);
-        if (member.Backups is { } backups) PrometheusText.Add(text, Backups.BackupMetrics.Table, backups, id);
+        if (member.Backups is { } backups)
+            PrometheusText.Add(text, Backups.BackupMetrics.Table, backups, id);
         LevelMetric.AddTo(text, member);
         metrics.Links.AddTo(text, id);
         var runner = MemberRunner.Of(member);
@@ -156,18 +215,25 @@ public sealed class QuorateMetrics : IDisposable
         MemberLag.Family.AddTo(text, id, metrics.Lags);
         DiskUsage.Family.AddTo(text, id, [member.DiskUsage]);
         CertificateExpiry.Family.AddTo(text, id, runner.Certificates);
-        foreach (var latency in LatencyMetric.All) latency.AddTo(text, runner);
+        foreach (var latency in LatencyMetric.All)
+            latency.AddTo(text, runner);
         PrometheusText.Add(text, "quorate_fsync_pending_seconds", PendingSyncDescription, false, runner.PendingSync.TotalSeconds, id);
         string protocol = "quorate_" + member.Options.Protocol.Replace('-', '_') + "_";
         foreach (var word in metrics.ProtocolValues.Where(static w => w.Text is null))
             PrometheusText.Add(text, protocol + word.Name.Replace('.', '_'), word.Description, word.IsCounter, word.Value, id);
         AddProcessMetric(text, "process_resident_memory_bytes", "resident memory", false, Environment.WorkingSet);
-        AddProcessMetric(text, "dotnet_gc_pause_seconds_total", "time that garbage collections stopped the process", true,
-            GC.GetTotalPauseDuration().TotalSeconds);
+        AddProcessMetric(
+            text,
+            "dotnet_gc_pause_seconds_total",
+            "time that garbage collections stopped the process",
+            true,
+            GC.GetTotalPauseDuration().TotalSeconds
+        );
         return text.ToString();
     }
 
-    private static void AddProcessMetric<T>(StringBuilder text, string name, string about, bool counts, T value) where T : IFormattable
+    private static void AddProcessMetric<T>(StringBuilder text, string name, string about, bool counts, T value)
+        where T : IFormattable
     {
         PrometheusText.Heading(text, name, about, counts);
         text.Append(CultureInfo.InvariantCulture, $"{name} {value}\n");

@@ -9,7 +9,9 @@ namespace Quorate.Hosting;
 /// <summary>Describes the disks and certificates that need attention, from what the reachable members have reported.</summary>
 internal static class ResourceWarnings
 {
-    public const string NearlyFull = "is nearly full", Slow = "is slow", Backup = "the last scheduled backup";
+    public const string NearlyFull = "is nearly full",
+        Slow = "is slow",
+        Backup = "the last scheduled backup";
 
     /// <summary>A disk with this much free space is never nearly full, however large it is.</summary>
     private const long AmpleBytes = 10_000_000_000;
@@ -20,12 +22,15 @@ internal static class ResourceWarnings
         IEnumerable<ReplicaId> ids = member.Formed ? member.Sessions.Configuration.Members.Select(static m => m.Id) : [member.Options.Self];
         foreach (var id in ids)
         {
-            if (member.Loads.Of(id) is not { } load) continue;
+            if (member.Loads.Of(id) is not { } load)
+                continue;
             bool isFull = member.Formed && (id == member.Options.Self ? member.Sessions.LowSpace : member.DiskSpace.IsFull(id));
             var measured = usesDisk && !isFull ? load.Measured : load.Measured with { FreeBytes = -1 }; // a full disk has its own warning
-            foreach (string warning in Of(id.Value, measured, wallMillis)) yield return warning;
+            foreach (string warning in Of(id.Value, measured, wallMillis))
+                yield return warning;
             // This member's own failure is reported separately, with its reason.
-            if (measured.HasBackupFailed && id != member.Options.Self) yield return $"{Backup} of member {id.Value} failed";
+            if (measured.HasBackupFailed && id != member.Options.Self)
+                yield return $"{Backup} of member {id.Value} failed";
         }
     }
 
@@ -35,8 +40,10 @@ internal static class ResourceWarnings
         if (load.FreeBytes is >= 0 and < AmpleBytes && load.FreeBytes < load.DiskBytes / 10)
             yield return $"the disk of {member} {NearlyFull} ({MemoryLimits.Text(load.FreeBytes)} free)";
         if (load.SlowSyncMicros > 0)
-            yield return string.Create(CultureInfo.InvariantCulture,
-                $"the disk of {member} {Slow} (a sync takes {load.SlowSyncMicros / 1000:#,0} ms)");
+            yield return string.Create(
+                CultureInfo.InvariantCulture,
+                $"the disk of {member} {Slow} (a sync takes {load.SlowSyncMicros / 1000:#,0} ms)"
+            );
         if (load.CertificateDueMillis > 0 && load.CertificateDueMillis <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
             yield return $"a TLS certificate of {member} {(load.CertificateDueMillis < wallMillis ? "expired" : "expires")} at "
                 + ClusterSummary.FormatTime(MemberViews.TimeOf(load.CertificateDueMillis), "");

@@ -21,16 +21,24 @@ internal readonly record struct SnapshotMetrics(long Written, long Received, lon
     {
         var (active, bytes) = (0, 0L);
         Add(member.Host, 0);
-        foreach (var partition in member.Groups?.All ?? []) Add(partition.Host, partition.Number);
+        foreach (var partition in member.Groups?.All ?? [])
+            Add(partition.Host, partition.Number);
         return new SnapshotMetrics(
-            stores.Sum(static s => s.Written), stores.Sum(static s => s.Received), stores.Sum(static s => s.Failed), active, bytes);
+            stores.Sum(static s => s.Written),
+            stores.Sum(static s => s.Received),
+            stores.Sum(static s => s.Failed),
+            active,
+            bytes
+        );
 
         void Add(ReplicaHost? host, int partition)
         {
-            if (host is null) return;
+            if (host is null)
+                return;
             stores.Add(host.Store.Snapshots.Totals);
             bytes += host.Store.Snapshots.Newest(partition).Bytes;
-            if (host.SnapshotUnderWay) active++;
+            if (host.SnapshotUnderWay)
+                active++;
         }
     }
 }

@@ -9,27 +9,36 @@ namespace Quorate.Hosting;
 /// failure the process exits with code 1, so that a supervisor restarts it.
 /// </summary>
 internal sealed class HostedMember(
-    QuorateMember member, QuorateMetrics metrics, IHostApplicationLifetime lifetime, HostedClients? clients = null)
-    : IHostedLifecycleService
+    QuorateMember member,
+    QuorateMetrics metrics,
+    IHostApplicationLifetime lifetime,
+    HostedClients? clients = null
+) : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         member.StartOnce();
-        member.Ended.ContinueWith(ended => StopHost(ended.Result), CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        member.Ended.ContinueWith(
+            ended => StopHost(ended.Result),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
         return Task.CompletedTask;
     }
 
     private void StopHost(Exception? failure)
     {
-        if (failure is not null && Environment.ExitCode == 0) Environment.ExitCode = 1;
+        if (failure is not null && Environment.ExitCode == 0)
+            Environment.ExitCode = 1;
         lifetime.StopApplication();
     }
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         // The container disposes clients later. Without another member their sessions would stay, and hold their locks after a restart.
-        if (clients is not null && member.SoleMemberOf is { } cluster) await clients.DisposeClientsOfAsync(cluster).ConfigureAwait(false);
+        if (clients is not null && member.SoleMemberOf is { } cluster)
+            await clients.DisposeClientsOfAsync(cluster).ConfigureAwait(false);
         member.Lifecycle.Stopping("the application is shutting down");
         await member.StopAsync().ConfigureAwait(false);
         metrics.Dispose();

@@ -13,12 +13,18 @@ internal sealed record KeyedIdentity(KeyedGroup Group, MemberKey Key, Signer Sel
     {
         var group = ReadGroup(options);
         var self = group.Latest.Find(new ReplicaId((byte)options.Id))
-            ?? throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"keys: {options.Keys} has no line for member {options.Id}"));
+            ?? throw new QuorateConfigurationException(
+                string.Create(CultureInfo.InvariantCulture, $"keys: {options.Keys} has no line for member {options.Id}")
+            );
         var key = MemberKey.Read(options.Data);
-        return key.Public == self.Key ? new KeyedIdentity(group, key, new Signer(self.Id, self.Directory))
-            : throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"keys: {options.Keys} has a key for member {options.Id} that does not match {MemberKey.PathIn(options.Data)}"));
+        return key.Public == self.Key
+            ? new KeyedIdentity(group, key, new Signer(self.Id, self.Directory))
+            : throw new QuorateConfigurationException(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"keys: {options.Keys} has a key for member {options.Id} that does not match {MemberKey.PathIn(options.Data)}"
+                )
+            );
     }
 
     /// <summary>Reads the keys file. Throws <see cref="QuorateConfigurationException"/> if it cannot be used.</summary>

@@ -27,7 +27,8 @@ public static class Listening
             var found = IPAddress.TryParse(address.Host, out var parsed) ? [parsed] : Dns.GetHostAddresses(address.Host);
             string? refusal = $"{setting}: the host name in {address} does not resolve to an IP address";
             foreach (var host in found)
-                if ((refusal = Try(setting, address, new IPEndPoint(host, address.Port))) is null) return null;
+                if ((refusal = Try(setting, address, new IPEndPoint(host, address.Port))) is null)
+                    return null;
             return refusal;
         }
         catch (SocketException unknown)
@@ -51,9 +52,8 @@ public static class Listening
             return error.SocketErrorCode switch
             {
                 SocketError.AddressAlreadyInUse => $"{setting}: {address} is in use by another process",
-                SocketError.AddressNotAvailable =>
-                    $"{setting}: {address} is not an address of this machine; use a local address, "
-                        + $"or 0.0.0.0:{endPoint.Port} for all addresses",
+                SocketError.AddressNotAvailable => $"{setting}: {address} is not an address of this machine; use a local address, "
+                    + $"or 0.0.0.0:{endPoint.Port} for all addresses",
                 SocketError.AccessDenied => $"{setting}: this user may not listen on {address}; use a port of 1024 or higher",
                 _ => $"{setting}: cannot listen on {address}: {error.Message}",
             };

@@ -15,11 +15,17 @@ using Quorate.ZooKeeper;
 namespace Quorate.Hosting;
 
 /// <summary>Creates a member's state machines and its client frontends.</summary>
-internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMachine machine, IEventLog eventLog, TurnClock clock,
+internal sealed class MemberFrontends(
+    FrontendOptions options,
+    PartitionStateMachine machine,
+    IEventLog eventLog,
+    TurnClock clock,
     ProcessMetrics process,
-    IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null,
-    AnonymousRules? anonymous = null)
-    : IFrontendFactory
+    IUsers? users = null,
+    IAudit? audit = null,
+    IReadOnlyDictionary<string, CustomFunction>? own = null,
+    AnonymousRules? anonymous = null
+) : IFrontendFactory
 {
     private readonly TypedMetrics _typed = new();
     private readonly AccessGate _gate = new(users, audit) { Anonymous = anonymous };
@@ -49,10 +55,15 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
     public IStateMachine CreatePartitionMachine() => new PartitionStateMachine(eventLog: eventLog, own: own);
 
     public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>
-        new TypedFrontend(((PartitionStateMachine)machine).Store, sessions, Frontend.Shares,
-            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys })
+        new TypedFrontend(
+            ((PartitionStateMachine)machine).Store,
+            sessions,
+            Frontend.Shares,
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys }
+        )
         {
-            Gate = _gate, Metrics = _typed,
+            Gate = _gate,
+            Metrics = _typed,
         };
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
@@ -67,35 +78,47 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         };
         var typed = new TypedFrontend(both.Store, sessions, Frontend.Shares, new ClusterView(member, eventLog))
         {
-            Gate = _gate, Metrics = _typed,
+            Gate = _gate,
+            Metrics = _typed,
         };
         Backups = new BackupFrontend(member, _gate, Frontend.Shares);
-        return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
+        return new ClientPort(
+            Frontend,
+            sessions,
+            (TypedFrames.Magic.ToArray(), typed),
             (HttpAddressPort.Magic.ToArray(), new HttpAddressPort(member)),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (BackupWire.Magic.ToArray(), Backups),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)),
-            (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares)));
+            (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares))
+        );
     }
 
     /// <summary>
     /// Provides the member's values for four-letter words. ZooKeeper's tools expect one leader and its followers, so the member that the
     /// others treat as their leader reports itself as the leader in every protocol.
     /// </summary>
-    internal sealed class FourLetterValues(Member member, ISessions sessions, FrontendOptions frontend, TurnClock clock,
-        ProcessMetrics process)
-        : IMemberMetrics
+    internal sealed class FourLetterValues(
+        Member member,
+        ISessions sessions,
+        FrontendOptions frontend,
+        TurnClock clock,
+        ProcessMetrics process
+    ) : IMemberMetrics
     {
         private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
         private readonly long _began = clock.Now.Micros;
 
-        public string Mode => sessions.Alone && Line is null ? "standalone" : member.Status.Role switch
-        {
-            Kernel.Role.Leader => "leader",
-            Kernel.Role.Learner => "observer",
-            Kernel.Role.Peer when member.Status.Leader == member.Options.Self => "leader",
-            _ => "follower",
-        };
+        public string Mode =>
+            sessions.Alone && Line is null
+                ? "standalone"
+                : member.Status.Role switch
+                {
+                    Kernel.Role.Leader => "leader",
+                    Kernel.Role.Learner => "observer",
+                    Kernel.Role.Peer when member.Status.Leader == member.Options.Self => "leader",
+                    _ => "follower",
+                };
 
         public long ServerId => Line?.Id ?? member.Options.Self.Value;
 
@@ -128,9 +151,11 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             // Covers the whole replicated state, so members at the same applied index have the same digest.
             Add("state_digest", unchecked((long)StateSnapshots.DigestOf(member.Sessions)));
             Add("stale_sessions_expired", member.Sessions.ExpiredCount);
-            if (Mode == "standalone") return;
+            if (Mode == "standalone")
+                return;
             Add("quorum_size", member.Sessions.Configuration.VoterCount);
-            if (Mode == "leader") AddLeaders(Add);
+            if (Mode == "leader")
+                AddLeaders(Add);
         }
 
         public void AddProcess(List<KeyValuePair<string, string>> lines) => process.AddTo(lines);
@@ -148,12 +173,16 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         /// <summary>Adds the values that only a leader reports. Only connected members count as followers or observers.</summary>
         private void AddLeaders(Action<string, long> add)
         {
-            int followers = 0, observers = 0;
+            int followers = 0,
+                observers = 0;
             foreach (var m in member.Sessions.Configuration.Members)
             {
-                if (m.Id == member.Options.Self || !member.Mesh.IsUp(m.Id)) continue;
-                if (m.Voter) followers++;
-                else observers++;
+                if (m.Id == member.Options.Self || !member.Mesh.IsUp(m.Id))
+                    continue;
+                if (m.Voter)
+                    followers++;
+                else
+                    observers++;
             }
             var (last, min, max) = sessions.ProposalBytes;
             add("learners", followers + observers);

@@ -14,30 +14,46 @@ internal sealed record MemberLinks(int Voting, int VotingLinked, IReadOnlyList<M
     /// <summary>Returns the previous instance if nothing has changed, because this is called ten times per second.</summary>
     public static MemberLinks Of(ClusterConfiguration configuration, ReplicaId self, Mesh mesh, MemberLinks before)
     {
-        int voting = configuration.VoterCount, linked = VoterReachability.CountReachable(configuration, self, mesh), at = 0;
+        int voting = configuration.VoterCount,
+            linked = VoterReachability.CountReachable(configuration, self, mesh),
+            at = 0;
         bool isSame = before.Voting == voting && before.VotingLinked == linked;
         foreach (var m in configuration.Members)
         {
-            if (m.Id == self) continue;
+            if (m.Id == self)
+                continue;
             isSame = isSame && at < before.Others.Count && before.Others[at] == new MemberLink(m.Id.Value, mesh.IsUp(m.Id));
             at++;
         }
-        return isSame && at == before.Others.Count ? before
-            : new MemberLinks(voting, linked,
-                [.. configuration.Members.Where(m => m.Id != self).Select(m => new MemberLink(m.Id.Value, mesh.IsUp(m.Id)))]);
+        return isSame && at == before.Others.Count
+            ? before
+            : new MemberLinks(
+                voting,
+                linked,
+                [.. configuration.Members.Where(m => m.Id != self).Select(m => new MemberLink(m.Id.Value, mesh.IsUp(m.Id)))]
+            );
     }
 
     /// <summary>Appends the metrics in the Prometheus text format.</summary>
     public void AddTo(StringBuilder text, int id)
     {
         PrometheusText.Add(text, "quorate_members_voting", "voting members of the cluster", false, Voting, id);
-        PrometheusText.Add(text, "quorate_members_linked", "voting members connected to this member, including itself",
-            false, VotingLinked, id);
-        if (Others.Count == 0) return;
+        PrometheusText.Add(
+            text,
+            "quorate_members_linked",
+            "voting members connected to this member, including itself",
+            false,
+            VotingLinked,
+            id
+        );
+        if (Others.Count == 0)
+            return;
         PrometheusText.Heading(text, "quorate_member_linked", "1 while this member is connected to the other member");
         foreach (var other in Others)
-            text.Append(CultureInfo.InvariantCulture,
-                $"quorate_member_linked{{id=\"{id}\",member=\"{other.Id}\"}} {(other.Linked ? 1 : 0)}\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"quorate_member_linked{{id=\"{id}\",member=\"{other.Id}\"}} {(other.Linked ? 1 : 0)}\n"
+            );
     }
 }
 

@@ -115,21 +115,24 @@ internal sealed class MemberRunner : IAsyncDisposable
     public IReadOnlyList<CertificateExpiry> Certificates => Tls?.Expiries ?? [];
 
     /// <summary>Whether the event loop has run within the last ten seconds.</summary>
-    public bool IsLive => !_ended.Task.IsCompleted && _turn is { Ended: false } turn
-        && BootClock.Micros() - turn.Metrics.AtMicros < LiveMicros;
+    public bool IsLive =>
+        !_ended.Task.IsCompleted && _turn is { Ended: false } turn && BootClock.Micros() - turn.Metrics.AtMicros < LiveMicros;
 
     public bool IsServing => !_ended.Task.IsCompleted && Metrics is { Serving: true };
 
     public double UptimeSeconds => Math.Round((BootClock.Micros() - _began) / 1e6, 1);
 
-    public static MemberRunner Of(IServed member) => member is IRunnable run ? run.Runner
-        : throw new ArgumentException($"{member.GetType().Name} is not a supported member type.", nameof(member));
+    public static MemberRunner Of(IServed member) =>
+        member is IRunnable run
+            ? run.Runner
+            : throw new ArgumentException($"{member.GetType().Name} is not a supported member type.", nameof(member));
 
     /// <summary>Returns the peer listen address, from the peer setting or the member list, or null if there is none.</summary>
     public string? PeerListenAddress(IReadOnlyList<(byte Id, string Address)> members)
     {
         string place = Options.Peer.Length > 0 ? Options.Peer : members.First(m => m.Id == Options.Id).Address;
-        if (place.Length == 0) return null;
+        if (place.Length == 0)
+            return null;
         EnsureCanListen("peer", place);
         return place;
     }
@@ -147,11 +150,13 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         Tls = MemberTls.Open(Options, EventLog);
         var directory = new NewDirectory(Options.Data, Options.Storage);
-        if (directory.Validate(Options.SegmentBytes) is { } small) throw new QuorateConfigurationException(small);
+        if (directory.Validate(Options.SegmentBytes) is { } small)
+            throw new QuorateConfigurationException(small);
         _began = BootClock.Micros();
         _logTask = Task.Run(() => _log.DrainAsync(EventLog)); // started early, so that a long recovery logs its progress
         Lifecycle.Begin(members);
-        if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open) EventLog.Log(LogEvent.OpenPort, 2, open);
+        if (OpenPorts.Warning(Options, peer, hasClientPort) is { } open)
+            EventLog.Log(LogEvent.OpenPort, 2, open);
         try
         {
             Open();
@@ -159,7 +164,8 @@ internal sealed class MemberRunner : IAsyncDisposable
         catch (Exception error)
         {
             Release(directory);
-            if (error is DiskException no) throw new QuorateConfigurationException(directory.Describe(no, Options.SegmentBytes), error);
+            if (error is DiskException no)
+                throw new QuorateConfigurationException(directory.Describe(no, Options.SegmentBytes), error);
             if (error is StorageRefusal or NetworkException or RecordException)
                 throw new QuorateConfigurationException(error.Message.ReplaceLineEndings(" "), error);
             throw;
@@ -178,8 +184,10 @@ internal sealed class MemberRunner : IAsyncDisposable
         _turn.History = History;
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;
-        _eventLoop = new EventLoop(_network, _turn, EventLog,
-            "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture)) { Ended = OnEnded };
+        _eventLoop = new EventLoop(_network, _turn, EventLog, "quorate-" + Options.Id.ToString(CultureInfo.InvariantCulture))
+        {
+            Ended = OnEnded,
+        };
         _turn.EventLoop = _eventLoop;
         _turn.Member.Start(BootClock.Now());
         _kind.Started();
@@ -200,7 +208,8 @@ internal sealed class MemberRunner : IAsyncDisposable
             return;
         }
         Lifecycle.Stopping("shutdown requested");
-        if (_turn is { Ended: false } turn) _eventLoop.Post(turn.Retire);
+        if (_turn is { Ended: false } turn)
+            _eventLoop.Post(turn.Retire);
         await _ended.Task.ConfigureAwait(false);
         await _logTask.ConfigureAwait(false);
     }
@@ -208,20 +217,23 @@ internal sealed class MemberRunner : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync().ConfigureAwait(false);
-        if (_tickTimer is not null) await _tickTimer.DisposeAsync().ConfigureAwait(false);
+        if (_tickTimer is not null)
+            await _tickTimer.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Runs a query on the event loop. A <see cref="QuorateException"/> goes to the callback and does not stop the loop.</summary>
     /// <exception cref="QuorateException">The member is not running.</exception>
     public void Post(Action<Member> query, Action<Exception> failed)
     {
-        if (_eventLoop is null || _turn is null) throw new QuorateException("the member is not running");
+        if (_eventLoop is null || _turn is null)
+            throw new QuorateException("the member is not running");
         var turn = _turn;
         _eventLoop.Post(() =>
         {
             try
             {
-                if (turn.Ended) throw new QuorateException("the member has stopped");
+                if (turn.Ended)
+                    throw new QuorateException("the member has stopped");
                 query(turn.Member);
             }
             catch (QuorateException no)
@@ -239,13 +251,17 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// unanswered, and the operation may still take effect.
     /// </summary>
     /// <exception cref="QuorateException">The member is not running.</exception>
-    public async Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<Member, Action<T>> query, TimeSpan timeout,
-        CancellationToken cancellationToken)
+    public async Task<(bool Answered, T? Answer)> QueryAsync<T>(
+        Action<Member, Action<T>> query,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(member => query(member, a => answer.TrySetResult(a)), e => answer.TrySetException(e));
         var first = await Task.WhenAny(answer.Task, _ended.Task, Task.Delay(timeout, cancellationToken)).ConfigureAwait(false);
-        if (first == answer.Task) return (true, await answer.Task.ConfigureAwait(false));
+        if (first == answer.Task)
+            return (true, await answer.Task.ConfigureAwait(false));
         cancellationToken.ThrowIfCancellationRequested();
         return (false, default);
     }
@@ -254,16 +270,23 @@ internal sealed class MemberRunner : IAsyncDisposable
     public async Task<T> QueryAsync<T>(Action<Member, Action<T>> query, CancellationToken cancellationToken)
     {
         var (answered, answer) = await QueryAsync(query, QueryTimeout, cancellationToken).ConfigureAwait(false);
-        if (answered) return answer!;
-        throw AdminErrors.Create((_ended.Task.IsCompleted ? "the member has stopped"
-            : string.Create(CultureInfo.InvariantCulture, $"no answer within {QueryTimeout.TotalSeconds} s")) + ChangeOutcome.MayHappen);
+        if (answered)
+            return answer!;
+        throw AdminErrors.Create(
+            (
+                _ended.Task.IsCompleted
+                    ? "the member has stopped"
+                    : string.Create(CultureInfo.InvariantCulture, $"no answer within {QueryTimeout.TotalSeconds} s")
+            ) + ChangeOutcome.MayHappen
+        );
     }
 
     /// <summary>Runs on the event loop's thread as its last action.</summary>
     private void OnEnded(Exception? failure)
     {
         _kind.Ending(failure?.Message ?? "asked to");
-        if (failure is not null) _turn!.Member.Dispose();
+        if (failure is not null)
+            _turn!.Member.Dispose();
         _kind.Close();
         _disk!.Dispose();
         Lifecycle.Ended(failure ?? _turn!.Failed);

@@ -13,9 +13,15 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource source, Func<Member, MemberStatus> describe) : IPollable
 {
-    private const long MetricsIntervalMicros = 100_000, LevelMicros = 1_000_000, HandOverMicros = 2_000_000, CloseMicros = 1_000_000;
+    private const long MetricsIntervalMicros = 100_000,
+        LevelMicros = 1_000_000,
+        HandOverMicros = 2_000_000,
+        CloseMicros = 1_000_000;
     private LoopMetrics _metrics = LoopMetrics.None;
-    private long _retiringUntil, _closingUntil, _nextMetrics, _nextLevel;
+    private long _retiringUntil,
+        _closingUntil,
+        _nextMetrics,
+        _nextLevel;
 
     public Member Member => member;
 
@@ -25,7 +31,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         set
         {
             field = value;
-            if (value is not null) value.IsStarting = true; // until the member serves
+            if (value is not null)
+                value.IsStarting = true; // until the member serves
         }
     }
 
@@ -59,7 +66,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     /// <summary>Begins a graceful stop. Called on the event loop.</summary>
     public void Retire()
     {
-        if (_retiringUntil != 0 || Ended) return;
+        if (_retiringUntil != 0 || Ended)
+            return;
         _retiringUntil = clock.Now.Micros + HandOverMicros;
         Recording?.Ask(RecordAsk.Retire);
         member.Retire();
@@ -68,7 +76,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     public void BeginTurn(Instant now)
     {
         clock.Now = now;
-        if (Ended) return;
+        if (Ended)
+            return;
 #if MUTANTS
         Mutants.IsByzantine = IsByzantine;
 #endif
@@ -78,16 +87,19 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
 
     public long Poll(Instant now)
     {
-        if (Ended) return Instant.Never;
+        if (Ended)
+            return Instant.Never;
         clock.Now = now;
         Syncs?.Choose();
         Recording?.Poll();
         long wake = member.Poll(now);
         Publish(now);
-        if (member.Failed is { } failed) End(failed);
+        if (member.Failed is { } failed)
+            End(failed);
         else if (_closingUntil != 0)
         {
-            if (member.Closed || now.Micros >= _closingUntil) End(null);
+            if (member.Closed || now.Micros >= _closingUntil)
+                End(null);
         }
         else if (_retiringUntil != 0 && (member.Retired || now.Micros >= _retiringUntil))
         {
@@ -96,7 +108,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
             member.BeginClose();
             return now.Micros;
         }
-        if (Ended) return Instant.Never;
+        if (Ended)
+            return Instant.Never;
         long until = _closingUntil != 0 ? _closingUntil : _retiringUntil;
         return until == 0 ? wake : Math.Min(wake, until);
     }
@@ -116,23 +129,34 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         source.Observe();
         var (serving, caughtUp) = (member.Serving, member.HasCaughtUp);
         bool hasChanged = serving != _metrics.Serving || caughtUp != _metrics.CaughtUp;
-        if (now.Micros < _nextMetrics && !hasChanged) return;
+        if (now.Micros < _nextMetrics && !hasChanged)
+            return;
         _nextMetrics = now.Micros + MetricsIntervalMicros;
         var watch = EventLoop!.Watch;
         var collected = source.Collect(now);
-        Volatile.Write(ref _metrics, collected with
-        {
-            AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
-            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp, Level = LevelAt(now, hasChanged, collected),
-        });
-        if (!serving) return;
+        Volatile.Write(
+            ref _metrics,
+            collected with
+            {
+                AtMicros = now.Micros,
+                Serving = serving,
+                SlowTurns = watch.SlowTurns,
+                LongestTurnMicros = watch.LongestMicros,
+                AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(),
+                CaughtUp = caughtUp,
+                Level = LevelAt(now, hasChanged, collected),
+            }
+        );
+        if (!serving)
+            return;
         if (Served is { } served)
         {
             Served = null;
             EventLoop.IsStarting = false;
             served();
         }
-        if (!caughtUp || BecameReady is not { } becameReady) return;
+        if (!caughtUp || BecameReady is not { } becameReady)
+            return;
         BecameReady = null;
         becameReady();
     }
@@ -140,7 +164,8 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     /// <summary>Describing the member allocates, so the level is refreshed only once per second, or when serving changes.</summary>
     private string LevelAt(Instant now, bool hasChanged, LoopMetrics collected)
     {
-        if (now.Micros < _nextLevel && !hasChanged) return _metrics.Level;
+        if (now.Micros < _nextLevel && !hasChanged)
+            return _metrics.Level;
         _nextLevel = now.Micros + LevelMicros;
         var status = describe(member);
         History?.Observe(now, member, status, collected, EventLoop!.Watch.Latencies);

@@ -10,8 +10,10 @@ namespace Quorate.Hosting;
 internal sealed class NewDirectory
 {
     private readonly Func<string, long> _freeIn;
-    private readonly string _data, _root;
-    private readonly bool _isNew, _hadData;
+    private readonly string _data,
+        _root;
+    private readonly bool _isNew,
+        _hadData;
 
     /// <param name="freeIn">Returns the free bytes at a path; null to query the operating system.</param>
     public NewDirectory(string data, string storage, Func<string, long>? freeIn = null)
@@ -32,9 +34,11 @@ internal sealed class NewDirectory
     /// <summary>Returns an error if a file is in the way of a new directory or disk space is insufficient; otherwise null.</summary>
     public string? Validate(int segmentBytes)
     {
-        if (!_isNew) return null;
+        if (!_isNew)
+            return null;
         for (string? at = _root; at is not null; at = Path.GetDirectoryName(at))
-            if (File.Exists(at)) return $"data: {at} is a file, not a directory";
+            if (File.Exists(at))
+                return $"data: {at} is a file, not a directory";
         return FreeBytes() is { } free && free < StartBytes(segmentBytes) ? TooSmall(free, segmentBytes) : null;
     }
 
@@ -55,12 +59,13 @@ internal sealed class NewDirectory
     }
 
     /// <summary>Describes a disk failure in one line that names the setting.</summary>
-    public string Describe(DiskException no, int segmentBytes) => no.Failure switch
-    {
-        DiskFailure.Full when FreeBytes() is { } free => TooSmall(free, segmentBytes),
-        DiskFailure.Denied => $"data: this user may not write in {_data}: {no.Message.ReplaceLineEndings(" ")}",
-        _ => $"data: {no.Message.ReplaceLineEndings(" ")}",
-    };
+    public string Describe(DiskException no, int segmentBytes) =>
+        no.Failure switch
+        {
+            DiskFailure.Full when FreeBytes() is { } free => TooSmall(free, segmentBytes),
+            DiskFailure.Denied => $"data: this user may not write in {_data}: {no.Message.ReplaceLineEndings(" ")}",
+            _ => $"data: {no.Message.ReplaceLineEndings(" ")}",
+        };
 
     /// <summary>
     /// Removes what a failed start created. The lock excludes another process that is starting here at the same time; if that process
@@ -72,11 +77,13 @@ internal sealed class NewDirectory
         {
             if (Directory.Exists(_root))
             {
-                if (disk is null || !_isNew) return;
+                if (disk is null || !_isNew)
+                    return;
                 using var held = disk.Lock(_root);
                 Directory.Delete(_root, recursive: true);
             }
-            if (_hadData || !Directory.Exists(_data)) return;
+            if (_hadData || !Directory.Exists(_data))
+                return;
             File.Delete(Path.Join(_data, "record.key")); // the flight recorder begins before the member does
             Directory.Delete(_data);
         }
@@ -86,8 +93,11 @@ internal sealed class NewDirectory
         }
     }
 
-    private string TooSmall(long free, int segmentBytes) => string.Create(CultureInfo.InvariantCulture,
-        $"data: {_data} has {free / 1_000_000} MB free; a member needs {Megabytes(StartBytes(segmentBytes))} MB to start");
+    private string TooSmall(long free, int segmentBytes) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"data: {_data} has {free / 1_000_000} MB free; a member needs {Megabytes(StartBytes(segmentBytes))} MB to start"
+        );
 
     private static long Megabytes(long bytes) => (bytes + 999_999) / 1_000_000;
 
@@ -95,7 +105,8 @@ internal sealed class NewDirectory
     public long? FreeBytes()
     {
         string? at = _data;
-        while (at is not null && !Directory.Exists(at)) at = Path.GetDirectoryName(at);
+        while (at is not null && !Directory.Exists(at))
+            at = Path.GetDirectoryName(at);
         try
         {
             return at is null ? null : _freeIn(at);

@@ -23,7 +23,12 @@ public static class NewMember
             MemberKey.RefuseAnother(data); // before anything is made
             using var disk = new FileDisk(static () => { });
             var level = Enum.Parse<StorageLevel>(storage, ignoreCase: true);
-            var options = new StorageOptions { DataDirectory = Path.GetFullPath(data), Self = self, Level = level };
+            var options = new StorageOptions
+            {
+                DataDirectory = Path.GetFullPath(data),
+                Self = self,
+                Level = level,
+            };
             ulong directory = MemberStore.Prepare(disk, options, new SystemSeed());
             return new ConfiguredMember(self, directory, true, peer.ToString(), Key: MemberKey.Create(data).Public);
         }

@@ -11,10 +11,18 @@ internal static class OpenFiles
     /// <summary>Returns the soft limit, which is the one that makes accept fail, or null if it is unknown or unlimited.</summary>
     public static long? Limit()
     {
-        if (!File.Exists("/proc/self/limits")) return null;
+        if (!File.Exists("/proc/self/limits"))
+            return null;
         foreach (string line in File.ReadLines("/proc/self/limits"))
             if (line.StartsWith("Max open files", StringComparison.Ordinal))
-                return long.TryParse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], NumberStyles.None, CultureInfo.InvariantCulture, out long limit) ? limit : null;
+                return long.TryParse(
+                    line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3],
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out long limit
+                )
+                    ? limit
+                    : null;
         return null;
     }
 }

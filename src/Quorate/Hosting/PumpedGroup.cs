@@ -10,7 +10,8 @@ namespace Quorate.Shell;
 /// The base class for members without a client port: <see cref="RegisterGroup"/> and <see cref="RingGroup"/>. This type is thread-safe.
 /// </summary>
 /// <typeparam name="TMember">The implementation of this kind of member.</typeparam>
-public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource where TMember : class
+public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource
+    where TMember : class
 {
     private readonly MemberRunner _runner;
 
@@ -57,7 +58,8 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
     /// <inheritdoc/>
     public void Start()
     {
-        if (Options.Check() is { } wrong) throw new QuorateConfigurationException(wrong);
+        if (Options.Check() is { } wrong)
+            throw new QuorateConfigurationException(wrong);
         var members = Options.ParseMembers();
         _runner.Start(members.Count, _runner.PeerListenAddress(members), hasClientPort: false);
     }
@@ -82,15 +84,21 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
         var self = new ReplicaId((byte)Options.Id);
         var common = new StorageOptions
         {
-            DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
+            DataDirectory = Path.GetFullPath(Options.Data),
+            Self = self,
+            SegmentBytes = Options.SegmentBytes,
             Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true),
         };
         var options = new MemberOptions
         {
-            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
-                PeerAddress = _runner.PeerListenAddress(members),
-            Peers = _runner.Tls?.ForMembers(_runner.Network), HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
-            Protocol = Protocol, Storage = StorageOf(common),
+            Self = self,
+            Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
+            PeerAddress = _runner.PeerListenAddress(members),
+            Peers = _runner.Tls?.ForMembers(_runner.Network),
+            HttpAddress = Http,
+            FormWithQuorum = Options.FormWithQuorum,
+            Protocol = Protocol,
+            Storage = StorageOf(common),
 #if DEBUG
             CheckInvariants = true,
 #endif
@@ -113,20 +121,41 @@ public abstract class PumpedGroup<TMember> : IServed, IRunnable, IMetricsSource 
         var identity = member.Store.Identity;
         return new MemberStatus
         {
-            Id = Options.Id, Protocol = Options.Protocol, Role = "peer", Serving = member.Serving, Term = 0, Leader = 0,
-            Commit = member.Status.Commit, Applied = 0, Zxid = "0x0", Sessions = 0, Connections = 0, Watches = 0, Nodes = 0,
-            DataBytes = 0, Storage = Options.Storage, LowSpace = false, Cluster = Hex(identity.ClusterId),
-            Directory = Hex(identity.Directory), Run = identity.Starts, ZooKeeper = ZooKeeper, Peer = member.PeerAddress,
-            UptimeSeconds = _runner.UptimeSeconds, Version = QuorateVersion.Text, Members = [],
+            Id = Options.Id,
+            Protocol = Options.Protocol,
+            Role = "peer",
+            Serving = member.Serving,
+            Term = 0,
+            Leader = 0,
+            Commit = member.Status.Commit,
+            Applied = 0,
+            Zxid = "0x0",
+            Sessions = 0,
+            Connections = 0,
+            Watches = 0,
+            Nodes = 0,
+            DataBytes = 0,
+            Storage = Options.Storage,
+            LowSpace = false,
+            Cluster = Hex(identity.ClusterId),
+            Directory = Hex(identity.Directory),
+            Run = identity.Starts,
+            ZooKeeper = ZooKeeper,
+            Peer = member.PeerAddress,
+            UptimeSeconds = _runner.UptimeSeconds,
+            Version = QuorateVersion.Text,
+            Members = [],
         };
     }
 
     private static string Hex(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <summary>As <see cref="MemberRunner.QueryAsync{T}(Action{Member, Action{T}}, TimeSpan, CancellationToken)"/>.</summary>
-    private protected Task<(bool Answered, T? Answer)> QueryAsync<T>(Action<TMember, Action<T>> query, TimeSpan timeout,
-        CancellationToken cancellationToken) =>
-        _runner.QueryAsync<T>((_, answer) => query(Kind, answer), timeout, cancellationToken);
+    private protected Task<(bool Answered, T? Answer)> QueryAsync<T>(
+        Action<TMember, Action<T>> query,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => _runner.QueryAsync<T>((_, answer) => query(Kind, answer), timeout, cancellationToken);
 
     /// <summary>Posts an action to the event loop without waiting. It is dropped if the member has stopped.</summary>
     private protected void Post(Action<TMember> action) => _runner.Post(_ => action(Kind), static _ => { });

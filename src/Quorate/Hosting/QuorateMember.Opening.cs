@@ -53,7 +53,8 @@ public sealed partial class QuorateMember : IRunnable
 #endif
 
     private IReadOnlyList<(byte Id, string Address)> Members =>
-        _keyedIdentity is null ? Options.ParseMembers()
+        _keyedIdentity is null
+            ? Options.ParseMembers()
             : [.. _keyedIdentity.Group.Latest.Members.Select(static m => (m.Id.Value, m.Address))];
 
     /// <summary>Null in groups without keys.</summary>
@@ -75,18 +76,26 @@ public sealed partial class QuorateMember : IRunnable
         _recording = OpenRecording();
         var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
         _signatures = _keyedIdentity is null ? null : new SignatureThreads(_keyedIdentity.Key, _keyedIdentity.Self, network.Wakeup.Signal);
-        _links = _keyedIdentity is null ? null
+        _links = _keyedIdentity is null
+            ? null
             : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
-        if (AuditLog.IsInDataDirectory(Options)) disk.CreateDirectory(Options.Data);
+        if (AuditLog.IsInDataDirectory(Options))
+            disk.CreateDirectory(Options.Data);
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
-        if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
+        if (_audit is not null)
+            _recording?.Name<IAudit>("audit", _audit);
         _meter = new LoadMeter(_runner);
         var frontend = FrontendSettings();
         OpenFrontends(frontend);
-        var member = new Member(CreateMemberOptions(frontend), _recording?.Record(disk) ?? disk,
+        var member = new Member(
+            CreateMemberOptions(frontend),
+            _recording?.Record(disk) ?? disk,
             NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
-            _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _frontends!);
+            _recording?.Record(new SystemSeed()) ?? new SystemSeed(),
+            notes,
+            _frontends!
+        );
         _memberLogin?.Member = member;
         if (_recording is { } recording)
         {
@@ -97,7 +106,8 @@ public sealed partial class QuorateMember : IRunnable
         }
         return new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
-            Syncs = new SyncScheduler(member, _frontends!, disk, _signatures), Recording = _recording,
+            Syncs = new SyncScheduler(member, _frontends!, disk, _signatures),
+            Recording = _recording,
 #if MUTANTS
             IsByzantine = Lies,
 #endif
@@ -122,12 +132,18 @@ public sealed partial class QuorateMember : IRunnable
         try
         {
             var load = _meter!.Measure(Metrics, Http, Backups);
-            _runner.Post(member =>
-            {
-                _recording?.Ask(RecordAsk.Load,
-                    [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, .. load.OptionalNumbers()], load.Http);
-                member.Measured(load);
-            }, static _ => { });
+            _runner.Post(
+                member =>
+                {
+                    _recording?.Ask(
+                        RecordAsk.Load,
+                        [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, .. load.OptionalNumbers()],
+                        load.Http
+                    );
+                    member.Measured(load);
+                },
+                static _ => { }
+            );
         }
         finally
         {
@@ -144,33 +160,59 @@ public sealed partial class QuorateMember : IRunnable
         _links?.Dispose();
     }
 
-    private FrontendOptions FrontendSettings() => new()
-    {
-        TickTimeMillis = Options.TickTime, MinSessionTimeoutMillis = Options.MinSessionTimeout,
-        MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
-        Authentication = AuthenticationSettings.Open(Options, _runner.EventLog, _recording),
-        FourLetterWords = Options.FourLetterWords, Digest = AuthenticationSettings.DigestFunction(Options.Compatibility, _recording),
-        MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
-        DataDirectory = Path.GetFullPath(Options.Data), Memory = Memory, AllowReconfig = Options.Compatibility.AllowReconfig,
-        SecureAddress = PortSettings.WidestTlsAddress(Options)?.ToString() ?? "",
-    };
+    private FrontendOptions FrontendSettings() =>
+        new()
+        {
+            TickTimeMillis = Options.TickTime,
+            MinSessionTimeoutMillis = Options.MinSessionTimeout,
+            MaxSessionTimeoutMillis = Options.MaxSessionTimeout,
+            MaxClientCnxns = Options.MaxClientCnxns,
+            SuperDigest = Options.SuperDigest,
+            Authentication = AuthenticationSettings.Open(Options, _runner.EventLog, _recording),
+            FourLetterWords = Options.FourLetterWords,
+            Digest = AuthenticationSettings.DigestFunction(Options.Compatibility, _recording),
+            MaxRequestBytes = Options.JuteMaxBuffer,
+            SecurePort = Options.SecureAddress()?.Port ?? -1,
+            ClientAddress = Options.ZooKeeper,
+            DataDirectory = Path.GetFullPath(Options.Data),
+            Memory = Memory,
+            AllowReconfig = Options.Compatibility.AllowReconfig,
+            SecureAddress = PortSettings.WidestTlsAddress(Options)?.ToString() ?? "",
+        };
 
     private void OpenFrontends(FrontendOptions frontend)
     {
-        var machine = new PartitionStateMachine(new TreeOptions
-        {
-            ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
-            EnforceQuota = Options.EnforceQuota, IsByzantine = _keyedIdentity is not null, SkipAcl = !Options.Compatibility.CheckAcls,
-            Schemes = AuthenticationSettings.SchemesOf(Options.Compatibility, frontend.Authentication),
-        }, _runner.EventLog, CustomKind.Functions(CustomKinds), CatalogedViews.Instance);
+        var machine = new PartitionStateMachine(
+            new TreeOptions
+            {
+                ExtendedTypes = Options.ExtendedTypesEnabled,
+                ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
+                EnforceQuota = Options.EnforceQuota,
+                IsByzantine = _keyedIdentity is not null,
+                SkipAcl = !Options.Compatibility.CheckAcls,
+                Schemes = AuthenticationSettings.SchemesOf(Options.Compatibility, frontend.Authentication),
+            },
+            _runner.EventLog,
+            CustomKind.Functions(CustomKinds),
+            CatalogedViews.Instance
+        );
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
         var access = AuthenticationSettings.AnonymousAccessOf(Options);
         _memberLogin = _users?.Http ?? (access == AnonymousAccess.Unrestricted ? null : new HttpLogin());
-        var anonymous = access == AnonymousAccess.Unrestricted ? null
-            : new AnonymousRules(access, _users is not null, _tree, _memberLogin!.Verify);
-        _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit,
-            CustomKind.Functions(CustomKinds), anonymous);
+        var anonymous =
+            access == AnonymousAccess.Unrestricted ? null : new AnonymousRules(access, _users is not null, _tree, _memberLogin!.Verify);
+        _frontends = new MemberFrontends(
+            frontend,
+            machine,
+            _runner.EventLog,
+            _clock,
+            process,
+            _users,
+            _audit,
+            CustomKind.Functions(CustomKinds),
+            anonymous
+        );
     }
 
     private MemberOptions CreateMemberOptions(FrontendOptions frontend)
@@ -178,41 +220,63 @@ public sealed partial class QuorateMember : IRunnable
         var (self, members) = (new ReplicaId((byte)Options.Id), Members);
         var secure = _runner.Tls?.ForClients(_runner.Network);
         var peers = _runner.Tls?.ForMembers(_runner.Network);
-        if (secure is not null) _recording?.Name("secure clients", secure);
-        if (peers is not null) _recording?.Name("secure members", peers);
+        if (secure is not null)
+            _recording?.Name("secure clients", secure);
+        if (peers is not null)
+            _recording?.Name("secure members", peers);
         // sessions.md §6.2: long enough for an election, but always less than half of the minimum session timeout.
         long through = Limits.ServeWithoutLeaderMicros / Limits.ElectionTimeoutMicros * Options.ElectionTimeoutMs * Instant.MicrosPerMilli;
         long serve = Math.Min(through, (frontend.Negotiate(0) * Instant.MicrosPerMilli / 2) - 1000);
         var agreement = Options.Agreement() with { ServeWithoutLeaderMicros = serve };
         return new MemberOptions
         {
-            Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
-                PeerAddress = _runner.PeerListenAddress(members),
-            Peers = peers, ClientAddress = PortSettings.PlainAddress(Options), HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
+            Self = self,
+            Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
+            PeerAddress = _runner.PeerListenAddress(members),
+            Peers = peers,
+            ClientAddress = PortSettings.PlainAddress(Options),
+            HttpAddress = Http,
+            FormWithQuorum = Options.FormWithQuorum,
             ClientPortTls = Options.Compatibility.TlsOnClientPort ? secure : null,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
-            Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
-            Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
-            HttpLogin = _memberLogin?.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [], Import = _runner.Import,
+            Group = _keyedIdentity?.Group,
+            Signatures = _signatures,
+            Links = _links,
+            Agreement = agreement,
+            Memory = frontend.Memory,
+            Groups = Options.WantedGroups(),
+            Labels = Options.ParsedLabels(),
+            Release = QuorateVersion.Text,
+            HttpLogin = _memberLogin?.Hash ?? "",
+            MemorySeeds = _firstStart?.MemorySeeds ?? [],
+            Import = _runner.Import,
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, EnsembleSettings.VotersOf(Options), out _)!,
-            Servers = EnsembleSettings.Of(Options), ServersVersion = Options.Compatibility.ConfigVersion,
+            Servers = EnsembleSettings.Of(Options),
+            ServersVersion = Options.Compatibility.ConfigVersion,
             Storage = new StorageOptions
             {
-                DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
-                Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true), SnapshotDueBytes = Options.SnapshotDueBytes,
+                DataDirectory = Path.GetFullPath(Options.Data),
+                Self = self,
+                SegmentBytes = Options.SegmentBytes,
+                Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true),
+                SnapshotDueBytes = Options.SnapshotDueBytes,
                 InitialRecentBytes = 6 * 1024 * 1024,
-                MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum, IsSoleVoter = Runtime.Membership.Membership.IsAlone,
-                Prepared = _keyedIdentity is not null, MaxEntryBytes = Options.EntryBytes,
+                MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum,
+                IsSoleVoter = Runtime.Membership.Membership.IsAlone,
+                Prepared = _keyedIdentity is not null,
+                MaxEntryBytes = Options.EntryBytes,
             },
             Sessions = new SessionOptions
             {
-                ServeWithoutLeaderMicros = serve, MaxTimeoutMillis = frontend.Negotiate(int.MaxValue),
-                MaxEntryBytes = Options.EntryBytes, StreamWindowBytes = Options.EntryBytes,
+                ServeWithoutLeaderMicros = serve,
+                MaxTimeoutMillis = frontend.Negotiate(int.MaxValue),
+                MaxEntryBytes = Options.EntryBytes,
+                StreamWindowBytes = Options.EntryBytes,
                 SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
                 // The per-minute limit, scaled to one sweep. At least 1, or a short interval would never delete anything.
-                SweepCount = (int)Math.Clamp(
-                    (long)Options.ContainerMaxPerMinute * Options.ContainerCheckIntervalMs / 60_000, 1, int.MaxValue),
+                SweepCount = (int)
+                    Math.Clamp((long)Options.ContainerMaxPerMinute * Options.ContainerCheckIntervalMs / 60_000, 1, int.MaxValue),
             },
         };
     }
@@ -220,17 +284,22 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>Opens the flight recorder, or returns null if it is disabled. Throws <see cref="RecordException"/> on failure.</summary>
     private Recording? OpenRecording()
     {
-        if (Options.Record.Length == 0) return null;
-        if (CustomKinds.Count > 0) throw new RecordException(
-            "record: a member with custom primitives cannot be recorded: remove the setting or the primitives");
+        if (Options.Record.Length == 0)
+            return null;
+        if (CustomKinds.Count > 0)
+            throw new RecordException("record: a member with custom primitives cannot be recorded: remove the setting or the primitives");
         try
         {
-            return new Recording(new RecordingOptions
-            {
-                Directory = Path.GetFullPath(Options.Record), Bytes = Options.RecordSize, Version = QuorateVersion.Text,
-                Log = (level, text) => _runner.EventLog.Log(LogEvent.Recorder, level, text),
-                KeyFile = Options.RecordKey.Length > 0 ? Options.RecordKey : Path.Join(Path.GetFullPath(Options.Data), "record.key"),
-            });
+            return new Recording(
+                new RecordingOptions
+                {
+                    Directory = Path.GetFullPath(Options.Record),
+                    Bytes = Options.RecordSize,
+                    Version = QuorateVersion.Text,
+                    Log = (level, text) => _runner.EventLog.Log(LogEvent.Recorder, level, text),
+                    KeyFile = Options.RecordKey.Length > 0 ? Options.RecordKey : Path.Join(Path.GetFullPath(Options.Data), "record.key"),
+                }
+            );
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {

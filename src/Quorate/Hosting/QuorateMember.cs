@@ -115,22 +115,30 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public void Start()
     {
-        if (Options.Check() is { } wrong) throw new QuorateConfigurationException(wrong);
-        if (!GroupProtocol.Names.Contains(Options.Protocol)) throw new QuorateConfigurationException(
-            $"protocol: {Options.Protocol} is not supported by QuorateMember; " +
-            $"use RegisterGroup or `quorate serve --protocol {Options.Protocol}`");
-        if (Options.IsRingAlone) throw new QuorateConfigurationException(
-            $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`");
+        if (Options.Check() is { } wrong)
+            throw new QuorateConfigurationException(wrong);
+        if (!GroupProtocol.Names.Contains(Options.Protocol))
+            throw new QuorateConfigurationException(
+                $"protocol: {Options.Protocol} is not supported by QuorateMember; "
+                    + $"use RegisterGroup or `quorate serve --protocol {Options.Protocol}`"
+            );
+        if (Options.IsRingAlone)
+            throw new QuorateConfigurationException(
+                $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`"
+            );
         _keyedIdentity = OpenKeyedIdentity();
         var members = Members;
-        if (PortSettings.PlainAddress(Options) is { } plain) MemberRunner.EnsureCanListen("zookeeper", plain);
+        if (PortSettings.PlainAddress(Options) is { } plain)
+            MemberRunner.EnsureCanListen("zookeeper", plain);
         string? peer = _runner.PeerListenAddress(members);
-        if (Options.SecureAddress() is { } secure) MemberRunner.EnsureCanListen("secureClientPort", secure.ToString());
+        if (Options.SecureAddress() is { } secure)
+            MemberRunner.EnsureCanListen("secureClientPort", secure.ToString());
         try
         {
             _runner.Start(members.Count, peer, hasClientPort: true);
             _isStarted = true;
-            if (Options.BackupDirectory.Length > 0) Backups = new Backups.BackupSchedule(this);
+            if (Options.BackupDirectory.Length > 0)
+                Backups = new Backups.BackupSchedule(this);
         }
         catch
         {
@@ -145,7 +153,8 @@ public sealed partial class QuorateMember : IServed
     /// <exception cref="InvalidOperationException">The member has already been started.</exception>
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
     {
-        if (_isStarted) throw new InvalidOperationException($"Cannot add the primitive \"{kind}\": the member has been started.");
+        if (_isStarted)
+            throw new InvalidOperationException($"Cannot add the primitive \"{kind}\": the member has been started.");
         _customKinds.Add(CustomKind.Of(kind, primitive));
     }
 
@@ -156,7 +165,8 @@ public sealed partial class QuorateMember : IServed
     {
         try
         {
-            if (!_isStarted) Start();
+            if (!_isStarted)
+                Start();
             return Task.CompletedTask;
         }
         catch (Exception failed)
@@ -172,8 +182,11 @@ public sealed partial class QuorateMember : IServed
     /// <inheritdoc/>
     public async Task<MemberStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
-        var (status, configuration) = await QueryAsync(member => (Describe(member), member.Formed ? member.Sessions.Configuration : null),
-            cancellationToken).ConfigureAwait(false);
+        var (status, configuration) = await QueryAsync(
+                member => (Describe(member), member.Formed ? member.Sessions.Configuration : null),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return configuration is null ? status : MemberViews.WithQuorum(status, configuration);
     }
 
@@ -222,11 +235,19 @@ public sealed partial class QuorateMember : IServed
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="QuorateException">This member is not the leader, or the change was rejected or timed out.</exception>
     public Task SetVotersAsync(IReadOnlyList<byte> ids, CancellationToken cancellationToken = default) =>
-        AuditLog.RecordAsync(_audit, "member voters", string.Join(',', ids), ChangeAsync((member, answer) =>
-        {
-            _recording?.Ask(RecordAsk.Voters, [.. ids.Select(static id => (long)id)]);
-            member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
-        }, cancellationToken));
+        AuditLog.RecordAsync(
+            _audit,
+            "member voters",
+            string.Join(',', ids),
+            ChangeAsync(
+                (member, answer) =>
+                {
+                    _recording?.Ask(RecordAsk.Voters, [.. ids.Select(static id => (long)id)]);
+                    member.Membership.SetVoters([.. ids.Select(static id => new ReplicaId(id))], answer);
+                },
+                cancellationToken
+            )
+        );
 
     /// <summary>Approves a membership change of a PBFT cluster.</summary>
     /// <remarks>
@@ -243,9 +264,13 @@ public sealed partial class QuorateMember : IServed
     public async Task<string> ApproveAsync(string? line, byte without = 0, CancellationToken cancellationToken = default)
     {
         ConfiguredMember? with = null;
-        if (line is not null && KeysFile.ReadLine(line, out with) is { } wrong) throw new QuorateException(wrong);
-        var (counts, said) = await _runner.QueryAsync<(bool, string)>((member, answer) =>
-            member.Approve(with, new ReplicaId(without), (counts, said) => answer((counts, said))), cancellationToken)
+        if (line is not null && KeysFile.ReadLine(line, out with) is { } wrong)
+            throw new QuorateException(wrong);
+        var (counts, said) = await _runner
+            .QueryAsync<(bool, string)>(
+                (member, answer) => member.Approve(with, new ReplicaId(without), (counts, said) => answer((counts, said))),
+                cancellationToken
+            )
             .ConfigureAwait(false);
         return counts ? said : throw AdminErrors.Create(said);
     }
@@ -254,47 +279,62 @@ public sealed partial class QuorateMember : IServed
     /// <exception cref="QuorateException">The cluster does not use keys, or the member is not running.</exception>
     public async Task<string> KeysAsync(CancellationToken cancellationToken = default) =>
         await QueryAsync(static member => member.DescribeGroup(), cancellationToken).ConfigureAwait(false) is { } group
-            ? KeysFile.Write(group) : throw new QuorateException("the members of this group have no keys");
+            ? KeysFile.Write(group)
+            : throw new QuorateException("the members of this group have no keys");
 
     /// <summary>Transfers leadership to another member.</summary>
     /// <param name="to">The ID of the new leader, or 0 for the most up-to-date member.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the transfer.</param>
     /// <exception cref="QuorateException">This member is not the leader, the protocol has no leader, or the transfer failed.</exception>
-    public Task TransferAsync(byte to, CancellationToken cancellationToken = default) => ExecuteAsync((member, answer) =>
-    {
-        if (member.Status.OrdersRequests) answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
-        else if (NoLeaderReason(member) is { } nobody) answer(nobody);
-        else if (member.Host is null || member.Status.Role != Kernel.Role.Leader) answer("this member does not lead");
-        else
-        {
-            _recording?.Ask(RecordAsk.Transfer, [to]);
-            member.Host.Ask(ProposalKind.Transfer, null, new ReplicaId(to),
-                (kind, reason) => answer(ChangeOutcome.ErrorOf(kind, reason)));
-        }
-    }, cancellationToken);
+    public Task TransferAsync(byte to, CancellationToken cancellationToken = default) =>
+        ExecuteAsync(
+            (member, answer) =>
+            {
+                if (member.Status.OrdersRequests)
+                    answer($"nobody leads with the protocol {Options.Protocol}: there is nothing to hand over");
+                else if (NoLeaderReason(member) is { } nobody)
+                    answer(nobody);
+                else if (member.Host is null || member.Status.Role != Kernel.Role.Leader)
+                    answer("this member does not lead");
+                else
+                {
+                    _recording?.Ask(RecordAsk.Transfer, [to]);
+                    member.Host.Ask(ProposalKind.Transfer, null, new ReplicaId(to), (kind, reason) =>
+                        answer(ChangeOutcome.ErrorOf(kind, reason))
+                    );
+                }
+            },
+            cancellationToken
+        );
 
     /// <summary>Accepts the loss of damaged entries in this member's log. All entries after the first damaged one are lost too.</summary>
     /// <param name="indexes">The indexes of the damaged entries.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the operation.</param>
     /// <exception cref="QuorateException">No entries are damaged, or the request was rejected.</exception>
-    public Task AcceptLossAsync(long[] indexes, CancellationToken cancellationToken = default) => ExecuteAsync((member, answer) =>
-    {
-        if (member.Host is null)
-        {
-            answer("nothing is damaged at this member");
-            return;
-        }
-        var now = BootClock.Now();
-        _recording?.Ask(RecordAsk.AcceptLoss, [now.Micros, now.WallMillis, .. indexes]);
-        member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(ChangeOutcome.ErrorOf(kind, reason)));
-    }, cancellationToken);
+    public Task AcceptLossAsync(long[] indexes, CancellationToken cancellationToken = default) =>
+        ExecuteAsync(
+            (member, answer) =>
+            {
+                if (member.Host is null)
+                {
+                    answer("nothing is damaged at this member");
+                    return;
+                }
+                var now = BootClock.Now();
+                _recording?.Ask(RecordAsk.AcceptLoss, [now.Micros, now.WallMillis, .. indexes]);
+                member.Host.AcceptLoss(now, indexes, (kind, reason) => answer(ChangeOutcome.ErrorOf(kind, reason)));
+            },
+            cancellationToken
+        );
 
     /// <summary>Transfers leadership, flushes pending writes and stops the member. It is safe to call this method more than once.</summary>
     public async Task StopAsync()
     {
         await _runner.StopAsync().ConfigureAwait(false);
-        if (Backups is not null) await Backups.Completion.ConfigureAwait(false);
-        if (_audit is not null) await _audit.EndAsync().ConfigureAwait(false);
+        if (Backups is not null)
+            await Backups.Completion.ConfigureAwait(false);
+        if (_audit is not null)
+            await _audit.EndAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops the member and releases its resources.</summary>
@@ -305,33 +345,48 @@ public sealed partial class QuorateMember : IServed
     }
 
     private Task ChangeAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken) =>
-        AuditLog.RecordAsync(_audit, "member " + change.ToString().ToLowerInvariant(), $"{id} {address}".TrimEnd(),
-            ChangeAsync((member, answer) =>
-            {
-                var ask = change switch
+        AuditLog.RecordAsync(
+            _audit,
+            "member " + change.ToString().ToLowerInvariant(),
+            $"{id} {address}".TrimEnd(),
+            ChangeAsync(
+                (member, answer) =>
                 {
-                    MembershipChange.Add => RecordAsk.Add,
-                    MembershipChange.Remove => RecordAsk.Remove,
-                    MembershipChange.Keep => RecordAsk.Keep,
-                    _ => RecordAsk.Promote,
-                };
-                _recording?.Ask(ask, [id], address);
-                member.Change(change, new ReplicaId(id), address, answer);
-            }, cancellationToken));
+                    var ask = change switch
+                    {
+                        MembershipChange.Add => RecordAsk.Add,
+                        MembershipChange.Remove => RecordAsk.Remove,
+                        MembershipChange.Keep => RecordAsk.Keep,
+                        _ => RecordAsk.Promote,
+                    };
+                    _recording?.Ask(ask, [id], address);
+                    member.Change(change, new ReplicaId(id), address, answer);
+                },
+                cancellationToken
+            )
+        );
 
-    private Task ChangeAsync(Action<Member, Action<string?>> change, CancellationToken cancellationToken) => _keyedIdentity is null
-        ? ExecuteAsync((member, answer) =>
-        {
-            if (NoLeaderReason(member) is { } nobody) answer(nobody);
-            else change(member, answer);
-        }, cancellationToken)
-        : Task.FromException(AdminErrors.Create(
-            "no single member changes a group in which some may lie: see `quorate members approve`"));
+    private Task ChangeAsync(Action<Member, Action<string?>> change, CancellationToken cancellationToken) =>
+        _keyedIdentity is null
+            ? ExecuteAsync(
+                (member, answer) =>
+                {
+                    if (NoLeaderReason(member) is { } nobody)
+                        answer(nobody);
+                    else
+                        change(member, answer);
+                },
+                cancellationToken
+            )
+            : Task.FromException(
+                AdminErrors.Create("no single member changes a group in which some may lie: see `quorate members approve`")
+            );
 
     /// <summary>Runs an operation on the event loop. It answers null on success, or an error, which is thrown.</summary>
     private async Task ExecuteAsync(Action<Member, Action<string?>> ask, CancellationToken cancellationToken)
     {
-        if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong) throw AdminErrors.Create(wrong);
+        if (await _runner.QueryAsync(ask, cancellationToken).ConfigureAwait(false) is { } wrong)
+            throw AdminErrors.Create(wrong);
     }
 
     /// <summary>All node counts include the root twice, to agree with ZooKeeper's <c>mntr</c> and <c>srvr</c>.</summary>
@@ -343,29 +398,53 @@ public sealed partial class QuorateMember : IServed
         var health = ClusterHealth.Of(member);
         return new MemberStatus
         {
-            Id = Options.Id, Protocol = Options.Protocol, Words = ProtocolDetailsOf(member), Role = MemberViews.RoleOf(member),
-            Serving = formed && sessions.Serving, Term = status.Term, Leader = status.Leader.Value, Commit = status.Commit,
-            Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
-            Sessions = sessions.SessionCount, Connections = _frontends!.ConnectionCount, Watches = _frontends.WatchCount,
-            Nodes = _tree!.NodeCount + ExtraRootCount, DataBytes = _tree.DataBytes, DefaultGroupBytes = GroupUsage.OfDefault(member).Bytes,
+            Id = Options.Id,
+            Protocol = Options.Protocol,
+            Words = ProtocolDetailsOf(member),
+            Role = MemberViews.RoleOf(member),
+            Serving = formed && sessions.Serving,
+            Term = status.Term,
+            Leader = status.Leader.Value,
+            Commit = status.Commit,
+            Applied = sessions.AppliedIndex,
+            Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
+            Sessions = sessions.SessionCount,
+            Connections = _frontends!.ConnectionCount,
+            Watches = _frontends.WatchCount,
+            Nodes = _tree!.NodeCount + ExtraRootCount,
+            DataBytes = _tree.DataBytes,
+            DefaultGroupBytes = GroupUsage.OfDefault(member).Bytes,
             ResourceWarnings = [.. ResourceWarnings.Of(member, _clock.Now.WallMillis)],
             CertificateExpiry = _runner.Certificates.MinBy(static c => c.Until)?.Until,
-            Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasDiskSpace,
-            Damaged = status.Marked, DamagedHighest = status.MarkedHighest,
+            Storage = Options.Storage,
+            LowSpace = formed && sessions.LowSpace,
+            WritesRefused = formed && !sessions.HasDiskSpace,
+            Damaged = status.Marked,
+            DamagedHighest = status.MarkedHighest,
             Cluster = identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture),
-            Directory = identity.Directory.ToString("x16", CultureInfo.InvariantCulture), Run = identity.Starts,
-            ZooKeeper = ZooKeeper.Length > 0 ? ZooKeeper : SecureClients, Peer = member.PeerAddress, UptimeSeconds = _runner.UptimeSeconds,
-            Version = QuorateVersion.Text, Time = MemberViews.TimeOf(_clock.Now.WallMillis), Members = MemberViews.Of(member, Http),
-            Groups = GroupViews.Of(member, health), WaitingFor = member.Health.Readiness.WaitingFor,
-            ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.UnsafeToStopReason,
-            MemoryWarnings = [.. member.Memory.Warnings()], BackupFailure = Backups?.Failure,
+            Directory = identity.Directory.ToString("x16", CultureInfo.InvariantCulture),
+            Run = identity.Starts,
+            ZooKeeper = ZooKeeper.Length > 0 ? ZooKeeper : SecureClients,
+            Peer = member.PeerAddress,
+            UptimeSeconds = _runner.UptimeSeconds,
+            Version = QuorateVersion.Text,
+            Time = MemberViews.TimeOf(_clock.Now.WallMillis),
+            Members = MemberViews.Of(member, Http),
+            Groups = GroupViews.Of(member, health),
+            WaitingFor = member.Health.Readiness.WaitingFor,
+            ClusterMayFail = health.MayFail,
+            SafeToStop = health.IsSafeToStop,
+            WhyNotSafeToStop = health.UnsafeToStopReason,
+            MemoryWarnings = [.. member.Memory.Warnings()],
+            BackupFailure = Backups?.Failure,
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }
 
     private static ProtocolWord[] ProtocolDetailsOf(Member member)
     {
-        if (member.Host is not { Begun: true } host) return [];
+        if (member.Host is not { Begun: true } host)
+            return [];
         var words = new CoreMetrics();
         host.Notify(words);
         return [.. words.Metrics.Select(w => new ProtocolWord(w.Name, w.Text ?? w.Value.ToString(CultureInfo.InvariantCulture)))];
@@ -377,12 +456,14 @@ public sealed partial class QuorateMember : IServed
     /// </summary>
     private static string? NoLeaderReason(Member member)
     {
-        if (!member.Formed) return "no cluster is formed yet";
-        if (member.Status.OrdersRequests || !member.Status.Leader.IsNone) return null;
+        if (!member.Formed)
+            return "no cluster is formed yet";
+        if (member.Status.OrdersRequests || !member.Status.Leader.IsNone)
+            return null;
         var (present, self) = (member.Sessions.Configuration, member.Options.Self);
-        if (present.Find(self) is null) return "this member is not in the cluster, or not any more: ask another one";
-        string[] missing =
-            [.. present.Members.Where(m => m.Id != self && !member.Mesh.IsUp(m.Id)).Select(m => member.Mesh.Describe(m.Id))];
+        if (present.Find(self) is null)
+            return "this member is not in the cluster, or not any more: ask another one";
+        string[] missing = [.. present.Members.Where(m => m.Id != self && !member.Mesh.IsUp(m.Id)).Select(m => member.Mesh.Describe(m.Id))];
         string away = missing.Length == 0 ? "" : $"; not there: {string.Join(", ", missing)}";
         return $"nobody leads: {VoterReachability.Of(present, self, member.Mesh)}{away}";
     }

@@ -47,8 +47,13 @@ public static class QuorateServiceCollectionExtensions
     public static IServiceCollection AddQuorate(this IServiceCollection services, QuorateMember member)
     {
         ArgumentNullException.ThrowIfNull(member);
-        services.AddSingleton(provider => !provider.GetServices<CustomKind>().Any() ? member : throw new InvalidOperationException(
-            "AddQuoratePrimitive has no effect on a member that the application has created. Call AddPrimitive on that member instead."));
+        services.AddSingleton(provider =>
+            !provider.GetServices<CustomKind>().Any()
+                ? member
+                : throw new InvalidOperationException(
+                    "AddQuoratePrimitive has no effect on a member that the application has created. Call AddPrimitive on that member instead."
+                )
+        );
         return QuorateServices.AddHosting(services);
     }
 
@@ -61,8 +66,10 @@ public static class QuorateServiceCollectionExtensions
     /// <param name="primitive">The implementation.</param>
     /// <returns>The service collection.</returns>
     public static IServiceCollection AddQuoratePrimitive<TRequest, TAnswer>(
-        this IServiceCollection services, string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
-        services.AddSingleton(CustomKind.Of(kind, primitive));
+        this IServiceCollection services,
+        string kind,
+        CustomPrimitive<TRequest, TAnswer> primitive
+    ) => services.AddSingleton(CustomKind.Of(kind, primitive));
 
     /// <summary>Adds the health checks <c>quorate-live</c> and <c>quorate-ready</c>, tagged <c>live</c> and <c>ready</c>.</summary>
     public static TBuilder AddQuorate<TBuilder>(this TBuilder builder)

@@ -22,9 +22,13 @@ public static class QuorateServices
     {
         services.AddOptions<QuorateOptions>().Configure(configure).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<QuorateOptions>, QuorateOptionsCheck>());
-        services.TryAddSingleton(provider => new QuorateMember(provider.GetRequiredService<IOptions<QuorateOptions>>().Value, provider.GetRequiredService<ILogger<QuorateMember>>())
+        services.TryAddSingleton(provider => new QuorateMember(
+            provider.GetRequiredService<IOptions<QuorateOptions>>().Value,
+            provider.GetRequiredService<ILogger<QuorateMember>>()
+        )
         {
-            CustomKinds = [.. provider.GetServices<CustomKind>()], IsHosted = true,
+            CustomKinds = [.. provider.GetServices<CustomKind>()],
+            IsHosted = true,
         });
         return AddHosting(services);
     }
@@ -33,7 +37,10 @@ public static class QuorateServices
     internal static IServiceCollection AddHosting(IServiceCollection services)
     {
         services.AddMetrics();
-        services.TryAddSingleton(provider => new QuorateMetrics(provider.GetRequiredService<QuorateMember>(), provider.GetService<IMeterFactory>()));
+        services.TryAddSingleton(provider => new QuorateMetrics(
+            provider.GetRequiredService<QuorateMember>(),
+            provider.GetService<IMeterFactory>()
+        ));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, HostedMember>());
         return services;
     }
@@ -45,36 +52,59 @@ public static class QuorateServices
     /// <see cref="Settings"/> or the properties of <see cref="QuorateOptions"/>. An unknown key is an error.
     /// </param>
     /// <returns>The service collection.</returns>
-    public static IServiceCollection AddQuorate(this IServiceCollection services, IConfiguration section) => services.AddQuorate(options =>
-    {
-        var own = section.GetSection("Quorate") is { } inner && inner.Exists() ? inner : section;
-        string place = own is IConfigurationSection named ? "configuration, " + named.Path
-            : "configuration, which has no section 'Quorate'";
-        GivenSetting[] given =
-        [
-            .. own.AsEnumerable(makePathsRelative: true).Where(pair => pair.Value is not null || IsPlainGroup(own, pair.Key))
-                .Select(pair => new GivenSetting(pair.Key.Replace(':', '.'), pair.Value ?? "", place)),
-        ];
-        var reader = new SettingsReader(options, embedded: true);
-        // The root configuration includes environment variables, so it may contain no Quorate settings at all.
-        if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null)) reader.Apply(given);
-        else reader.Add("the application's configuration has no section 'Quorate': this member has the default settings");
-        // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
-        if (own != section)
+    public static IServiceCollection AddQuorate(this IServiceCollection services, IConfiguration section) =>
+        services.AddQuorate(options =>
         {
-            reader.Ignore(section.GetChildren()
-                .Where(static c => c.Value is not null && Settings.Find(c.Key) is { } setting && SecuritySettings.Has(setting))
-                .Select(static c => new GivenSetting(c.Key, c.Value!, "configuration")));
-        }
-        reader.Finish();
-    });
+            var own = section.GetSection("Quorate") is { } inner && inner.Exists() ? inner : section;
+            string place = own is IConfigurationSection named
+                ? "configuration, " + named.Path
+                : "configuration, which has no section 'Quorate'";
+            GivenSetting[] given =
+            [
+                .. own.AsEnumerable(makePathsRelative: true)
+                    .Where(pair => pair.Value is not null || IsPlainGroup(own, pair.Key))
+                    .Select(pair => new GivenSetting(pair.Key.Replace(':', '.'), pair.Value ?? "", place)),
+            ];
+            var reader = new SettingsReader(options, embedded: true);
+            // The root configuration includes environment variables, so it may contain no Quorate settings at all.
+            if (own is IConfigurationSection || given.Any(g => Settings.Find(g.Name) is not null))
+                reader.Apply(given);
+            else
+                reader.Add("the application's configuration has no section 'Quorate': this member has the default settings");
+            // Only security settings are reported: the whole configuration also has the environment, with names such as ID and DATA.
+            if (own != section)
+            {
+                reader.Ignore(
+                    section
+                        .GetChildren()
+                        .Where(static c => c.Value is not null && Settings.Find(c.Key) is { } setting && SecuritySettings.Has(setting))
+                        .Select(static c => new GivenSetting(c.Key, c.Value!, "configuration"))
+                );
+            }
+            reader.Finish();
+        });
 
     /// <summary>Detects a group declared as an empty object, as in "Groups": { "orders": {} }.</summary>
     private static bool IsPlainGroup(IConfiguration own, string key) =>
         key.StartsWith("Groups:", StringComparison.OrdinalIgnoreCase) && !own.GetSection(key).GetChildren().Any();
 
     /// <summary>Adds the health checks <c>quorate-live</c> and <c>quorate-ready</c>, tagged <c>live</c> and <c>ready</c>.</summary>
-    public static IHealthChecksBuilder AddQuorate(this IHealthChecksBuilder builder) => builder
-        .Add(new HealthCheckRegistration("quorate-live", p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: false), null, ["live"]))
-        .Add(new HealthCheckRegistration("quorate-ready", p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: true), null, ["ready"]));
+    public static IHealthChecksBuilder AddQuorate(this IHealthChecksBuilder builder) =>
+        builder
+            .Add(
+                new HealthCheckRegistration(
+                    "quorate-live",
+                    p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: false),
+                    null,
+                    ["live"]
+                )
+            )
+            .Add(
+                new HealthCheckRegistration(
+                    "quorate-ready",
+                    p => new QuorateHealthCheck(p.GetRequiredService<QuorateMember>(), ready: true),
+                    null,
+                    ["ready"]
+                )
+            );
 }

@@ -25,18 +25,28 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
     /// applied. If it is <see cref="AnswerKind.Busy"/>, the change was not applied.
     /// </returns>
     /// <exception cref="QuorateException">The member is not running, or is not part of its group.</exception>
-    public async Task<(AnswerKind Kind, RegisterResult? Result)> ChangeAsync(RegisterChange change,
-        CancellationToken cancellationToken = default)
+    public async Task<(AnswerKind Kind, RegisterResult? Result)> ChangeAsync(
+        RegisterChange change,
+        CancellationToken cancellationToken = default
+    )
     {
         var bytes = change.Encode();
-        var (answered, answer) = await QueryAsync<(AnswerKind Kind, RegisterResult? Result)>((member, answer) =>
-        {
-            if (member.Group is not { } group) answer((AnswerKind.Busy, null));
-            else if (group.InactiveReason is { } aside)
-                throw new QuorateException($"this member is not part of the group, so ask another member: {aside}");
-            else member.Registers.Change(bytes, (kind, result) =>
-                answer((kind, kind == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null)));
-        }, MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
+        var (answered, answer) = await QueryAsync<(AnswerKind Kind, RegisterResult? Result)>(
+                (member, answer) =>
+                {
+                    if (member.Group is not { } group)
+                        answer((AnswerKind.Busy, null));
+                    else if (group.InactiveReason is { } aside)
+                        throw new QuorateException($"this member is not part of the group, so ask another member: {aside}");
+                    else
+                        member.Registers.Change(bytes, (kind, result) =>
+                            answer((kind, kind == AnswerKind.Value ? RegisterResult.Decode(result.Span) : null))
+                        );
+                },
+                MemberRunner.QueryTimeout,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         // A submitted change that times out may still be applied, so it is never reported as failed.
         return answered ? answer : (AnswerKind.Unknown, null);
     }
@@ -57,26 +67,39 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
 
     private async Task ChangeGroupAsync(MembershipChange change, byte id, string address, CancellationToken cancellationToken)
     {
-        var (answered, wrong) = await QueryAsync<string?>((member, answer) => member.Change(change, new ReplicaId(id), address, answer),
-            s_changeTimeout, cancellationToken).ConfigureAwait(false);
-        if (!answered) throw AdminErrors.Create("still under way: the group looks through its registers first, see status");
-        if (wrong is not null) throw AdminErrors.Create(wrong);
+        var (answered, wrong) = await QueryAsync<string?>(
+                (member, answer) => member.Change(change, new ReplicaId(id), address, answer),
+                s_changeTimeout,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        if (!answered)
+            throw AdminErrors.Create("still under way: the group looks through its registers first, see status");
+        if (wrong is not null)
+            throw AdminErrors.Create(wrong);
     }
 
     private protected override GroupProtocol Protocol => GroupProtocol.CasPaxos(new CasPaxosOptions());
 
-    private protected override StorageOptions StorageOf(StorageOptions common) => common with
-    {
-        SnapshotDueBytes = Options.SnapshotDueBytes, HasUnreplicatedRecords = true, MayResetDirectory = Membership.OthersAreAQuorum,
-    };
+    private protected override StorageOptions StorageOf(StorageOptions common) =>
+        common with
+        {
+            SnapshotDueBytes = Options.SnapshotDueBytes,
+            HasUnreplicatedRecords = true,
+            MayResetDirectory = Membership.OthersAreAQuorum,
+        };
 
     private protected override LoopMetrics CollectMetrics(Member member)
     {
         var state = Kind.Registers;
         return new RegisterMetrics
         {
-            Links = MemberLinks.Of(Kind.Configuration, member.Options.Self, member.Mesh, Metrics.Links), LowSpace = state.LowSpace,
-            Registers = Kind.Count, Bytes = state.Table.Bytes, Applied = state.AppliedIndex, Waiting = state.Waiting,
+            Links = MemberLinks.Of(Kind.Configuration, member.Options.Self, member.Mesh, Metrics.Links),
+            LowSpace = state.LowSpace,
+            Registers = Kind.Count,
+            Bytes = state.Table.Bytes,
+            Applied = state.AppliedIndex,
+            Waiting = state.Waiting,
             Answered = state.Answered,
         };
     }
@@ -86,19 +109,27 @@ public sealed class RegisterGroup(QuorateOptions options, ILogger logger)
         var state = Kind.Registers;
         return StatusOf(member) with
         {
-            Role = !member.Formed ? "forming" : Kind.Group switch
-            {
-                { InactiveReason: not null } => "aside",
-                { Votes: false } => "learner",
-                _ => "peer",
-            },
-            Epoch = Kind.Group?.Epoch.Number ?? 0, Change = Kind.Activity, Applied = state.AppliedIndex, Nodes = Kind.Count,
-            DataBytes = state.Table.Bytes, LowSpace = state.LowSpace,
+            Role = !member.Formed
+                ? "forming"
+                : Kind.Group switch
+                {
+                    { InactiveReason: not null } => "aside",
+                    { Votes: false } => "learner",
+                    _ => "peer",
+                },
+            Epoch = Kind.Group?.Epoch.Number ?? 0,
+            Change = Kind.Activity,
+            Applied = state.AppliedIndex,
+            Nodes = Kind.Count,
+            DataBytes = state.Table.Bytes,
+            LowSpace = state.LowSpace,
             Members =
             [
-                .. Kind.Configuration.Members.Select(m => m.Id == member.Options.Self
-                    ? new MemberView(m.Id.Value, m.Address, m.Voter, true, state.AppliedIndex, Http)
-                    : MemberViews.FromLink(member.Mesh, m.Id, m.Address, m.Voter)),
+                .. Kind.Configuration.Members.Select(m =>
+                    m.Id == member.Options.Self
+                        ? new MemberView(m.Id.Value, m.Address, m.Voter, true, state.AppliedIndex, Http)
+                        : MemberViews.FromLink(member.Mesh, m.Id, m.Address, m.Voter)
+                ),
             ],
         };
     }

@@ -19,11 +19,11 @@ namespace Quorate.Shell;
 /// </remarks>
 /// <param name="options">The member's options.</param>
 /// <param name="logger">The logger for the member's events.</param>
-public sealed class RingGroup(QuorateOptions options, ILogger logger)
-    : PumpedGroup<RingMember>(options, logger, new RingMember())
+public sealed class RingGroup(QuorateOptions options, ILogger logger) : PumpedGroup<RingMember>(options, logger, new RingMember())
 {
     /// <summary>The limit on bytes queued for one listener, and the overhead counted per delivery.</summary>
-    private const long MaxWaitingBytes = 64 * 1024 * 1024, DeliveryBytes = 200;
+    private const long MaxWaitingBytes = 64 * 1024 * 1024,
+        DeliveryBytes = 200;
 
     internal RingMetrics Metrics => Published as RingMetrics ?? RingMetrics.Empty;
 
@@ -40,10 +40,16 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
     {
         if (message.Length > Limits.MaxRequestBytes)
             throw new ArgumentException($"A message must not be larger than {Limits.MaxRequestBytes} bytes.", nameof(message));
-        var (answered, delivered) = await QueryAsync<bool>((member, answer) => member.Deliveries.Send(message.Span, answer),
-            MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
-        if (!answered) throw AdminErrors.Create("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
-        if (!delivered) throw AdminErrors.Create("too many messages wait for the ring: this one was not sent");
+        var (answered, delivered) = await QueryAsync<bool>(
+                (member, answer) => member.Deliveries.Send(message.Span, answer),
+                MemberRunner.QueryTimeout,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        if (!answered)
+            throw AdminErrors.Create("it is not known whether the message was sent" + ChangeOutcome.MayHappen);
+        if (!delivered)
+            throw AdminErrors.Create("too many messages wait for the ring: this one was not sent");
     }
 
     /// <summary>Returns the current ring configuration, and then everything that the ring delivers at this member, without gaps.</summary>
@@ -56,16 +62,27 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         {
             if (Interlocked.Add(ref waiting, delivery.Message.Length + DeliveryBytes) > MaxWaitingBytes)
                 heard.Writer.TryComplete(new QuorateException("The listener fell behind and has missed deliveries."));
-            else heard.Writer.TryWrite(delivery);
+            else
+                heard.Writer.TryWrite(delivery);
         }
-        var (begun, _) = await QueryAsync<bool>((member, answer) =>
-        {
-            member.Deliveries.Listen(Hear);
-            answer(true);
-        }, MemberRunner.QueryTimeout, cancellationToken).ConfigureAwait(false);
-        if (!begun) throw new QuorateException("The member did not respond.");
-        _ = Ended.ContinueWith(_ => heard.Writer.TryComplete(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+        var (begun, _) = await QueryAsync<bool>(
+                (member, answer) =>
+                {
+                    member.Deliveries.Listen(Hear);
+                    answer(true);
+                },
+                MemberRunner.QueryTimeout,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        if (!begun)
+            throw new QuorateException("The member did not respond.");
+        _ = Ended.ContinueWith(
+            _ => heard.Writer.TryComplete(),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
         try
         {
             await foreach (var delivery in heard.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
@@ -76,7 +93,8 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         }
         finally
         {
-            if (!Ended.IsCompleted) Post(member => member.Deliveries.Leave(Hear));
+            if (!Ended.IsCompleted)
+                Post(member => member.Deliveries.Leave(Hear));
         }
     }
 
@@ -91,7 +109,9 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         return new RingMetrics
         {
             Links = MemberLinks.Of(member.Listed, member.Options.Self, member.Mesh, Metrics.Links),
-            Members = heard.Ring?.Members.Count ?? 0, Messages = heard.Messages, Configurations = heard.Configurations,
+            Members = heard.Ring?.Members.Count ?? 0,
+            Messages = heard.Messages,
+            Configurations = heard.Configurations,
             Waiting = heard.Waiting,
         };
     }
@@ -102,7 +122,10 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
         bool IsOnRing(ReplicaId id) => ring?.Members.Contains(id) == true;
         return StatusOf(member) with
         {
-            Protocol = "totem " + Options.Totem, Term = ring?.Ring.Number ?? 0, Applied = heard.AppliedIndex, Cluster = "none",
+            Protocol = "totem " + Options.Totem,
+            Term = ring?.Ring.Number ?? 0,
+            Applied = heard.AppliedIndex,
+            Cluster = "none",
             Words =
             [
                 new("name", ring?.Ring.ToString() ?? "none yet"),
@@ -113,9 +136,11 @@ public sealed class RingGroup(QuorateOptions options, ILogger logger)
             ],
             Members =
             [
-                .. member.Options.Members.Select(m => m.Id == member.Options.Self
-                    ? new MemberView(m.Id.Value, m.Address, IsOnRing(m.Id), true, null, Http)
-                    : MemberViews.FromLink(member.Mesh, m.Id, m.Address, IsOnRing(m.Id))),
+                .. member.Options.Members.Select(m =>
+                    m.Id == member.Options.Self
+                        ? new MemberView(m.Id.Value, m.Address, IsOnRing(m.Id), true, null, Http)
+                        : MemberViews.FromLink(member.Mesh, m.Id, m.Address, IsOnRing(m.Id))
+                ),
             ],
         };
     }

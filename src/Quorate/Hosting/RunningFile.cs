@@ -6,7 +6,8 @@ namespace Quorate.Hosting;
 /// <summary>A marker file that exists while a member runs. It is only used for diagnostics, so it does not need to be durable.</summary>
 internal sealed class RunningFile
 {
-    private readonly string _path, _bootId;
+    private readonly string _path,
+        _bootId;
 
     public RunningFile(string directory, string bootId)
     {
@@ -23,11 +24,21 @@ internal sealed class RunningFile
     {
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.Read };
-            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = PrivateFiles.FileMode;
+            var options = new FileStreamOptions
+            {
+                Mode = FileMode.Create,
+                Access = FileAccess.Write,
+                Share = FileShare.Read,
+            };
+            if (!OperatingSystem.IsWindows())
+                options.UnixCreateMode = PrivateFiles.FileMode;
             using var file = new StreamWriter(_path, options);
-            file.Write(string.Create(CultureInfo.InvariantCulture,
-                $"{_bootId}\nprocess {Environment.ProcessId}, started {DateTime.UtcNow:yyyy-MM-ddTHH:mm:ssZ}\n"));
+            file.Write(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{_bootId}\nprocess {Environment.ProcessId}, started {DateTime.UtcNow:yyyy-MM-ddTHH:mm:ssZ}\n"
+                )
+            );
             return null;
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
@@ -52,7 +63,8 @@ internal sealed class RunningFile
     {
         try
         {
-            if (!File.Exists(_path)) return null;
+            if (!File.Exists(_path))
+                return null;
             string[] lines = File.ReadAllLines(_path);
             string who = lines.Length > 1 ? lines[1] : "of an unknown process";
             return lines.Length > 0 && _bootId.Length > 0 && lines[0] != _bootId

@@ -12,13 +12,17 @@ namespace Quorate.Hosting;
 /// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
 internal sealed class SyncScheduler(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
 {
-    private const int MaxInlineSignatures = 6, MaxInlineWindowBytes = 1024;
-    private long _requests, _frames, _writtenWithSpares;
+    private const int MaxInlineSignatures = 6,
+        MaxInlineWindowBytes = 1024;
+    private long _requests,
+        _frames,
+        _writtenWithSpares;
 
     /// <summary>Called once per turn, before the member is polled.</summary>
     public void Choose()
     {
-        long requests = frontends.Received, frames = member.Mesh.FramesReceived;
+        long requests = frontends.Received,
+            frames = member.Mesh.FramesReceived;
         disk.MaySyncHere = requests - _requests <= 2 && frames - _frames <= 4;
         if (signatures is not null)
         {
@@ -35,11 +39,13 @@ internal sealed class SyncScheduler(Member member, MemberFrontends frontends, Fi
     private void UpdateThrottle()
     {
         var journal = member.Store.Journal;
-        if (journal.Segments.Spare >= Journal.MinSpares) _writtenWithSpares = journal.BytesWritten;
+        if (journal.Segments.Spare >= Journal.MinSpares)
+            _writtenWithSpares = journal.BytesWritten;
         bool isUrgent = journal.LowSpace || journal.BytesWritten - _writtenWithSpares > member.Options.Storage.SegmentBytes / 4 * 3;
         isUrgent |= journal.Segments.Spare == 0 || member.Store.Snapshots.IsAwaited;
         // The mapped store shares the background thread, and its journal does not set the pace.
-        if (member.Store.Mapped is { } mapped) isUrgent |= mapped.Snapshots.IsBusy || mapped.Journal.Segments.Spare < Journal.MinSpares;
+        if (member.Store.Mapped is { } mapped)
+            isUrgent |= mapped.Snapshots.IsBusy || mapped.Journal.Segments.Spare < Journal.MinSpares;
         var pace = frontends.Backups.HasClients ? BackgroundPace.Backup : BackgroundPace.Routine;
         disk.Background.Update(isUrgent ? BackgroundPace.Urgent : pace, journal.BytesWritten);
     }

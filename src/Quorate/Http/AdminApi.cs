@@ -15,23 +15,23 @@ internal sealed class AdminApi(QuorateMember member)
     private const string Members = "/api/members/";
 
     public IReadOnlyList<HttpRoute> Routes =>
-    [
-        LeaderRoute(Members + "add", (query, stop) => member.AddAsync(Id(query), query["address"].ToString(), stop)),
-        LeaderRoute(Members + "remove", (query, stop) => member.RemoveAsync(Id(query), stop)),
-        LeaderRoute(Members + "keep", (query, stop) => member.KeepAsync(Id(query), stop)),
-        LeaderRoute(Members + "promote", (query, stop) => member.PromoteAsync(Id(query), stop)),
-        LeaderRoute(Members + "voters", (query, stop) => member.SetVotersAsync(Ids(query), stop)),
-        LeaderRoute("/api/transfer", (query, stop) => member.TransferAsync(query.ContainsKey("to") ? Id(query, "to") : (byte)0, stop)),
-        LocalRoute("accept-loss", async context =>
-        {
-            var accepting = member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted);
-            await HttpAudit.TrackAsync(context, accepting).ConfigureAwait(false);
-            await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
-        }),
-        LocalRoute("approve", context => SendTextAsync(context, ApproveAsync(context))),
-        LocalRoute("keys", context => SendTextAsync(context, member.KeysAsync(context.RequestAborted))),
-        new("/api/members", context => Reply.HandleAsync(context, 503, () => ListAsync(context))),
-    ];
+        [
+            LeaderRoute(Members + "add", (query, stop) => member.AddAsync(Id(query), query["address"].ToString(), stop)),
+            LeaderRoute(Members + "remove", (query, stop) => member.RemoveAsync(Id(query), stop)),
+            LeaderRoute(Members + "keep", (query, stop) => member.KeepAsync(Id(query), stop)),
+            LeaderRoute(Members + "promote", (query, stop) => member.PromoteAsync(Id(query), stop)),
+            LeaderRoute(Members + "voters", (query, stop) => member.SetVotersAsync(Ids(query), stop)),
+            LeaderRoute("/api/transfer", (query, stop) => member.TransferAsync(query.ContainsKey("to") ? Id(query, "to") : (byte)0, stop)),
+            LocalRoute("accept-loss", async context =>
+            {
+                var accepting = member.AcceptLossAsync(Indexes(context.Request.Query), context.RequestAborted);
+                await HttpAudit.TrackAsync(context, accepting).ConfigureAwait(false);
+                await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
+            }),
+            LocalRoute("approve", context => SendTextAsync(context, ApproveAsync(context))),
+            LocalRoute("keys", context => SendTextAsync(context, member.KeysAsync(context.RequestAborted))),
+            new("/api/members", context => Reply.HandleAsync(context, 503, () => ListAsync(context))),
+        ];
 
     /// <summary>Lists the known members and clients.</summary>
     private async Task ListAsync(HttpContext context)
@@ -48,18 +48,18 @@ internal sealed class AdminApi(QuorateMember member)
     /// <summary>Creates a route for a change that only the leader can make. Other members respond with the leader's address.</summary>
     private HttpRoute LeaderRoute(string path, Func<IQueryCollection, CancellationToken, Task> change) =>
         new(path, context => Reply.HandleAsync(context, 409, async () =>
-        {
-            try
             {
-                await HttpAudit.TrackAsync(context, change(context.Request.Query, context.RequestAborted)).ConfigureAwait(false);
-                await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
-            }
-            catch (QuorateException error)
-            {
-                var refusal = await CreateErrorAsync(error, context.RequestAborted).ConfigureAwait(false);
-                await Reply.ErrorAsync(context, 409, refusal).ConfigureAwait(false);
-            }
-        }));
+                try
+                {
+                    await HttpAudit.TrackAsync(context, change(context.Request.Query, context.RequestAborted)).ConfigureAwait(false);
+                    await MemberHttp.StatusAsync(context, member).ConfigureAwait(false);
+                }
+                catch (QuorateException error)
+                {
+                    var refusal = await CreateErrorAsync(error, context.RequestAborted).ConfigureAwait(false);
+                    await Reply.ErrorAsync(context, 409, refusal).ConfigureAwait(false);
+                }
+            }));
 
     private static async Task SendTextAsync(HttpContext context, Task<string> text)
     {
@@ -80,10 +80,11 @@ internal sealed class AdminApi(QuorateMember member)
         try
         {
             var status = await member.StatusAsync(stop).ConfigureAwait(false);
-            if (status.Leader == status.Id) return new ApiError(reason, status.Leader);
+            if (status.Leader == status.Id)
+                return new ApiError(reason, status.Leader);
             string where = status.Members.FirstOrDefault(m => m.Id == status.Leader)?.Http ?? "";
-            string unknown = where.Length > 0 || status.Leader == 0 ? ""
-                : $"; member {status.Leader} is the leader, but its HTTP address is unknown";
+            string unknown =
+                where.Length > 0 || status.Leader == 0 ? "" : $"; member {status.Leader} is the leader, but its HTTP address is unknown";
             return new ApiError(reason + unknown, status.Leader, where);
         }
         catch (QuorateException)
@@ -97,7 +98,8 @@ internal sealed class AdminApi(QuorateMember member)
     internal static byte Id(IQueryCollection query, string key = "id") => Id(key, query[key].ToString());
 
     private static byte Id(string key, string text) =>
-        byte.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out byte id) && id is > 0 and < 255 ? id
+        byte.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out byte id) && id is > 0 and < 255
+            ? id
             : throw new FormatException($"{key}: '{text}' is not allowed; it must be a number from 1 to 254");
 
     private static long[] Indexes(IQueryCollection query) =>

@@ -10,7 +10,10 @@ internal sealed record ApiError(string Error, int Leader, string LeaderHttp = ""
 
 /// <summary>Source-generated JSON serialization for the HTTP API, so that <c>quorate status</c> needs no reflection.</summary>
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.Never)]
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    WriteIndented = true,
+    DefaultIgnoreCondition = JsonIgnoreCondition.Never
+)]
 [JsonSerializable(typeof(MemberStatus))]
 [JsonSerializable(typeof(ApiError))]
 [JsonSerializable(typeof(IReadOnlyList<PeerView>))]

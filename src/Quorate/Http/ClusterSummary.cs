@@ -9,17 +9,24 @@ internal static class ClusterSummary
     /// <summary>
     /// The levels. A warning means that the cluster works but needs attention; an error, that this member is not serving.
     /// </summary>
-    public const string Ok = "ok", Warning = "warning", Error = "error";
+    public const string Ok = "ok",
+        Warning = "warning",
+        Error = "error";
 
     public static (string Level, string Text) Of(MemberStatus s)
     {
-        if (s.Role == "removed") return (Error, "this member was removed from the cluster: stop it, or add it again");
-        if (s.Role == "forming") return Forming(s);
+        if (s.Role == "removed")
+            return (Error, "this member was removed from the cluster: stop it, or add it again");
+        if (s.Role == "forming")
+            return Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();
-        if (IsRingAlone(s)) return RingAlone(s, missing);
-        if (!s.Serving) return (Error, WithResources(s, NotServing(s, missing)));
+        if (IsRingAlone(s))
+            return RingAlone(s, missing);
+        if (!s.Serving)
+            return (Error, WithResources(s, NotServing(s, missing)));
         string[] troubles = [.. Problems(s, missing)];
-        if (troubles.Length > 0) return (Warning, string.Join("; ", troubles));
+        if (troubles.Length > 0)
+            return (Warning, string.Join("; ", troubles));
         return (Ok, s.Members.Count == 1 ? "this member is alone and up to date" : $"all {Text(s.Members.Count)} members are up to date");
     }
 
@@ -37,7 +44,8 @@ internal static class ClusterSummary
 
     private static (string, string) RingAlone(MemberStatus s, MemberView[] missing)
     {
-        if (!s.Serving) return (Error, "the members are forming a new ring");
+        if (!s.Serving)
+            return (Error, "the members are forming a new ring");
         return missing.Length == 0 ? (Ok, $"all {Text(s.Members.Count)} members are on the ring") : (Warning, Missing(s, missing));
     }
 
@@ -45,11 +53,13 @@ internal static class ClusterSummary
     {
         string found = missing.Length > 0 ? $"; {Missing(s, missing)}" : "";
         string damage = s.Damaged > 0 ? $"; {Text(s.Damaged)} entries of this member's log are damaged" : "";
-        if (s.Change.Length > 0) return $"this member is not serving: {s.Change}{found}{damage}";
+        if (s.Change.Length > 0)
+            return $"this member is not serving: {s.Change}{found}{damage}";
         bool tooFew = s.MayFail < 0;
         if (s.Leader == 0 && s.Term > 0)
             return (tooFew ? $"no leader: {Needed(s)}" : "no leader: an election is under way") + found + damage;
-        if (tooFew) return $"this member is not serving: {Needed(s)}{found}{damage}";
+        if (tooFew)
+            return $"this member is not serving: {Needed(s)}{found}{damage}";
         if (s.WaitingFor == Runtime.Health.Readiness.OldLocks)
             return $"the cluster was restored or recovered, and waits for {s.WaitingFor}: do not restart this member{found}{damage}";
         return s.Commit > s.Applied
@@ -57,23 +67,33 @@ internal static class ClusterSummary
             : $"this member is not serving: it has no contact with a leader that has a quorum{found}{damage}";
     }
 
-    private static string Needed(MemberStatus s) => s.VotersNeeded is { } needed
-        ? $"{Text(needed)} of {Text(s.Members.Count(m => m.Voter))} voters must be running"
-        : "too few voters can be reached";
+    private static string Needed(MemberStatus s) =>
+        s.VotersNeeded is { } needed
+            ? $"{Text(needed)} of {Text(s.Members.Count(m => m.Voter))} voters must be running"
+            : "too few voters can be reached";
 
     private static IEnumerable<string> Problems(MemberStatus s, MemberView[] missing)
     {
-        if (missing.Length > 0) yield return Missing(s, missing) + Tolerance(s);
-        if (FullDisks(s) is { } full) yield return full;
-        foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings)) yield return warning;
+        if (missing.Length > 0)
+            yield return Missing(s, missing) + Tolerance(s);
+        if (FullDisks(s) is { } full)
+            yield return full;
+        foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings))
+            yield return warning;
         foreach (var m in s.Members)
-            if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
-        if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";
-        if (s.BackupFailure is { } backup) yield return $"the last scheduled backup of member {Text(s.Id)} failed: {backup}";
-        foreach (int id in s.WithoutVote) yield return $"member {Text(id)} has not regained its vote";
-        if (s.WaitingFor.Length > 0) yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
+            if (m is { Linked: true, Lags: true, Behind: { } behind })
+                yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
+        if (s.Damaged > 0)
+            yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";
+        if (s.BackupFailure is { } backup)
+            yield return $"the last scheduled backup of member {Text(s.Id)} failed: {backup}";
+        foreach (int id in s.WithoutVote)
+            yield return $"member {Text(id)} has not regained its vote";
+        if (s.WaitingFor.Length > 0)
+            yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
         string[] groups = [.. s.Groups.Select(ProblemOf).OfType<string>()];
-        if (groups.Length > 0) yield return ListFormat.JoinTruncated(groups, "; ");
+        if (groups.Length > 0)
+            yield return ListFormat.JoinTruncated(groups, "; ");
     }
 
     /// <summary>Describes the full disks, or returns null if there are none.</summary>
@@ -83,33 +103,38 @@ internal static class ClusterSummary
         string refused = s.WritesRefused ? ": new writes are refused" : "";
         return full.Length == 1 ? $"the disk of {DescribeMembers(full)} is full{refused}"
             : full.Length > 1 ? $"the disks of {DescribeMembers(full)} are full{refused}"
-            : s.WritesRefused ? "disks are full" + refused : null;
+            : s.WritesRefused ? "disks are full" + refused
+            : null;
     }
 
     public static bool IsFull(MemberStatus s, MemberView m) => m.LowSpace || (m.Id == s.Id && s.LowSpace);
 
     public static string? ProblemOf(GroupStatus g)
     {
-        string silent = g.Silent == 1 ? "1 partition is unavailable on this member"
-            : $"{Text(g.Silent)} partitions are unavailable on this member";
+        string silent =
+            g.Silent == 1 ? "1 partition is unavailable on this member" : $"{Text(g.Silent)} partitions are unavailable on this member";
         string[] all = [g is { Silent: > 0, State: not "deleting" } ? silent : "", g.Trouble];
         string text = string.Join("; ", all.Where(static t => t.Length > 0));
-        return text.Length > 0 ? $"group {g.Name}: {text}" : g.State == "making" ? $"group {g.Name} is being created" : null;
+        return text.Length > 0 ? $"group {g.Name}: {text}"
+            : g.State == "making" ? $"group {g.Name} is being created"
+            : null;
     }
 
-    private static string Tolerance(MemberStatus s) => (s.ClusterMayFail ?? s.MayFail) switch
-    {
-        null or < 0 => "",
-        0 => "; no further failure can be tolerated",
-        1 => "; one more may fail",
-        { } n => $"; {Text(n)} more may fail",
-    };
+    private static string Tolerance(MemberStatus s) =>
+        (s.ClusterMayFail ?? s.MayFail) switch
+        {
+            null or < 0 => "",
+            0 => "; no further failure can be tolerated",
+            1 => "; one more may fail",
+            { } n => $"; {Text(n)} more may fail",
+        };
 
     /// <summary>Names the missing members, and the time since which all of them have been missing.</summary>
     private static string Missing(MemberStatus s, MemberView[] missing)
     {
         string? since = missing.Select(m => m.Since).Where(t => t.Length > 0).Max(StringComparer.Ordinal);
-        return DescribeMembers(missing) + (missing.Length == 1 ? " is missing" : " are missing")
+        return DescribeMembers(missing)
+            + (missing.Length == 1 ? " is missing" : " are missing")
             + (since is null ? "" : " since " + FormatTime(since, s.Time));
     }
 
@@ -121,7 +146,8 @@ internal static class ClusterSummary
     public static string DescribeMembers(MemberView[] members)
     {
         string reason = members[0].Why;
-        if (members.Any(m => m.Why != reason)) return JoinWithAnd([.. members.Select(m => DescribeMembers([m]))]);
+        if (members.Any(m => m.Why != reason))
+            return JoinWithAnd([.. members.Select(m => DescribeMembers([m]))]);
         string which = JoinWithAnd([.. members.Select(m => Text(m.Id))]);
         return $"{(members.Length == 1 ? "member" : "members")} {which}{(reason.Length == 0 ? "" : $" ({reason})")}";
     }

@@ -59,8 +59,10 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
             return Reply.ErrorAsync(context, 405, $"the route {route.DisplayPath} does not support the method {context.Request.Method}");
         bool hasToken = TokenOf(context).Length > 0;
-        if (hasToken && AwaitsUsers()) return Reply.ErrorAsync(context, 503, Starting);
-        if (hasToken) context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
+        if (hasToken && AwaitsUsers())
+            return Reply.ErrorAsync(context, 503, Starting);
+        if (hasToken)
+            context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
         var caller = Authenticate(context);
         context.Features.Set(caller);
         var refusal = CheckOrigin(row, caller, context) ?? Authorize(row, caller, context) ?? CheckHost(row, caller, context);
@@ -74,7 +76,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         }
         var handler = line is null ? route.Handler : _ => line.RunAsync(caller, route.Handler);
         return hasToken && caller.Kind is CallerKind.User or CallerKind.Operator && row.Has(OperationTraits.ServesData)
-            ? AbortIfRevokedAsync(context, TokenOf(context), handler) : handler(context);
+            ? AbortIfRevokedAsync(context, TokenOf(context), handler)
+            : handler(context);
     }
 
     private HttpCaller Authenticate(HttpContext context)
@@ -82,7 +85,10 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         bool hasKey = context.Request.Headers[OperatorKey.Header].ToString() is { Length: > 0 } shown && key.Matches(shown);
         if (IsAuthorized(context))
         {
-            string name = context.User.Identity?.Name is { Length: > 0 } known ? known : hasKey ? IAudit.Operator : "";
+            string name =
+                context.User.Identity?.Name is { Length: > 0 } known ? known
+                : hasKey ? IAudit.Operator
+                : "";
             return new HttpCaller(CallerKind.Application, name, User.Unrestricted);
         }
         return hasKey ? HttpCaller.Operator : Tokens.Verify(TokenOf(context)) ?? (anyone ? HttpCaller.Open : HttpCaller.None);
@@ -95,7 +101,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         while (!answer.IsCompleted)
         {
             await answer.WaitAsync(s_recheckInterval, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (answer.IsCompleted || Tokens.Verify(token) is not null) continue;
+            if (answer.IsCompleted || Tokens.Verify(token) is not null)
+                continue;
             context.Abort();
             break;
         }
@@ -104,7 +111,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
 
     private ApiError? Authorize(Operation row, HttpCaller caller, HttpContext context)
     {
-        if (caller.Kind == CallerKind.User) return AccessGate.AuthorizeRoute(caller.User, row) is { } no ? new(no.Reason, 0) : null;
+        if (caller.Kind == CallerKind.User)
+            return AccessGate.AuthorizeRoute(caller.User, row) is { } no ? new(no.Reason, 0) : null;
         return AccessGate.Authorize(caller.User, new ClientRequest(row)) is null ? null
             : TokenOf(context).Length == 0 ? OperatorRequiredError(context)
             : new ApiError("the sign-in has expired, was revoked, or belongs to another member: sign in again", 0);
@@ -114,11 +122,14 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     private ApiError? CheckOrigin(Operation row, HttpCaller caller, HttpContext context)
     {
         bool servesData = row.Has(OperationTraits.ServesData);
-        if (!servesData && !row.Writes) return null;
-        bool needsNoCredential = row.Route != LoginApi.Path
+        if (!servesData && !row.Writes)
+            return null;
+        bool needsNoCredential =
+            row.Route != LoginApi.Path
             && (caller.Kind == CallerKind.Open || (caller.Kind == CallerKind.None && row.Permission == Permission.None));
         return SiteRules.IsFromAnotherSite(context.Request) || (needsNoCredential && Sites.MayBeRebound(context.Request))
-            ? new ApiError($"a web page of another site may not {(servesData ? "read or change" : "change")} anything here", 0) : null;
+            ? new ApiError($"a web page of another site may not {(servesData ? "read or change" : "change")} anything here", 0)
+            : null;
     }
 
     /// <summary>Explains how to become an operator, and creates the key that the error names.</summary>
@@ -134,10 +145,11 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
             string reason = KeyFileFor(context) is null ? "its data directory" : $"{key.File}: {no.Message}";
             return new ApiError($"changes need the operator's key, and it cannot be kept in {reason}", 0);
         }
-        string error = shown.Length > 0
-            ? $"that is not the operator's key of this member: it is in {KeyLocationFor(context)} on its machine"
-            : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyLocationFor(context)}, "
-                + $"or send its content as the header {OperatorKey.Header}";
+        string error =
+            shown.Length > 0
+                ? $"that is not the operator's key of this member: it is in {KeyLocationFor(context)} on its machine"
+                : $"changes need the operator's key of this member: run the command on its machine, where it can read {KeyLocationFor(context)}, "
+                    + $"or send its content as the header {OperatorKey.Header}";
         return new ApiError(error, 0, KeyFile: KeyFileFor(context));
     }
 
@@ -148,8 +160,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     public static bool IsLocal(HttpContext context)
     {
         var (connection, headers) = (context.Connection, context.Request.Headers);
-        bool isLocal = connection.RemoteIpAddress is not { } caller || IPAddress.IsLoopback(caller)
-            || caller.Equals(connection.LocalIpAddress);
+        bool isLocal =
+            connection.RemoteIpAddress is not { } caller || IPAddress.IsLoopback(caller) || caller.Equals(connection.LocalIpAddress);
         return isLocal && !s_proxyHeaders.Any(headers.ContainsKey);
     }
 
@@ -161,12 +173,18 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// </summary>
     private ApiError? CheckHost(Operation row, HttpCaller caller, HttpContext context)
     {
-        if (caller.Kind != CallerKind.Open || !row.Has(OperationTraits.ServesData)) return null;
+        if (caller.Kind != CallerKind.Open || !row.Has(OperationTraits.ServesData))
+            return null;
         string host = context.Request.Host.Host;
-        if (Sites.IsLocalHost(host)) return null;
+        if (Sites.IsLocalHost(host))
+            return null;
         key.TryOpen(); // this creates the key that the error names
-        return new ApiError($"{host} may be the name of another site: ask by the member's address, or send the content of "
-            + $"{KeyLocationFor(context)} as the header {OperatorKey.Header}", 0, KeyFile: KeyFileFor(context));
+        return new ApiError(
+            $"{host} may be the name of another site: ask by the member's address, or send the content of "
+                + $"{KeyLocationFor(context)} as the header {OperatorKey.Header}",
+            0,
+            KeyFile: KeyFileFor(context)
+        );
     }
 
     private static string TokenOf(HttpContext context) => context.Request.Headers[SignInTokens.Header].ToString();
@@ -174,5 +192,6 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// <summary>Returns whether the endpoint requires authorization, which the request must then have passed.</summary>
     private static bool IsAuthorized(HttpContext context) =>
         context.GetEndpoint()?.Metadata is { } metadata
-        && metadata.GetMetadata<IAuthorizeData>() is not null && metadata.GetMetadata<IAllowAnonymous>() is null;
+        && metadata.GetMetadata<IAuthorizeData>() is not null
+        && metadata.GetMetadata<IAllowAnonymous>() is null;
 }

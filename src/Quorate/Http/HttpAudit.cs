@@ -10,10 +10,12 @@ namespace Quorate.Http;
 /// <param name="what">The name of its operation.</param>
 internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, bool omitsQuery)
 {
-    private readonly string _from =
-        context.Connection.RemoteIpAddress is { } address ? new IPEndPoint(address, context.Connection.RemotePort).ToString() : "";
+    private readonly string _from = context.Connection.RemoteIpAddress is { } address
+        ? new IPEndPoint(address, context.Connection.RemotePort).ToString()
+        : "";
 
-    private string? _tracked, _who;
+    private string? _tracked,
+        _who;
 
     /// <summary>
     /// Awaits the change that a request makes, and takes the outcome from it. The status of an administrative response does not tell a
@@ -25,7 +27,8 @@ internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, 
     /// <summary>Replaces the caller and the outcome in the line of a request that establishes who the caller is.</summary>
     public static void Describe(HttpContext context, string who, string outcome)
     {
-        if (context.Features.Get<HttpAudit>() is { } line) (line._who, line._tracked) = (who, outcome);
+        if (context.Features.Get<HttpAudit>() is { } line)
+            (line._who, line._tracked) = (who, outcome);
     }
 
     /// <summary>Answers an authorized request, and records its outcome.</summary>
@@ -52,10 +55,20 @@ internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, 
         var request = context.Request;
         string version = context.Response.Headers.ETag.ToString().Trim('"');
         long zxid = long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out long parsed) ? parsed : 0;
-        audit.Changed(new AuditedChange(who.Length > 0 ? who : _from, _from, what,
-            $"{request.PathBase}{request.Path}{(omitsQuery ? default : request.QueryString)}", outcome, zxid));
+        audit.Changed(
+            new AuditedChange(
+                who.Length > 0 ? who : _from,
+                _from,
+                what,
+                $"{request.PathBase}{request.Path}{(omitsQuery ? default : request.QueryString)}",
+                outcome,
+                zxid
+            )
+        );
     }
 
-    private static string OutcomeOf(int status) => status < StatusCodes.Status300MultipleChoices ? IAudit.Done
-        : string.Create(CultureInfo.InvariantCulture, $"{(status is 500 or 502 or 504 ? "unknown" : "refused")}: HTTP {status}");
+    private static string OutcomeOf(int status) =>
+        status < StatusCodes.Status300MultipleChoices
+            ? IAudit.Done
+            : string.Create(CultureInfo.InvariantCulture, $"{(status is 500 or 502 or 504 ? "unknown" : "refused")}: HTTP {status}");
 }

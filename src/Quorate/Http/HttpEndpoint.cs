@@ -4,18 +4,25 @@ namespace Quorate.Http;
 /// <param name="Prefix">Empty, or a path that begins with a slash and does not end with one.</param>
 internal readonly record struct HttpEndpoint(bool Tls, Address Address, string Prefix)
 {
-    private const string Plain = "http://", Secure = "https://";
+    private const string Plain = "http://",
+        Secure = "https://";
 
     /// <summary>Parses an address, or a URL such as http://HOST/. Returns null and a reason if the text is invalid.</summary>
     public static HttpEndpoint? Parse(string text, out string reason)
     {
         bool tls = text.StartsWith(Secure, StringComparison.OrdinalIgnoreCase);
         bool schemed = tls || text.StartsWith(Plain, StringComparison.OrdinalIgnoreCase);
-        string rest = tls ? text[Secure.Length..] : schemed ? text[Plain.Length..] : text;
+        string rest =
+            tls ? text[Secure.Length..]
+            : schemed ? text[Plain.Length..]
+            : text;
         int slash = rest.IndexOf('/', StringComparison.Ordinal);
-        string authority = slash < 0 ? rest : rest[..slash], prefix = slash < 0 ? "" : rest[slash..].TrimEnd('/');
-        if (schemed && authority.LastIndexOf(':') <= authority.LastIndexOf(']')) authority += tls ? ":443" : ":80";
-        if (Address.Parse(authority, out reason) is not { } address) return null;
+        string authority = slash < 0 ? rest : rest[..slash],
+            prefix = slash < 0 ? "" : rest[slash..].TrimEnd('/');
+        if (schemed && authority.LastIndexOf(':') <= authority.LastIndexOf(']'))
+            authority += tls ? ":443" : ":80";
+        if (Address.Parse(authority, out reason) is not { } address)
+            return null;
         if (!prefix.All(IsPathChar))
         {
             reason = $"'{prefix}' is not a valid path";

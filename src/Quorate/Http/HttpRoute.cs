@@ -11,8 +11,10 @@ internal sealed record HttpRoute(string Path, RequestDelegate Handler)
     public const string CatchAll = "{**key}";
 
     /// <summary>Gets the route's rows of the operation table. A route without any cannot be created.</summary>
-    public IReadOnlyList<Operation> Operations { get; } = OperationTable.OfRoute(Path).ToArray() is { Length: > 0 } rows ? rows
-        : throw new InvalidOperationException($"the HTTP route {Path} has no row: add it to the OperationTable");
+    public IReadOnlyList<Operation> Operations { get; } =
+        OperationTable.OfRoute(Path).ToArray() is { Length: > 0 } rows
+            ? rows
+            : throw new InvalidOperationException($"the HTTP route {Path} has no row: add it to the OperationTable");
 
     public IEnumerable<string> Methods => Operations.Select(static row => row.Method);
 

@@ -11,7 +11,9 @@ internal sealed class LoadMeter(MemberRunner runner)
     private const int SecondsPerListing = 10;
     private readonly string _directory = Path.GetFullPath(runner.Options.Data);
     private readonly SlowDiskDetector _slowDisk = new();
-    private long _at, _requests, _measurements;
+    private long _at,
+        _requests,
+        _measurements;
     private TimeSpan _cpuTime;
 
     /// <summary>Gets the last measurement of the disk. Any thread may read it.</summary>
@@ -19,7 +21,8 @@ internal sealed class LoadMeter(MemberRunner runner)
 
     public MeasuredLoad Measure(MemberMetrics metrics, string http, BackupSchedule? backups)
     {
-        long now = Stopwatch.GetTimestamp(), requests = metrics.Received;
+        long now = Stopwatch.GetTimestamp(),
+            requests = metrics.Received;
         double seconds = _at == 0 ? 0 : Stopwatch.GetElapsedTime(_at, now).TotalSeconds;
         long rate = seconds > 0 ? (long)Math.Round(Math.Max(0, requests - _requests) / seconds) : 0;
         var worked = Environment.CpuUsage.TotalTime;
@@ -30,10 +33,14 @@ internal sealed class LoadMeter(MemberRunner runner)
         var due = runner.Certificates.Where(static c => c.IsDue(DateTimeOffset.UtcNow)).MinBy(static c => c.Until);
         return new MeasuredLoad(free, size, rate, http)
         {
-            BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100), CertificateDueMillis = due?.Until.ToUnixTimeMilliseconds() ?? 0,
+            BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100),
+            CertificateDueMillis = due?.Until.ToUnixTimeMilliseconds() ?? 0,
             SlowSyncMicros = _slowDisk.Observe(runner.Disk.Syncs.Copy(), (long)runner.PendingSync.TotalMicroseconds),
-            MemoryBytes = metrics.Memory.Used, MemoryBudget = metrics.Memory.Limit, HasBackupFailed = backups?.Failure is not null,
-            BackupIntervalMillis = backups is null ? -1 : runner.Options.BackupIntervalMs, BackupMillis = backups?.NewestMillis ?? 0,
+            MemoryBytes = metrics.Memory.Used,
+            MemoryBudget = metrics.Memory.Limit,
+            HasBackupFailed = backups?.Failure is not null,
+            BackupIntervalMillis = backups is null ? -1 : runner.Options.BackupIntervalMs,
+            BackupMillis = backups?.NewestMillis ?? 0,
         };
     }
 
@@ -46,7 +53,8 @@ internal sealed class LoadMeter(MemberRunner runner)
         try
         {
             string there = _directory;
-            while (!Directory.Exists(there) && Path.GetDirectoryName(there) is { } above) there = above;
+            while (!Directory.Exists(there) && Path.GetDirectoryName(there) is { } above)
+                there = above;
             var disk = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(there)! : there);
             return (disk.AvailableFreeSpace, disk.TotalSize);
         }

@@ -25,7 +25,8 @@ internal static class LogIndexes
                 reason = string.Create(CultureInfo.InvariantCulture, $"at most {Max} indexes are allowed");
                 return null;
             }
-            for (long i = first; i <= last; i++) found.Add(i);
+            for (long i = first; i <= last; i++)
+                found.Add(i);
         }
         reason = "";
         return [.. found];

@@ -31,20 +31,22 @@ internal static class MemberHttp
     }
 
     private static HttpRoute[] OfTree(QuorateMember member) =>
-    [
-        .. new AdminApi(member).Routes, .. new DataApi(member).Routes,
-        new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
-        .. new Topology.TopologyApi(member).Routes,
-    ];
+        [
+            .. new AdminApi(member).Routes,
+            .. new DataApi(member).Routes,
+            new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
+            .. new Topology.TopologyApi(member).Routes,
+        ];
 
     public static QuorateOptions OptionsOf(IServed member) => MemberRunner.Of(member).Options;
 
-    private static Func<string> MetricsOf(IServed member) => member switch
-    {
-        RegisterGroup g => () => GroupMetrics.Prometheus(g),
-        RingGroup r => () => GroupMetrics.Prometheus(r),
-        _ => () => QuorateMetrics.Prometheus((QuorateMember)member),
-    };
+    private static Func<string> MetricsOf(IServed member) =>
+        member switch
+        {
+            RegisterGroup g => () => GroupMetrics.Prometheus(g),
+            RingGroup r => () => GroupMetrics.Prometheus(r),
+            _ => () => QuorateMetrics.Prometheus((QuorateMember)member),
+        };
 
     private static HttpRoute[] Common(IServed member, Func<string> metrics)
     {
@@ -66,15 +68,15 @@ internal static class MemberHttp
         Reply.TextAsync(context, holds ? 200 : 503, (holds ? yes : no) + "\n");
 
     private static Task SafeToStopAsync(HttpContext context, IServed member) => Reply.HandleAsync(context, 503, async () =>
-    {
-        var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
-        await Probe(context, status.SafeToStop == true, "safe to stop", "not safe to stop: " + status.WhyNotSafeToStop)
-            .ConfigureAwait(false);
-    });
+        {
+            var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+            await Probe(context, status.SafeToStop == true, "safe to stop", "not safe to stop: " + status.WhyNotSafeToStop)
+                .ConfigureAwait(false);
+        });
 
     public static Task StatusAsync(HttpContext context, IServed member) => Reply.HandleAsync(context, 503, async () =>
-    {
-        var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
-        await Reply.StatusAsync(context, status).ConfigureAwait(false);
-    });
+        {
+            var status = await member.StatusAsync(context.RequestAborted).ConfigureAwait(false);
+            await Reply.StatusAsync(context, status).ConfigureAwait(false);
+        });
 }

@@ -19,20 +19,22 @@ internal static class MemberViews
     }
 
     /// <summary>Adds the quorum size and failure tolerance. This is computed off the event loop.</summary>
-    public static MemberStatus WithQuorum(MemberStatus status, ClusterConfiguration configuration) => status with
-    {
-        VotersNeeded = VotersNeeded(configuration),
-        MayFail = FailureTolerance.Of(configuration, id => status.Members.Any(m => m.Id == id.Value && m.Linked)),
-    };
+    public static MemberStatus WithQuorum(MemberStatus status, ClusterConfiguration configuration) =>
+        status with
+        {
+            VotersNeeded = VotersNeeded(configuration),
+            MayFail = FailureTolerance.Of(configuration, id => status.Members.Any(m => m.Id == id.Value && m.Linked)),
+        };
 
     /// <summary>Returns the quorum size, or null for weighted and zone quorums.</summary>
-    private static int? VotersNeeded(ClusterConfiguration configuration) => configuration.Rule.Kind switch
-    {
-        QuorumKind.Majority => Majorities.Of(configuration.VoterCount),
-        QuorumKind.Byzantine => Byzantine.Quorum(configuration.VoterCount),
-        QuorumKind.Flexible => Math.Max(configuration.Rule.Election, configuration.Rule.Write),
-        _ => null,
-    };
+    private static int? VotersNeeded(ClusterConfiguration configuration) =>
+        configuration.Rule.Kind switch
+        {
+            QuorumKind.Majority => Majorities.Of(configuration.VoterCount),
+            QuorumKind.Byzantine => Byzantine.Quorum(configuration.VoterCount),
+            QuorumKind.Flexible => Math.Max(configuration.Rule.Election, configuration.Rule.Write),
+            _ => null,
+        };
 
     /// <summary>Formats Unix milliseconds as an ISO 8601 time.</summary>
     public static string TimeOf(long wallMillis) =>
@@ -55,10 +57,13 @@ internal static class MemberViews
         var load = member.Loads.Of(m.Id);
         return new MemberView(m.Id.Value, m.Address, m.Voter, true, member.Sessions.AppliedIndex, HttpEndpoint.Reachable(http, m.Address))
         {
-            Behind = Math.Max(0, member.Status.Commit - member.Sessions.AppliedIndex), Lags = false,
+            Behind = Math.Max(0, member.Status.Commit - member.Sessions.AppliedIndex),
+            Lags = false,
             LowSpace = member.Formed && member.Sessions.LowSpace,
-            FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
-            RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = member.Sessions.ConnectionCount,
+            FreeBytes = Known(load?.Measured.FreeBytes),
+            DiskBytes = Known(load?.Measured.DiskBytes),
+            RequestsPerSecond = load?.Measured.RequestsPerSecond,
+            Connections = member.Sessions.ConnectionCount,
             Labels = Labels.Text(member.Options.Labels),
         };
     }
@@ -72,10 +77,15 @@ internal static class MemberViews
         string http = load?.Measured.Http is { Length: > 0 } told ? told : member.Mesh.HttpOf(m.Id);
         return new MemberView(m.Id.Value, m.Address, m.Voter, linked, reported ?? load?.Applied, HttpEndpoint.Reachable(http, m.Address))
         {
-            Why = member.Mesh.DownReason(m.Id), Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
-            Behind = load?.Behind, Lags = load?.Lags, LowSpace = member.Formed && member.DiskSpace.IsFull(m.Id),
-            FreeBytes = Known(load?.Measured.FreeBytes), DiskBytes = Known(load?.Measured.DiskBytes),
-            RequestsPerSecond = load?.Measured.RequestsPerSecond, Connections = load?.Connections,
+            Why = member.Mesh.DownReason(m.Id),
+            Since = linked ? "" : TimeOf(member.Loads.MissingSince(m.Id)),
+            Behind = load?.Behind,
+            Lags = load?.Lags,
+            LowSpace = member.Formed && member.DiskSpace.IsFull(m.Id),
+            FreeBytes = Known(load?.Measured.FreeBytes),
+            DiskBytes = Known(load?.Measured.DiskBytes),
+            RequestsPerSecond = load?.Measured.RequestsPerSecond,
+            Connections = load?.Connections,
             Labels = Labels.Text(member.Facts.Of(m.Id)?.Labels ?? []),
         };
     }

@@ -10,7 +10,8 @@ namespace Quorate.Http;
 /// </summary>
 internal sealed class OperatorKey(string directory)
 {
-    public const string Header = "Quorate-Key", FileName = "operator.key";
+    public const string Header = "Quorate-Key",
+        FileName = "operator.key";
     private const int KeyLength = 64;
     private readonly Lock _lock = new();
 
@@ -22,7 +23,8 @@ internal sealed class OperatorKey(string directory)
     /// <summary>Creates the key at startup, because the disk may be full by the time an operator needs it.</summary>
     public static void Prepare(QuorateOptions options)
     {
-        if (Hosting.AuthenticationSettings.IsHttpOpen(options) || options.Storage == "memory") return;
+        if (Hosting.AuthenticationSettings.IsHttpOpen(options) || options.Storage == "memory")
+            return;
         new OperatorKey(options.Data).TryOpen(); // an error is reported when a request needs the key
     }
 
@@ -34,13 +36,17 @@ internal sealed class OperatorKey(string directory)
     {
         lock (_lock)
         {
-            if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found)) return found;
-            string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeyLength / 2)), part = File + ".part";
+            if (System.IO.File.Exists(File) && System.IO.File.ReadAllText(File).Trim() is var found && IsKey(found))
+                return found;
+            string made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(KeyLength / 2)),
+                part = File + ".part";
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(File)!);
             var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+            if (!OperatingSystem.IsWindows())
+                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
             System.IO.File.Delete(part);
-            using (var file = new FileStream(part, options)) file.Write(Encoding.ASCII.GetBytes(made + "\n"));
+            using (var file = new FileStream(part, options))
+                file.Write(Encoding.ASCII.GetBytes(made + "\n"));
             System.IO.File.Move(part, File, overwrite: true);
             return made;
         }

@@ -53,21 +53,24 @@ public static class QuorateEndpoints
             group.MapMethods(route.Path, route.Methods, route.Handler).WithDisplayName("quorate " + route.DisplayPath);
         AdvertiseAddress(endpoints, member, path);
         // At the root, the application's own routes, such as / or /health, take precedence.
-        if (path.Length == 0) ((IEndpointConventionBuilder)group).Add(static endpoint => ((RouteEndpointBuilder)endpoint).Order = 1);
+        if (path.Length == 0)
+            ((IEndpointConventionBuilder)group).Add(static endpoint => ((RouteEndpointBuilder)endpoint).Order = 1);
         return group;
     }
 
     /// <summary>Advertises the HTTP address to the other members once the server is listening.</summary>
     private static void AdvertiseAddress(IEndpointRouteBuilder endpoints, IServed member, string path)
     {
-        if (endpoints.ServiceProvider.GetService<IHostApplicationLifetime>() is not { } lifetime) return;
+        if (endpoints.ServiceProvider.GetService<IHostApplicationLifetime>() is not { } lifetime)
+            return;
         var services = endpoints.ServiceProvider;
         lifetime.ApplicationStarted.Register(() =>
         {
             OperatorKey.Prepare(MemberHttp.OptionsOf(member));
             var urls = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
             var places = urls.Select(url => HttpEndpoint.Parse(url, out _)).OfType<HttpEndpoint>().ToArray();
-            if (places.Length == 0 || member.Http.Length > 0) return; // the application has set the address
+            if (places.Length == 0 || member.Http.Length > 0)
+                return; // the application has set the address
             var best = places.OrderBy(p => p.Tls).ThenBy(p => p.IsLoopback).First();
             member.Http = (best with { Prefix = path.Length == 0 ? "" : "/" + path }).ToString();
         });

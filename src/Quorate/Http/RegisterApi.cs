@@ -12,35 +12,36 @@ namespace Quorate.Http;
 /// </summary>
 internal sealed class RegisterApi(RegisterGroup group)
 {
-    private const string ClientHeader = "Quorate-Client", SequenceHeader = "Quorate-Sequence",
+    private const string ClientHeader = "Quorate-Client",
+        SequenceHeader = "Quorate-Sequence",
         NoPromotionMessage = "caspaxos does not use promotion: a member becomes a voter automatically when it has caught up",
-        NothingToAccept = "a caspaxos member with damaged records rejoins automatically under a new directory ID: "
-            + "accept-loss is not needed";
+        NothingToAccept =
+            "a caspaxos member with damaged records rejoins automatically under a new directory ID: " + "accept-loss is not needed";
 
     public IReadOnlyList<HttpRoute> Routes =>
-    [
-        new("/registers/" + HttpRoute.CatchAll, context => Reply.HandleAsync(context, 503, () => RegisterAsync(context))),
-        Change("/api/members/add", context =>
-            group.AddAsync(IdOf(context), context.Request.Query["address"].ToString(), context.RequestAborted)),
-        Change("/api/members/remove", context => group.RemoveAsync(IdOf(context), context.RequestAborted)),
-        RejectingRoute("/api/members/promote", NoPromotionMessage),
-        RejectingRoute("/api/members/voters", NoPromotionMessage),
-        RejectingRoute("/api/members/accept-loss", NothingToAccept),
-        RejectingRoute("/api/transfer", "a caspaxos group has no leader"),
-    ];
+        [
+            new("/registers/" + HttpRoute.CatchAll, context => Reply.HandleAsync(context, 503, () => RegisterAsync(context))),
+            Change("/api/members/add", context =>
+                group.AddAsync(IdOf(context), context.Request.Query["address"].ToString(), context.RequestAborted)
+            ),
+            Change("/api/members/remove", context => group.RemoveAsync(IdOf(context), context.RequestAborted)),
+            RejectingRoute("/api/members/promote", NoPromotionMessage),
+            RejectingRoute("/api/members/voters", NoPromotionMessage),
+            RejectingRoute("/api/members/accept-loss", NothingToAccept),
+            RejectingRoute("/api/transfer", "a caspaxos group has no leader"),
+        ];
 
     private static byte IdOf(HttpContext context) => AdminApi.Id(context.Request.Query);
 
-    private static HttpRoute RejectingRoute(string path, string reason) =>
-        new(path, context => Reply.ErrorAsync(context, 409, reason));
+    private static HttpRoute RejectingRoute(string path, string reason) => new(path, context => Reply.ErrorAsync(context, 409, reason));
 
     /// <summary>Creates a route for a membership change, which any member can handle.</summary>
     private HttpRoute Change(string path, Func<HttpContext, Task> change) =>
         new(path, context => Reply.HandleAsync(context, 409, async () =>
-        {
-            await HttpAudit.TrackAsync(context, change(context)).ConfigureAwait(false);
-            await MemberHttp.StatusAsync(context, group).ConfigureAwait(false);
-        }));
+            {
+                await HttpAudit.TrackAsync(context, change(context)).ConfigureAwait(false);
+                await MemberHttp.StatusAsync(context, group).ConfigureAwait(false);
+            }));
 
     private async Task RegisterAsync(HttpContext context)
     {
@@ -61,19 +62,26 @@ internal sealed class RegisterApi(RegisterGroup group)
         };
         // A submitted change is not canceled when its caller disconnects.
         var (kind, result) = await group.ChangeAsync(WithSequence(context, change)).ConfigureAwait(false);
-        await (kind switch
-        {
-            AnswerKind.Value => ResultAsync(context, result!),
-            AnswerKind.Refused => Reply.ErrorAsync(context, 400, "the change is not allowed"),
-            AnswerKind.Busy => Reply.ErrorAsync(context, 503, "the member is busy; the request had no effect, so you can retry it"),
-            _ => Reply.ErrorAsync(context, 504, "the outcome is unknown: the change may have been applied; "
-                + "read the register, or retry with the same Quorate-Client and Quorate-Sequence headers"),
-        }).ConfigureAwait(false);
+        await (
+            kind switch
+            {
+                AnswerKind.Value => ResultAsync(context, result!),
+                AnswerKind.Refused => Reply.ErrorAsync(context, 400, "the change is not allowed"),
+                AnswerKind.Busy => Reply.ErrorAsync(context, 503, "the member is busy; the request had no effect, so you can retry it"),
+                _ => Reply.ErrorAsync(
+                    context,
+                    504,
+                    "the outcome is unknown: the change may have been applied; "
+                        + "read the register, or retry with the same Quorate-Client and Quorate-Sequence headers"
+                ),
+            }
+        ).ConfigureAwait(false);
     }
 
     private static Task ResultAsync(HttpContext context, RegisterResult result)
     {
-        if (result.Version > 0) context.Response.Headers.ETag = string.Create(CultureInfo.InvariantCulture, $"\"{result.Version}\"");
+        if (result.Version > 0)
+            context.Response.Headers.ETag = string.Create(CultureInfo.InvariantCulture, $"\"{result.Version}\"");
         bool reads = context.Request.Method is "GET" or "HEAD";
         return result.Outcome switch
         {
@@ -81,8 +89,11 @@ internal sealed class RegisterApi(RegisterGroup group)
             RegisterOutcome.Done => VersionAsync(context, 200, result.Version),
             RegisterOutcome.NotFound => Reply.ErrorAsync(context, 404, "there is no such register"),
             _ when result.Version == 0 => Reply.ErrorAsync(context, 412, "the condition does not hold: there is no such register"),
-            _ => Reply.ErrorAsync(context, 412,
-                string.Create(CultureInfo.InvariantCulture, $"the condition does not hold: the version is {result.Version}")),
+            _ => Reply.ErrorAsync(
+                context,
+                412,
+                string.Create(CultureInfo.InvariantCulture, $"the condition does not hold: the version is {result.Version}")
+            ),
         };
     }
 
@@ -92,21 +103,31 @@ internal sealed class RegisterApi(RegisterGroup group)
     /// <summary>Returns the required version, 0 if the register must not exist, or null if there is no condition.</summary>
     private static long? Condition(HttpContext context)
     {
-        string match = context.Request.Headers.IfMatch.ToString(), none = context.Request.Headers.IfNoneMatch.ToString();
-        if (match.Length > 0 && none.Length > 0) throw new FormatException("If-Match and If-None-Match cannot be combined");
-        if (none.Length > 0) return none == "*" ? 0 : throw new FormatException("If-None-Match: only * is allowed");
-        if (match.Length == 0) return null;
-        if (Number(Data.EntryCondition.Unquoted(match)) is { } version) return version;
+        string match = context.Request.Headers.IfMatch.ToString(),
+            none = context.Request.Headers.IfNoneMatch.ToString();
+        if (match.Length > 0 && none.Length > 0)
+            throw new FormatException("If-Match and If-None-Match cannot be combined");
+        if (none.Length > 0)
+            return none == "*" ? 0 : throw new FormatException("If-None-Match: only * is allowed");
+        if (match.Length == 0)
+            return null;
+        if (Number(Data.EntryCondition.Unquoted(match)) is { } version)
+            return version;
         throw new FormatException($"If-Match: '{match}' is not allowed; it must be \"VERSION\", as given in the ETag");
     }
 
     /// <summary>Adds the client ID and sequence number, which make a repeated request idempotent.</summary>
     private static RegisterChange WithSequence(HttpContext context, RegisterChange change)
     {
-        string client = context.Request.Headers[ClientHeader].ToString(), sequence = context.Request.Headers[SequenceHeader].ToString();
-        if (client.Length == 0 && sequence.Length == 0) return change;
-        if (!ulong.TryParse(client, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id) || Number(sequence) is not { } number
-            || id is 0 or >= RegisterChange.FirstProposer)
+        string client = context.Request.Headers[ClientHeader].ToString(),
+            sequence = context.Request.Headers[SequenceHeader].ToString();
+        if (client.Length == 0 && sequence.Length == 0)
+            return change;
+        if (
+            !ulong.TryParse(client, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id)
+            || Number(sequence) is not { } number
+            || id is 0 or >= RegisterChange.FirstProposer
+        )
             throw new FormatException($"{ClientHeader} and {SequenceHeader} must both be set to positive numbers");
         return change with { Client = id, Sequence = number };
     }

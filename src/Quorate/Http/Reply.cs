@@ -18,7 +18,8 @@ internal static class Reply
         context.Response.ContentType = type;
         context.Response.ContentLength = bytes.Length;
         context.Response.Headers.XContentTypeOptions = "nosniff"; // stops browsers from rendering client data as HTML
-        return HttpMethods.IsHead(context.Request.Method) ? Task.CompletedTask
+        return HttpMethods.IsHead(context.Request.Method)
+            ? Task.CompletedTask
             : context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask();
     }
 

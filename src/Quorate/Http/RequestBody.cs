@@ -29,14 +29,17 @@ internal static class RequestBody
         try
         {
             long length = 0;
-            for (int read; (read = await context.Request.Body.ReadAsync(piece, context.RequestAborted).ConfigureAwait(false)) > 0;)
+            for (int read; (read = await context.Request.Body.ReadAsync(piece, context.RequestAborted).ConfigureAwait(false)) > 0; )
             {
                 length += read;
-                if (length <= max) body.Write(piece, 0, read);
+                if (length <= max)
+                    body.Write(piece, 0, read);
             }
             if (length > max)
-                throw new BadHttpRequestException($"the request body exceeds the limit of {max} bytes",
-                    StatusCodes.Status413PayloadTooLarge);
+                throw new BadHttpRequestException(
+                    $"the request body exceeds the limit of {max} bytes",
+                    StatusCodes.Status413PayloadTooLarge
+                );
             return body.ToArray();
         }
         finally

@@ -17,8 +17,10 @@ namespace Quorate.Http;
 internal sealed record RingLine(string Kind, string Ring, int[]? Members = null, int? From = null, string? Text = null);
 
 /// <summary>JSON serialization for ring deliveries, without indentation.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
 [JsonSerializable(typeof(RingLine))]
 internal sealed partial class RingJson : JsonSerializerContext;
 
@@ -29,10 +31,11 @@ internal sealed partial class RingJson : JsonSerializerContext;
 internal sealed class RingApi(RingGroup ring)
 {
     public IReadOnlyList<HttpRoute> Routes =>
-    [
-        new("/ring", context => Reply.HandleAsync(context, 503, () =>
-            HttpMethods.IsGet(context.Request.Method) ? StreamAsync(context) : SendAsync(context))),
-    ];
+        [
+            new("/ring", context =>
+                Reply.HandleAsync(context, 503, () => HttpMethods.IsGet(context.Request.Method) ? StreamAsync(context) : SendAsync(context))
+            ),
+        ];
 
     private async Task StreamAsync(HttpContext context)
     {
@@ -48,17 +51,22 @@ internal sealed class RingApi(RingGroup ring)
     private static byte[] LineOf(RingDelivery delivery)
     {
         string name = delivery.Ring.ToString();
-        var line = delivery.Kind == DeliveryKind.Message
-            ? new RingLine("message", name, From: delivery.From.Value, Text: Encoding.UTF8.GetString(delivery.Message.Span))
-            : new RingLine(delivery.Kind == DeliveryKind.Ring ? "ring" : "transitional", name,
-                [.. delivery.Members.Select(m => (int)m.Value)]);
+        var line =
+            delivery.Kind == DeliveryKind.Message
+                ? new RingLine("message", name, From: delivery.From.Value, Text: Encoding.UTF8.GetString(delivery.Message.Span))
+                : new RingLine(
+                    delivery.Kind == DeliveryKind.Ring ? "ring" : "transitional",
+                    name,
+                    [.. delivery.Members.Select(m => (int)m.Value)]
+                );
         return [.. JsonSerializer.SerializeToUtf8Bytes(line, RingJson.Default.RingLine), (byte)'\n'];
     }
 
     private async Task SendAsync(HttpContext context)
     {
         byte[] message = await RequestBody.ReadAsync(context, MemberHttp.MaxBodyBytes).ConfigureAwait(false);
-        if (!Utf8.IsValid(message)) throw new FormatException("a message must be UTF-8 text");
+        if (!Utf8.IsValid(message))
+            throw new FormatException("a message must be UTF-8 text");
         await HttpAudit.TrackAsync(context, ring.SendAsync(message, context.RequestAborted)).ConfigureAwait(false);
         await Reply.TextAsync(context, 200, "delivered\n").ConfigureAwait(false);
     }

@@ -16,8 +16,10 @@ internal sealed class SiteRules(IReadOnlyCollection<string> memberHosts)
     /// <summary>Checks for a foreign origin. A proxy may replace the Host header, so the browser's comparison takes precedence.</summary>
     public static bool IsFromAnotherSite(HttpRequest request)
     {
-        if (FetchSiteOf(request) is "cross-site" or "same-site") return true;
-        if (request.Headers.Origin.ToString().Length == 0) return false;
+        if (FetchSiteOf(request) is "cross-site" or "same-site")
+            return true;
+        if (request.Headers.Origin.ToString().Length == 0)
+            return false;
         return PageOf(request) is not { } page || (!IsSameOrigin(request) && page.Authority != request.Host.Value);
     }
 
@@ -26,7 +28,9 @@ internal sealed class SiteRules(IReadOnlyCollection<string> memberHosts)
         PageOf(request) is { } page && !IsOwnHost(page.Host) && !(page.Scheme == Uri.UriSchemeHttps && IsSameOrigin(request));
 
     /// <summary>Checks for the member's own host, a single word, or a suffix that public DNS does not serve.</summary>
-    public bool IsLocalHost(string host) => IsOwnHost(host) || !host.Contains('.', StringComparison.Ordinal)
+    public bool IsLocalHost(string host) =>
+        IsOwnHost(host)
+        || !host.Contains('.', StringComparison.Ordinal)
         || s_local.Any(end => host.EndsWith(end, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>
@@ -35,8 +39,11 @@ internal sealed class SiteRules(IReadOnlyCollection<string> memberHosts)
     /// </summary>
     public bool IsOwnSite(HttpRequest request) => IsOwnHost(request.Host.Host) || (IsLocalHost(request.Host.Host) && IsSameOrigin(request));
 
-    private bool IsOwnHost(string host) => host == "localhost" || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
-        || IPAddress.TryParse(host.Trim('[', ']'), out _) || memberHosts.Contains(host, StringComparer.OrdinalIgnoreCase);
+    private bool IsOwnHost(string host) =>
+        host == "localhost"
+        || host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
+        || IPAddress.TryParse(host.Trim('[', ']'), out _)
+        || memberHosts.Contains(host, StringComparer.OrdinalIgnoreCase);
 
     private static bool IsSameOrigin(HttpRequest request) => FetchSiteOf(request) == "same-origin";
 

@@ -16,7 +16,8 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class AuditLog : IAudit
 {
-    private const int MaxQueuedChanges = 65_536, BatchBytes = 256 * 1024;
+    private const int MaxQueuedChanges = 65_536,
+        BatchBytes = 256 * 1024;
     private static readonly JsonWriterOptions s_readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
@@ -33,10 +34,12 @@ internal sealed class AuditLog : IAudit
     public AuditLog(string path, int member, IEventLog eventLog)
     {
         (_path, _member, _eventLog) = (Path.GetFullPath(path), member, eventLog);
-        if (Append([]) is { } wrong) throw new QuorateConfigurationException("auditLog: " + wrong);
+        if (Append([]) is { } wrong)
+            throw new QuorateConfigurationException("auditLog: " + wrong);
         _changes = Channel.CreateBounded<(DateTimeOffset, AuditedChange)>(
             new BoundedChannelOptions(MaxQueuedChanges) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true },
-            _ => Interlocked.Increment(ref _missing));
+            _ => Interlocked.Increment(ref _missing)
+        );
         _writing = Task.Run(WriteAsync);
     }
 
@@ -44,15 +47,17 @@ internal sealed class AuditLog : IAudit
     public static AsyncLocal<(string Who, string From)?> Caller { get; } = new();
 
     /// <summary>Returns whether the file is in the data directory, which the member creates if it is missing.</summary>
-    public static bool IsInDataDirectory(QuorateOptions options) => options.AuditLog.Length > 0
+    public static bool IsInDataDirectory(QuorateOptions options) =>
+        options.AuditLog.Length > 0
         && Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) == Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Data));
 
     public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
 
     /// <summary>Audits a change that an operator or the embedding application requested.</summary>
     public static Task RecordAsync(AuditLog? audit, string what, string name, Task change) =>
-        ObserveAsync(change, outcome => audit?.Changed(
-            new AuditedChange(Caller.Value?.Who ?? IAudit.Operator, Caller.Value?.From ?? "", what, name, outcome)));
+        ObserveAsync(change, outcome =>
+            audit?.Changed(new AuditedChange(Caller.Value?.Who ?? IAudit.Operator, Caller.Value?.From ?? "", what, name, outcome))
+        );
 
     /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
     public static async Task ObserveAsync(Task change, Action<string> report)
@@ -66,8 +71,12 @@ internal sealed class AuditLog : IAudit
         catch (QuorateException error)
         {
             string reason = AuditWording.Of(AdminErrors.AuditTextOf(error));
-            outcome = (reason.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
-                : reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: " : IAudit.Refused) + reason;
+            outcome =
+                (
+                    reason.Contains(ChangeOutcome.MayHappen, StringComparison.Ordinal) ? "unknown: "
+                    : reason.Contains(MemberDrains.InProgress, StringComparison.Ordinal) ? "started: "
+                    : IAudit.Refused
+                ) + reason;
             throw;
         }
         finally
@@ -89,22 +98,32 @@ internal sealed class AuditLog : IAudit
         {
             int lines = 0;
             _batch.ResetWrittenCount();
-            for (; _batch.WrittenCount < BatchBytes && _changes.Reader.TryRead(out var next); lines++) WriteLine(next.At, next.Change);
+            for (; _batch.WrittenCount < BatchBytes && _changes.Reader.TryRead(out var next); lines++)
+                WriteLine(next.At, next.Change);
             if (Append(_batch.WrittenSpan) is { } wrong)
             {
                 Interlocked.Add(ref _missing, lines);
                 if (!_isFailing)
-                    _eventLog.Log(LogEvent.Audit, 3,
-                        $"the audit log cannot be written, so changes continue without being audited: {wrong}");
+                    _eventLog.Log(
+                        LogEvent.Audit,
+                        3,
+                        $"the audit log cannot be written, so changes continue without being audited: {wrong}"
+                    );
                 _isFailing = true;
-                if (!_changes.Reader.Completion.IsCompleted) await Task.Delay(s_pause).ConfigureAwait(false);
+                if (!_changes.Reader.Completion.IsCompleted)
+                    await Task.Delay(s_pause).ConfigureAwait(false);
             }
             else if (Interlocked.Exchange(ref _missing, 0) is > 0 and var missing)
             {
                 _isFailing = false;
-                _eventLog.Log(LogEvent.Audit, 2,
-                    string.Create(CultureInfo.InvariantCulture,
-                    $"the audit log is being written again; changes that were not recorded: {missing}"));
+                _eventLog.Log(
+                    LogEvent.Audit,
+                    2,
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"the audit log is being written again; changes that were not recorded: {missing}"
+                    )
+                );
             }
         }
     }
@@ -117,13 +136,17 @@ internal sealed class AuditLog : IAudit
             json.WriteString("time", at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
             json.WriteNumber("member", _member);
             json.WriteString("who", change.Who);
-            if (change.From.Length > 0) json.WriteString("from", change.From);
+            if (change.From.Length > 0)
+                json.WriteString("from", change.From);
             json.WriteString("what", change.What);
             json.WriteString("name", change.Name);
             json.WriteString("outcome", change.Outcome);
-            if (change.Zxid != 0) json.WriteString("zxid", "0x" + change.Zxid.ToString("x", CultureInfo.InvariantCulture));
-            if (change.Group is not null) json.WriteString("group", change.Group);
-            if (change.Transaction is not null) json.WriteString("transaction", change.Transaction);
+            if (change.Zxid != 0)
+                json.WriteString("zxid", "0x" + change.Zxid.ToString("x", CultureInfo.InvariantCulture));
+            if (change.Group is not null)
+                json.WriteString("group", change.Group);
+            if (change.Transaction is not null)
+                json.WriteString("transaction", change.Transaction);
             json.WriteEndObject();
         }
         _batch.Write("\n"u8);
@@ -136,9 +159,13 @@ internal sealed class AuditLog : IAudit
         {
             var options = new FileStreamOptions
             {
-                Mode = FileMode.Append, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0,
+                Mode = FileMode.Append,
+                Access = FileAccess.Write,
+                Share = FileShare.ReadWrite | FileShare.Delete,
+                BufferSize = 0,
             };
-            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = PrivateFiles.FileMode;
+            if (!OperatingSystem.IsWindows())
+                options.UnixCreateMode = PrivateFiles.FileMode;
             using var file = new FileStream(_path, options);
             file.Write(lines);
             return null;

@@ -17,8 +17,10 @@ internal static class AuditWording
         ("Totem has no leadership to transfer", "nobody leads a ring"),
         ("PBFT has no leadership to transfer", "nobody leads, so there is nothing to hand over"),
         // Accepting a loss
-        ("PBFT repairs damaged decisions from other members, so there is no loss to accept",
-            "decisions that are damaged here are put back from the other members; nothing is given up"),
+        (
+            "PBFT repairs damaged decisions from other members, so there is no loss to accept",
+            "decisions that are damaged here are put back from the other members; nothing is given up"
+        ),
         (", so there is no loss to accept", ": nothing needs to be accepted"),
         ("is the leader and will repair the damage", "leads and brings this one past its damage"),
         ("another member is repairing the damage", "another member brings this one past its damage"),

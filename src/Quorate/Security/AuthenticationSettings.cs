@@ -15,24 +15,33 @@ internal static class AuthenticationSettings
         if (PasswordDigest.FindAlgorithm(given.DigestAlgorithm) is null)
             return $"digestAlgorithm: '{given.DigestAlgorithm}' is not available; use SHA1, SHA-256, SHA-384 or SHA-512";
         string[] required = ListOf(given.RequiredAuthSchemes);
-        if ((required.Length == 0 && given.RequiredAuthSchemes.Length > 0)
-            || !Array.TrueForAll(required, static scheme => scheme is "sasl" or "x509" or "digest" or "ip"))
+        if (
+            (required.Length == 0 && given.RequiredAuthSchemes.Length > 0)
+            || !Array.TrueForAll(required, static scheme => scheme is "sasl" or "x509" or "digest" or "ip")
+        )
             return $"requiredAuthSchemes: '{given.RequiredAuthSchemes}' is not allowed; it must list sasl, x509, digest or ip";
-        if (required.Contains("x509") && !given.X509) return "requiredAuthSchemes: the scheme x509 is disabled: set x509=true";
+        if (required.Contains("x509") && !given.X509)
+            return "requiredAuthSchemes: the scheme x509 is disabled: set x509=true";
         if (!options.HasClientPort && (required.Length > 0 || given.JaasFile.Length > 0 || given.X509))
             return "jaasFile, x509 and requiredAuthSchemes are not supported by a member that serves only HTTP: remove these settings";
-        string? needsTrust = required.Length > 0 ? "requiredAuthSchemes" : given.SaslSuperUsers.Length > 0 ? "saslSuperUsers"
-            : given.SaslSuperPassword.Length > 0 ? "saslSuperPassword" : given.X509SuperUser.Length > 0 ? "x509SuperUser" : null;
-        return needsTrust is null || options.Keys.Length == 0 ? null
+        string? needsTrust =
+            required.Length > 0 ? "requiredAuthSchemes"
+            : given.SaslSuperUsers.Length > 0 ? "saslSuperUsers"
+            : given.SaslSuperPassword.Length > 0 ? "saslSuperPassword"
+            : given.X509SuperUser.Length > 0 ? "x509SuperUser"
+            : null;
+        return needsTrust is null || options.Keys.Length == 0
+            ? null
             : $"{needsTrust}: not supported with the protocol {options.Protocol}, because a Byzantine member could claim any identity";
     }
 
-    public static AnonymousAccess AnonymousAccessOf(QuorateOptions options) => options.Compatibility switch
-    {
-        { RequiredAuthSchemes.Length: > 0 } => AnonymousAccess.None,
-        { DataDir.Length: > 0 } or { JaasFile.Length: > 0 } or { X509: true } => AnonymousAccess.DataOnly,
-        _ => AnonymousAccess.Unrestricted,
-    };
+    public static AnonymousAccess AnonymousAccessOf(QuorateOptions options) =>
+        options.Compatibility switch
+        {
+            { RequiredAuthSchemes.Length: > 0 } => AnonymousAccess.None,
+            { DataDir.Length: > 0 } or { JaasFile.Length: > 0 } or { X509: true } => AnonymousAccess.DataOnly,
+            _ => AnonymousAccess.Unrestricted,
+        };
 
     /// <summary>Returns whether HTTP serves data and accepts changes without the operator's key.</summary>
     public static bool IsHttpOpen(QuorateOptions options) =>
@@ -42,16 +51,20 @@ internal static class AuthenticationSettings
     /// Returns the default of httpChanges for a protected member of <c>quorate serve</c>. If clients need a certificate, a password alone
     /// must not be enough over HTTP, which never asks for one.
     /// </summary>
-    public static string DefaultHttpChanges(QuorateOptions options) => options.Users.Length == 0
-        || (RequiresTls(options) && options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.Need) ? "operator" : "users";
+    public static string DefaultHttpChanges(QuorateOptions options) =>
+        options.Users.Length == 0 || (RequiresTls(options) && options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.Need)
+            ? "operator"
+            : "users";
 
     /// <summary>Returns whether users may sign in over HTTP with their passwords.</summary>
-    public static bool AllowsHttpUsers(QuorateOptions options) => options.Users.Length > 0 && options.HttpChanges switch
-    {
-        "users" => true,
-        "anyone" => IsHttpOpen(options) || DefaultHttpChanges(options) == "users",
-        _ => false,
-    };
+    public static bool AllowsHttpUsers(QuorateOptions options) =>
+        options.Users.Length > 0
+        && options.HttpChanges switch
+        {
+            "users" => true,
+            "anyone" => IsHttpOpen(options) || DefaultHttpChanges(options) == "users",
+            _ => false,
+        };
 
     /// <summary>Returns whether clients on other machines can reach only the TLS client port.</summary>
     public static bool RequiresTls(QuorateOptions options) =>
@@ -73,16 +86,23 @@ internal static class AuthenticationSettings
         string[] required = ListOf(given.RequiredAuthSchemes);
         if (required is ["sasl"] && users is not { Count: > 0 })
         {
-            throw new QuorateConfigurationException("requiredAuthSchemes: SASL is required, but there are no users: "
-                + $"set jaasFile to a file that has user_NAME options in its section '{given.JaasSection}'");
+            throw new QuorateConfigurationException(
+                "requiredAuthSchemes: SASL is required, but there are no users: "
+                    + $"set jaasFile to a file that has user_NAME options in its section '{given.JaasSection}'"
+            );
         }
-        foreach (string warning in Warnings(options, users)) eventLog.Log(LogEvent.Setting, 2, warning);
+        foreach (string warning in Warnings(options, users))
+            eventLog.Log(LogEvent.Setting, 2, warning);
         var credentials = new MemberCredentials(users ?? new Dictionary<string, string>(), recording);
         recording?.Name("credentials", credentials);
         return new AuthenticationRules
         {
-            Sasl = users is null ? null : credentials, X509 = given.X509 ? credentials : null, RequiredSchemes = required,
-            SaslSuperUsers = ListOf(given.SaslSuperUsers), X509SuperUser = given.X509SuperUser, AllowsFailedSasl = given.SaslAllowFailed,
+            Sasl = users is null ? null : credentials,
+            X509 = given.X509 ? credentials : null,
+            RequiredSchemes = required,
+            SaslSuperUsers = ListOf(given.SaslSuperUsers),
+            X509SuperUser = given.X509SuperUser,
+            AllowsFailedSasl = given.SaslAllowFailed,
         };
     }
 
@@ -90,7 +110,8 @@ internal static class AuthenticationSettings
     public static Func<string, string> DigestFunction(CompatibilityOptions given, Recording? recording)
     {
         var algorithm = PasswordDigest.FindAlgorithm(given.DigestAlgorithm)!.Value;
-        return recording is null ? shown => PasswordDigest.Of(shown, algorithm)
+        return recording is null
+            ? shown => PasswordDigest.Of(shown, algorithm)
             : recording.Name<Func<string, string>>("digest", shown => recording.Digest(PasswordDigest.Of(shown, algorithm)));
     }
 
@@ -103,8 +124,10 @@ internal static class AuthenticationSettings
             yield return "saslSuperPassword has no effect, because jaasFile has no option user_super";
         foreach (string user in ListOf(given.SaslSuperUsers).Where(user => users?.ContainsKey(user) != true))
             yield return $"saslSuperUsers: {user} cannot log in, because jaasFile has no option user_{user}";
-        if (given.X509SuperUser.Length > 0 && !given.X509) yield return "x509SuperUser has no effect: set x509=true";
-        if (!given.CheckAcls) yield return "checkAcls is false: every ZooKeeper client may read and change every znode";
+        if (given.X509SuperUser.Length > 0 && !given.X509)
+            yield return "x509SuperUser has no effect: set x509=true";
+        if (!given.CheckAcls)
+            yield return "checkAcls is false: every ZooKeeper client may read and change every znode";
         if (options.HttpChanges == "anyone" && !IsHttpOpen(options))
         {
             yield return "httpChanges=anyone has no effect with a zoo.cfg or ZooKeeper authentication: the operator's key "

@@ -31,14 +31,19 @@ internal sealed class HttpLogin
     public LoginResult Verify(string password)
     {
         string hash = HashOf(password);
-        if (hash == Hash) return LoginResult.Accepted;
-        if (Member is not { Formed: true } member) return LoginResult.Busy;
+        if (hash == Hash)
+            return LoginResult.Accepted;
+        if (Member is not { Formed: true } member)
+            return LoginResult.Busy;
         var result = LoginResult.Rejected;
         foreach (var peer in member.Sessions.Configuration.Members)
         {
-            if (peer.Id == member.Options.Self) continue;
-            if (member.Facts.Of(peer.Id)?.HttpLogin == hash) return LoginResult.Accepted;
-            if (!member.Facts.IsLinked(peer.Id) || !member.Facts.HasAnnounced(peer.Id)) result = LoginResult.Busy;
+            if (peer.Id == member.Options.Self)
+                continue;
+            if (member.Facts.Of(peer.Id)?.HttpLogin == hash)
+                return LoginResult.Accepted;
+            if (!member.Facts.IsLinked(peer.Id) || !member.Facts.HasAnnounced(peer.Id))
+                result = LoginResult.Busy;
         }
         return result;
     }

@@ -22,9 +22,11 @@ internal sealed class JaasParser(string content)
         while (SkipToToken())
         {
             var modules = new List<JaasModule>();
-            if (!sections.TryAdd(ReadText("the name of a section"), modules)) throw Expected("a section name that is not used yet");
+            if (!sections.TryAdd(ReadText("the name of a section"), modules))
+                throw Expected("a section name that is not used yet");
             Read('{');
-            while (!TryRead('}')) modules.Add(ReadModule());
+            while (!TryRead('}'))
+                modules.Add(ReadModule());
             Read(';');
         }
         return sections;
@@ -34,7 +36,8 @@ internal sealed class JaasParser(string content)
     {
         const string flags = "required, requisite, sufficient or optional";
         string className = ReadText("the class of a login module, or '}'");
-        if (ReadText(flags).ToUpperInvariant() is not ("REQUIRED" or "REQUISITE" or "SUFFICIENT" or "OPTIONAL")) throw Expected(flags);
+        if (ReadText(flags).ToUpperInvariant() is not ("REQUIRED" or "REQUISITE" or "SUFFICIENT" or "OPTIONAL"))
+            throw Expected(flags);
         var options = new Dictionary<string, string>();
         while (!TryRead(';'))
         {
@@ -47,10 +50,13 @@ internal sealed class JaasParser(string content)
 
     private string ReadText(string expected)
     {
-        if (TryRead('"')) return ReadQuoted();
-        if (Rest.IsEmpty || !StartsWord(Rest[0])) throw Expected(expected);
+        if (TryRead('"'))
+            return ReadQuoted();
+        if (Rest.IsEmpty || !StartsWord(Rest[0]))
+            throw Expected(expected);
         int start = _at;
-        while (Rest is [var c, ..] && (StartsWord(c) || char.IsAsciiDigit(c) || c is '.' or '-')) _at++;
+        while (Rest is [var c, ..] && (StartsWord(c) || char.IsAsciiDigit(c) || c is '.' or '-'))
+            _at++;
         return _text[start.._at];
     }
 
@@ -60,7 +66,8 @@ internal sealed class JaasParser(string content)
     private string ReadQuoted()
     {
         var value = new StringBuilder();
-        while (!Rest.IsEmpty && _text[_at++] is not ('"' or '\n') and var c) value.Append(c == '\\' && !Rest.IsEmpty ? ReadEscape() : c);
+        while (!Rest.IsEmpty && _text[_at++] is not ('"' or '\n') and var c)
+            value.Append(c == '\\' && !Rest.IsEmpty ? ReadEscape() : c);
         return value.ToString();
     }
 
@@ -70,18 +77,21 @@ internal sealed class JaasParser(string content)
         if (first is < '0' or > '7')
             return "abfnrtv".IndexOf(first, StringComparison.Ordinal) is >= 0 and var known ? "\a\b\f\n\r\t\v"[known] : first;
         int octal = first - '0';
-        for (int left = first <= '3' ? 2 : 1; left > 0 && Rest is [>= '0' and <= '7', ..]; left--) octal = (octal * 8) + _text[_at++] - '0';
+        for (int left = first <= '3' ? 2 : 1; left > 0 && Rest is [>= '0' and <= '7', ..]; left--)
+            octal = (octal * 8) + _text[_at++] - '0';
         return (char)octal;
     }
 
     private void Read(char symbol)
     {
-        if (!TryRead(symbol)) throw Expected($"'{symbol}'");
+        if (!TryRead(symbol))
+            throw Expected($"'{symbol}'");
     }
 
     private bool TryRead(char symbol)
     {
-        if (!SkipToToken() || Rest[0] != symbol) return false;
+        if (!SkipToToken() || Rest[0] != symbol)
+            return false;
         _at++;
         return true;
     }
@@ -91,9 +101,12 @@ internal sealed class JaasParser(string content)
     {
         while (Rest is [<= ' ' or '/', ..])
         {
-            if (Rest is ['/', '*', ..]) SkipPast("*/", _at + 2);
-            else if (Rest[0] == '/') SkipPast("\n", _at);
-            else _at++;
+            if (Rest is ['/', '*', ..])
+                SkipPast("*/", _at + 2);
+            else if (Rest[0] == '/')
+                SkipPast("\n", _at);
+            else
+                _at++;
         }
         return !Rest.IsEmpty;
     }

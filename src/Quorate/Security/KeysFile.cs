@@ -34,12 +34,15 @@ public static class KeysFile
     public static string Write(KeyedGroup group)
     {
         var text = new StringBuilder();
-        foreach (string rule in group.Rules.Lines()) text.Append(rule).Append('\n');
-        foreach (var m in group.Formed.Members) text.Append(LineOf(m)).Append('\n');
+        foreach (string rule in group.Rules.Lines())
+            text.Append(rule).Append('\n');
+        foreach (var m in group.Formed.Members)
+            text.Append(LineOf(m)).Append('\n');
         foreach (var e in group.Later)
         {
             text.Append(CultureInfo.InvariantCulture, $"{Heading} {e.Number} behind {e.Above}\n");
-            foreach (var m in e.Configuration.Members) text.Append(LineOf(m)).Append('\n');
+            foreach (var m in e.Configuration.Members)
+                text.Append(LineOf(m)).Append('\n');
         }
         return text.ToString();
     }
@@ -60,24 +63,46 @@ public static class KeysFile
         {
             number++;
             string line = raw.Split('#')[0].Trim();
-            if (line.Length == 0) continue;
-            if (IsRule(line)) rules = rules.With(line, out reason) ?? rules;
-            else reason = line.StartsWith(Heading, StringComparison.Ordinal) ? ReadHeading(line, sections) : ReadMember(line, sections[^1].Members);
-            if (reason.Length == 0) continue;
+            if (line.Length == 0)
+                continue;
+            if (IsRule(line))
+                rules = rules.With(line, out reason) ?? rules;
+            else
+                reason = line.StartsWith(Heading, StringComparison.Ordinal)
+                    ? ReadHeading(line, sections)
+                    : ReadMember(line, sections[^1].Members);
+            if (reason.Length == 0)
+                continue;
             reason = string.Create(CultureInfo.InvariantCulture, $"line {number}: {reason}");
             return null;
         }
         reason = sections.Select(s => KeyedGroup.RefusalOf(s.Members.Count)).FirstOrDefault(r => r is not null) ?? "";
-        return reason.Length > 0 ? null
-            : new KeyedGroup(protocol, sections[0].Members, [.. sections.Skip(1).Select(s => new Electorate(s.Number, s.Above, new ClusterConfiguration(s.Members, rule: new QuorumRule(QuorumKind.Byzantine))))], rules);
+        return reason.Length > 0
+            ? null
+            : new KeyedGroup(
+                protocol,
+                sections[0].Members,
+                [
+                    .. sections
+                        .Skip(1)
+                        .Select(s => new Electorate(
+                            s.Number,
+                            s.Above,
+                            new ClusterConfiguration(s.Members, rule: new QuorumRule(QuorumKind.Byzantine))
+                        )),
+                ],
+                rules
+            );
     }
 
     private static string ReadHeading(string line, List<(uint Number, long Above, List<ConfiguredMember> Members)> sections)
     {
         string[] words = SplitFields(line);
-        if (words is not [Heading, var n, "behind", var p]
+        if (
+            words is not [Heading, var n, "behind", var p]
             || !uint.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out uint number)
-            || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above))
+            || !long.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out long above)
+        )
             return $"must be `{Heading} N behind POSITION`";
         var last = sections[^1];
         if (sections.Count > 1 && (number != last.Number + 1 || above <= last.Above))
@@ -88,7 +113,8 @@ public static class KeysFile
 
     private static string ReadMember(string line, List<ConfiguredMember> members)
     {
-        if ((ReadLine(line, out var member) ?? FindDuplicate(members, member!)) is { } wrong) return wrong;
+        if ((ReadLine(line, out var member) ?? FindDuplicate(members, member!)) is { } wrong)
+            return wrong;
         members.Add(member!);
         return "";
     }
@@ -101,16 +127,22 @@ public static class KeysFile
     {
         member = null;
         string[] fields = SplitFields(line);
-        if (fields.Length != 4) return "must be ID HOST:PORT DIRECTORY KEY, as `quorate keys new` prints it";
+        if (fields.Length != 4)
+            return "must be ID HOST:PORT DIRECTORY KEY, as `quorate keys new` prints it";
         if (!byte.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte id) || id is 0 or 255)
             return $"'{fields[0]}' is not a valid id; it must be a number from 1 to 254";
-        if (Address.Parse(fields[1], out string no) is not { } address) return $"'{fields[1]}' is not HOST:PORT: {no}";
-        if (address.Port == 0) return $"'{fields[1]}': a member needs a fixed port, not 0";
-        if (fields[2].Length != 16
+        if (Address.Parse(fields[1], out string no) is not { } address)
+            return $"'{fields[1]}' is not HOST:PORT: {no}";
+        if (address.Port == 0)
+            return $"'{fields[1]}': a member needs a fixed port, not 0";
+        if (
+            fields[2].Length != 16
             || !ulong.TryParse(fields[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong directory)
-            || directory == 0)
+            || directory == 0
+        )
             return $"'{fields[2]}' is not a valid directory id; it must be 16 hexadecimal digits";
-        if (PublicKey.Parse(fields[3]) is not { } key || !MemberKey.IsOnCurve(key)) return $"'{fields[3]}' is not a P-256 public key";
+        if (PublicKey.Parse(fields[3]) is not { } key || !MemberKey.IsOnCurve(key))
+            return $"'{fields[3]}' is not a P-256 public key";
         member = new ConfiguredMember(new ReplicaId(id), directory, true, address.ToString(), Key: key);
         return null;
     }
@@ -120,11 +152,17 @@ public static class KeysFile
     {
         foreach (var other in members)
         {
-            string? shared = other.Id == member.Id ? "the id" : other.Key == member.Key ? "the key"
-                : other.Directory == member.Directory ? "the directory" : other.Address == member.Address ? "the address" : null;
+            string? shared =
+                other.Id == member.Id ? "the id"
+                : other.Key == member.Key ? "the key"
+                : other.Directory == member.Directory ? "the directory"
+                : other.Address == member.Address ? "the address"
+                : null;
             if (shared is not null)
-                return string.Create(CultureInfo.InvariantCulture,
-                    $"{shared} is already used by member {other.Id.Value}; it must be unique");
+                return string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{shared} is already used by member {other.Id.Value}; it must be unique"
+                );
         }
         return null;
     }

@@ -8,36 +8,48 @@ internal sealed class MemberTls
 {
     private readonly QuorateOptions _options;
     private readonly IEventLog _eventLog;
-    private readonly Certificates? _certificates, _peerCertificates;
+    private readonly Certificates? _certificates,
+        _peerCertificates;
 
     private MemberTls(QuorateOptions options, IEventLog eventLog)
     {
         (_options, _eventLog) = (options, eventLog);
-        if (options.TlsFiles is { } forClients) _certificates = Load(forClients, Log);
-        if (options.PeerTlsFiles is not { } files) return;
+        if (options.TlsFiles is { } forClients)
+            _certificates = Load(forClients, Log);
+        if (options.PeerTlsFiles is not { } files)
+            return;
         // If both ports use the same certificate, only problems with the members' CA are reported again.
         _peerCertificates = files == options.TlsFiles ? _certificates! : Load(files, (level, text) =>
-        {
-            if (files.Certificate != options.TlsCertificate || text.Contains(files.Authority, StringComparison.Ordinal)) Log(level, text);
-        });
+                {
+                    if (files.Certificate != options.TlsCertificate || text.Contains(files.Authority, StringComparison.Ordinal))
+                        Log(level, text);
+                });
         var identity = _peerCertificates.Current;
         if (!identity.IsForServersAndClients && PeerMode != ClientCertificatePolicy.None && !identity.IsPinned(identity.Certificate))
         {
-            Log(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so the "
-                + "certificate's extended key usage needs both serverAuth and clientAuth");
+            Log(
+                2,
+                $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so the "
+                    + "certificate's extended key usage needs both serverAuth and clientAuth"
+            );
         }
         if (files.Authority != options.TlsAuthority && identity.TrustsRootOfIntermediate)
         {
-            Log(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
-                + "is accepted as a member: remove the root from the file");
+            Log(
+                2,
+                $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
+                    + "is accepted as a member: remove the root from the file"
+            );
         }
     }
 
     /// <summary>Returns null if no certificate is configured. Throws if the certificate files cannot be used.</summary>
     public static MemberTls? Open(QuorateOptions options, IEventLog eventLog)
     {
-        foreach (string warning in SecuritySettings.TlsWarnings(options)) eventLog.Log(LogEvent.Setting, 2, warning);
-        if (options.TlsFiles is null && options.PeerTlsFiles is null) return null;
+        foreach (string warning in SecuritySettings.TlsWarnings(options))
+            eventLog.Log(LogEvent.Setting, 2, warning);
+        if (options.TlsFiles is null && options.PeerTlsFiles is null)
+            return null;
         try
         {
             return new MemberTls(options, eventLog);
@@ -59,17 +71,29 @@ internal sealed class MemberTls
     public void CheckOwnName()
     {
         var given = _options.Compatibility;
-        if (_options.PeerTlsFiles is not { Rules.ServerName: ServerNameCheck.HostOrAddress } files || given.Servers.Count < 2
-            || given.Servers.FirstOrDefault(line => line.Id == given.ServerId) is not { Host: not ("0.0.0.0" or "::") } own) return;
+        if (
+            _options.PeerTlsFiles is not { Rules.ServerName: ServerNameCheck.HostOrAddress } files
+            || given.Servers.Count < 2
+            || given.Servers.FirstOrDefault(line => line.Id == given.ServerId) is not { Host: not ("0.0.0.0" or "::") } own
+        )
+            return;
         // A member that accepts a connection knows only its address.
         string? host = files.Rules.ChecksClientName || System.Net.IPAddress.TryParse(own.Host, out _) ? null : own.Host;
         try
         {
-            var mismatches = Array.ConvertAll(Endpoints.Resolve(own.Host, own.QuorumPort), at => HostVerifier.FindMismatchAsync(
-                _peerCertificates!.Current.Certificate!, at.Address, host, files.Rules, CancellationToken.None).GetAwaiter().GetResult());
-            if (mismatches.Length == 0 || mismatches.Contains(null)) return;
-            Log(2, $"the cluster will not form if the other members see this server at its listed address: {files.Certificate} "
-                + $"{mismatches[0]}. Replace the certificate, or add ssl.quorum.hostnameVerification=false at every server");
+            var mismatches = Array.ConvertAll(Endpoints.Resolve(own.Host, own.QuorumPort), at =>
+                HostVerifier
+                    .FindMismatchAsync(_peerCertificates!.Current.Certificate!, at.Address, host, files.Rules, CancellationToken.None)
+                    .GetAwaiter()
+                    .GetResult()
+            );
+            if (mismatches.Length == 0 || mismatches.Contains(null))
+                return;
+            Log(
+                2,
+                $"the cluster will not form if the other members see this server at its listed address: {files.Certificate} "
+                    + $"{mismatches[0]}. Replace the certificate, or add ssl.quorum.hostnameVerification=false at every server"
+            );
         }
         catch (NetworkException unknown)
         {
@@ -81,15 +105,18 @@ internal sealed class MemberTls
     public void ReloadIfChanged()
     {
         _certificates?.CheckForChanges();
-        if (_peerCertificates != _certificates) _peerCertificates?.CheckForChanges();
+        if (_peerCertificates != _certificates)
+            _peerCertificates?.CheckForChanges();
     }
 
     /// <summary>Returns null if only the links between members have a certificate.</summary>
-    public TlsNetwork? ForClients(SocketNetwork network) => _certificates is null ? null
-        : new(network, _certificates, _options.ClientCertificateMode, new HandshakeFailureLog(_eventLog, areMembers: false))
-        {
-            SharesPorts = _options.Compatibility.TlsOnClientPort,
-        };
+    public TlsNetwork? ForClients(SocketNetwork network) =>
+        _certificates is null
+            ? null
+            : new(network, _certificates, _options.ClientCertificateMode, new HandshakeFailureLog(_eventLog, areMembers: false))
+            {
+                SharesPorts = _options.Compatibility.TlsOnClientPort,
+            };
 
     /// <summary>Returns the options with which this member connects to its own TLS client port and those of other members.</summary>
     public TlsFileOptions AsClient()
@@ -107,8 +134,10 @@ internal sealed class MemberTls
     }
 
     /// <summary>Returns null if connections between members are not encrypted.</summary>
-    public TlsNetwork? ForMembers(SocketNetwork network) => _peerCertificates is null ? null
-        : new TlsNetwork(network, _peerCertificates, PeerMode, new HandshakeFailureLog(_eventLog, areMembers: true));
+    public TlsNetwork? ForMembers(SocketNetwork network) =>
+        _peerCertificates is null
+            ? null
+            : new TlsNetwork(network, _peerCertificates, PeerMode, new HandshakeFailureLog(_eventLog, areMembers: true));
 
     private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);
 
@@ -117,8 +146,11 @@ internal sealed class MemberTls
         var certificates = new Certificates(files, log);
         foreach (var ignored in certificates.Current.IgnoredAuthorities)
         {
-            log(2, $"{files.Authority}: {ignored.Subject} is not trusted, because it only completes the chain of a key in this file. "
-                + "To trust it, use a trust store without keys");
+            log(
+                2,
+                $"{files.Authority}: {ignored.Subject} is not trusted, because it only completes the chain of a key in this file. "
+                    + "To trust it, use a trust store without keys"
+            );
         }
         return certificates;
     }

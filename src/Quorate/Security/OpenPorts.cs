@@ -12,16 +12,19 @@ internal static class OpenPorts
         var open = new List<string>();
         if (hasClientPort && IsExposed(options.ZooKeeper) && !AuthenticationSettings.RequiresProof(options.Compatibility))
             open.Add($"the client port ({options.ZooKeeper}) lets any client read and write");
-        bool checksPeers = options.PeerTlsFiles is not null
+        bool checksPeers =
+            options.PeerTlsFiles is not null
             && PortSettings.PeerCertificateMode(options.Compatibility) == Wire.Tls.ClientCertificatePolicy.Need;
         if (peer is not null && IsExposed(peer) && options.Keys.Length == 0 && !checksPeers)
             open.Add($"the peer port ({peer}) accepts any caller as a member");
-        if (options.Http is not ("" or "none") && AuthenticationSettings.IsHttpOpen(options)
-            && HttpEndpoint.Parse(options.Http, out _) is { IsLoopback: false } http)
+        if (
+            options.Http is not ("" or "none")
+            && AuthenticationSettings.IsHttpOpen(options)
+            && HttpEndpoint.Parse(options.Http, out _) is { IsLoopback: false } http
+        )
             open.Add($"the HTTP port ({http}) lets any caller change the cluster");
         string ports = open.Count == 1 ? "an unsecured port" : "unsecured ports";
-        return open.Count == 0 ? null
-            : $"other machines can reach {ports}: {string.Join("; ", open)}. See docs/security.md";
+        return open.Count == 0 ? null : $"other machines can reach {ports}: {string.Join("; ", open)}. See docs/security.md";
     }
 
     private static bool IsExposed(string address) => Address.Parse(address, out _) is { IsLoopback: false };

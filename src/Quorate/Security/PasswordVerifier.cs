@@ -29,22 +29,27 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
     public void Verify(PasswordCheck check)
     {
         var result = Recall(check);
-        if (result is null && !TryEnqueue(check)) result = LoginResult.Busy;
-        if (result is { } known) post(() => check.Completed(known));
+        if (result is null && !TryEnqueue(check))
+            result = LoginResult.Busy;
+        if (result is { } known)
+            post(() => check.Completed(known));
     }
 
     public void Cancel(PasswordCheck check)
     {
-        lock (_gate) _waiting.Remove(check);
+        lock (_gate)
+            _waiting.Remove(check);
     }
 
     private bool TryEnqueue(PasswordCheck check)
     {
         lock (_gate)
         {
-            if (_waiting.Count == MaxWaiting) return false;
+            if (_waiting.Count == MaxWaiting)
+                return false;
             _waiting.Add(check);
-            if (!_isRunning) _ = Task.Run(Run);
+            if (!_isRunning)
+                _ = Task.Run(Run);
             return _isRunning = true;
         }
     }
@@ -63,7 +68,8 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
         lock (_gate)
         {
             _isRunning = _waiting.Count > 0;
-            if (!_isRunning) return null;
+            if (!_isRunning)
+                return null;
             var first = _waiting[0];
             _waiting.RemoveAt(0);
             return first;
@@ -76,7 +82,8 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
         lock (_gate)
         {
             return _accepted.GetValueOrDefault(check.Name) == fingerprint ? LoginResult.Accepted
-                : _rejected.Contains(fingerprint) ? LoginResult.Rejected : null;
+                : _rejected.Contains(fingerprint) ? LoginResult.Rejected
+                : null;
         }
     }
 
@@ -87,9 +94,12 @@ internal sealed class PasswordVerifier(Action<Action> post, Func<string, string,
         string fingerprint = FingerprintOf(check);
         lock (_gate)
         {
-            if (_rejected.Count == MaxRejected) _rejected.Clear();
-            if (isRight) _accepted[check.Name] = fingerprint;
-            else _rejected.Add(fingerprint);
+            if (_rejected.Count == MaxRejected)
+                _rejected.Clear();
+            if (isRight)
+                _accepted[check.Name] = fingerprint;
+            else
+                _rejected.Add(fingerprint);
         }
         return isRight ? LoginResult.Accepted : LoginResult.Rejected;
     }

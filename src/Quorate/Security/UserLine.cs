@@ -11,18 +11,31 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(string Prefix, Right Right)> Permissions)
 {
-    public const string ByCertificate = "certificate", NoSecret = "-";
+    public const string ByCertificate = "certificate",
+        NoSecret = "-";
     private const string Scheme = "pbkdf2-sha256";
-    private const int Rounds = 210_000, SaltBytes = 16, HashBytes = 32, MaxRounds = 10_000_000;
+    private const int Rounds = 210_000,
+        SaltBytes = 16,
+        HashBytes = 32,
+        MaxRounds = 10_000_000;
 
     private static readonly Right[] s_rights = [Right.Read, Right.Write, Right.Hold, Right.Manage];
 
     /// <summary>A secret that costs as much to verify as a real one, and belongs to no user.</summary>
     public static string Decoy { get; } = Format(new byte[SaltBytes], new byte[HashBytes]);
 
-    public User ToUser() => new(Name,
-        Secret switch { ByCertificate => Proof.Certificate, NoSecret => Proof.None, _ => Proof.Password }, Secret,
-        new UserRights(Permissions.Select(static g => (g.Prefix == "*" ? [] : Encoding.UTF8.GetBytes(g.Prefix), g.Right))));
+    public User ToUser() =>
+        new(
+            Name,
+            Secret switch
+            {
+                ByCertificate => Proof.Certificate,
+                NoSecret => Proof.None,
+                _ => Proof.Password,
+            },
+            Secret,
+            new UserRights(Permissions.Select(static g => (g.Prefix == "*" ? [] : Encoding.UTF8.GetBytes(g.Prefix), g.Right)))
+        );
 
     /// <summary>Describes what is valid in this line but probably does not do what its author meant.</summary>
     public IEnumerable<string> Warnings()
@@ -61,10 +74,11 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     public static UserLine? Read(string line, out string wrong)
     {
         string[] words = SplitFields(line);
-        wrong = words.Length < 2 ? "a line must have the form NAME SECRET [PERMISSIONS]"
+        wrong =
+            words.Length < 2 ? "a line must have the form NAME SECRET [PERMISSIONS]"
             : words[1] is not (ByCertificate or NoSecret) && Parse(words[1]) is null
                 ? "the secret is invalid: create it with `quorate user add`"
-                : "";
+            : "";
         var given = new List<(string, Right)>();
         foreach (string word in words.Skip(2))
         {
@@ -72,7 +86,8 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
             var right = Array.Find(s_rights, r => NameOf(r).Equals(halves[0], StringComparison.OrdinalIgnoreCase));
             if (halves.Length < 2 || right == Right.None)
                 wrong = $"'{word}' is not read=, write=, hold= or manage= followed by name prefixes";
-            else given.AddRange(halves[1].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(prefix => (prefix, right)));
+            else
+                given.AddRange(halves[1].Split(',', StringSplitOptions.RemoveEmptyEntries).Select(prefix => (prefix, right)));
         }
         return wrong.Length == 0 ? new UserLine(words[0], words[1], given) : null;
     }
@@ -81,8 +96,7 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     {
         var text = new StringBuilder($"{Name} {Secret}");
         foreach (var right in Permissions.GroupBy(g => g.Right).OrderBy(g => g.Key))
-            text.Append(CultureInfo.InvariantCulture,
-                $" {NameOf(right.Key)}={string.Join(',', right.Select(g => g.Prefix))}");
+            text.Append(CultureInfo.InvariantCulture, $" {NameOf(right.Key)}={string.Join(',', right.Select(g => g.Prefix))}");
         return text.ToString();
     }
 
@@ -97,12 +111,20 @@ internal sealed record UserLine(string Name, string Secret, IReadOnlyList<(strin
     private static (int Rounds, byte[] Salt, byte[] Hash)? Parse(string secret)
     {
         string[] parts = secret.Split(':');
-        if (parts.Length != 4 || parts[0] != Scheme
-            || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int rounds)) return null;
-        byte[] salt = new byte[SaltBytes], hash = new byte[HashBytes];
-        bool isRight = Convert.TryFromBase64String(parts[2], salt, out int salted)
+        if (
+            parts.Length != 4
+            || parts[0] != Scheme
+            || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int rounds)
+        )
+            return null;
+        byte[] salt = new byte[SaltBytes],
+            hash = new byte[HashBytes];
+        bool isRight =
+            Convert.TryFromBase64String(parts[2], salt, out int salted)
             && Convert.TryFromBase64String(parts[3], hash, out int hashed)
-            && salted == SaltBytes && hashed == HashBytes && rounds is > 0 and <= MaxRounds;
+            && salted == SaltBytes
+            && hashed == HashBytes
+            && rounds is > 0 and <= MaxRounds;
         return isRight ? (rounds, salt, hash) : null;
     }
 

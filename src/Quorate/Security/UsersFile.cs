@@ -17,7 +17,8 @@ internal sealed class UsersFile : IUsers
     private volatile Dictionary<string, User> _users;
 
     /// <summary>The file's content at the previous check, and the content that was last applied or reported as unusable.</summary>
-    private Content _seen, _handled;
+    private Content _seen,
+        _handled;
 
     /// <param name="post">Runs an action on the member's event loop.</param>
     /// <exception cref="QuorateConfigurationException">The file cannot be read, or one of its lines is invalid.</exception>
@@ -44,9 +45,12 @@ internal sealed class UsersFile : IUsers
 
     public void Verify(PasswordCheck check)
     {
-        if (check.Name == Member) _post(() => check.Completed(Http.Verify(check.Password)));
-        else if (HttpLogin.DelegatorOf(check.Password) is { } password) _post(() => check.Completed(VerifyDelegated(check, password)));
-        else _verifier.Verify(check);
+        if (check.Name == Member)
+            _post(() => check.Completed(Http.Verify(check.Password)));
+        else if (HttpLogin.DelegatorOf(check.Password) is { } password)
+            _post(() => check.Completed(VerifyDelegated(check, password)));
+        else
+            _verifier.Verify(check);
     }
 
     /// <summary>Verifies a user's own password, in the same queue as the logins of the client port.</summary>
@@ -76,7 +80,8 @@ internal sealed class UsersFile : IUsers
         lock (_reloadLock)
         {
             (var before, _seen) = (_seen, Peek());
-            if (_seen != before || _seen == _handled) return;
+            if (_seen != before || _seen == _handled)
+                return;
             _handled = _seen;
             try
             {
@@ -108,11 +113,17 @@ internal sealed class UsersFile : IUsers
         using var lines = new StringReader(text);
         for (int number = 1; lines.ReadLine() is { } line; number++)
         {
-            if (UserLine.NameIn(line) is null) continue;
+            if (UserLine.NameIn(line) is null)
+                continue;
             var user = UserLine.Read(line, out string wrong);
-            if (user is not null && users.TryAdd(user.Name, user)) continue;
-            throw new QuorateConfigurationException(string.Create(CultureInfo.InvariantCulture,
-                $"users: {path} line {number}: {(user is null ? wrong : user.Name + " appears twice")}"));
+            if (user is not null && users.TryAdd(user.Name, user))
+                continue;
+            throw new QuorateConfigurationException(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"users: {path} line {number}: {(user is null ? wrong : user.Name + " appears twice")}"
+                )
+            );
         }
         return users;
     }
@@ -131,13 +142,17 @@ internal sealed class UsersFile : IUsers
         return lines.ToDictionary(static line => line.Key, static line => line.Value.ToUser());
     }
 
-    private void Apply(Dictionary<string, User> users) => _post(() =>
-    {
-        _users = users;
-        Changed?.Invoke();
-        _eventLog.Log(LogEvent.Users, 1, string.Create(CultureInfo.InvariantCulture,
-            $"the users file was reloaded from {_path}; number of users: {users.Count}"));
-    });
+    private void Apply(Dictionary<string, User> users) =>
+        _post(() =>
+        {
+            _users = users;
+            Changed?.Invoke();
+            _eventLog.Log(
+                LogEvent.Users,
+                1,
+                string.Create(CultureInfo.InvariantCulture, $"the users file was reloaded from {_path}; number of users: {users.Count}")
+            );
+        });
 
     /// <summary>Reads the content itself, because times and sizes do not show a swapped symbolic link.</summary>
     private Content Peek()
@@ -145,7 +160,8 @@ internal sealed class UsersFile : IUsers
         try
         {
             var file = new FileInfo(_path);
-            if (file.LinkTarget is not null) file = (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
+            if (file.LinkTarget is not null)
+                file = (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
             return new(file is { Exists: true, Length: 0 } || IsPipe(file) ? "" : File.ReadAllText(_path), null);
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)

@@ -36,17 +36,19 @@ internal sealed class LinkedNetwork(TestTopology topology, int machine, INetwork
     public void FlushPeers() => network.FlushPeers();
 
     /// <summary>Closes the connections to machines that are no longer reachable. Thread-safe.</summary>
-    public void Cut() => post(() =>
-    {
-        foreach (var (connection, to) in _outgoing.ToArray())
+    public void Cut() =>
+        post(() =>
         {
-            if (topology.AreLinked(machine, to)) continue;
-            var owner = connection.Owner;
-            connection.Abort();
-            owner?.OnClosed(connection, NoRoute);
-        }
-        _outgoing.RemoveAll(outgoing => !topology.AreLinked(machine, outgoing.To));
-    });
+            foreach (var (connection, to) in _outgoing.ToArray())
+            {
+                if (topology.AreLinked(machine, to))
+                    continue;
+                var owner = connection.Owner;
+                connection.Abort();
+                owner?.OnClosed(connection, NoRoute);
+            }
+            _outgoing.RemoveAll(outgoing => !topology.AreLinked(machine, outgoing.To));
+        });
 
     /// <summary>A connection attempt that fails.</summary>
     private sealed class NoConnection : Connection

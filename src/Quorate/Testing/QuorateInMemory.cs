@@ -44,7 +44,8 @@ public static class QuorateInMemory
     }
 
     /// <summary>Simulates an outage by stopping the client's in-memory member. The client must come from <see cref="Start()"/>.</summary>
-    public static Task StopMemberAsync(QuorateClient client) => (client as ConnectedClient)?.Member?.DisposeAsync().AsTask()
+    public static Task StopMemberAsync(QuorateClient client) =>
+        (client as ConnectedClient)?.Member?.DisposeAsync().AsTask()
         ?? throw new ArgumentException("This client was not returned by QuorateInMemory.Start.", nameof(client));
 
     /// <summary>Expires a client's sessions, to simulate an outage that is longer than the session timeout.</summary>

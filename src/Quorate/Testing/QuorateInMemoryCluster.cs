@@ -20,7 +20,8 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     private QuorateInMemoryCluster(int members, QuorateInMemoryOptions options)
     {
         (_options, _members) = (options, new QuorateMember[members]);
-        for (int id = 1; id <= members; id++) _members[id - 1] = CreateMember(id, "127.0.0.1:0");
+        for (int id = 1; id <= members; id++)
+            _members[id - 1] = CreateMember(id, "127.0.0.1:0");
     }
 
     /// <summary>Starts a cluster, and waits until all of its members accept clients.</summary>
@@ -30,7 +31,10 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
     /// <summary>Starts a cluster with the specified settings, groups and custom primitives.</summary>
     /// <remarks>The task completes when all members accept clients and the configured groups are ready.</remarks>
     public static async Task<QuorateInMemoryCluster> StartAsync(
-        Action<QuorateInMemoryOptions> configure, int members = 3, CancellationToken cancellationToken = default)
+        Action<QuorateInMemoryOptions> configure,
+        int members = 3,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(configure);
         ArgumentOutOfRangeException.ThrowIfLessThan(members, 1);
@@ -40,10 +44,12 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         var cluster = new QuorateInMemoryCluster(members, options);
         try
         {
-            foreach (var member in cluster._members) member.Start();
+            foreach (var member in cluster._members)
+                member.Start();
             var serving = cluster._members.Select(static member => member.Serving);
             await Task.WhenAll(serving).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (cluster._members[0].Options.Groups.Length == 0) return cluster;
+            if (cluster._members[0].Options.Groups.Length == 0)
+                return cluster;
             var client = cluster.Connect(configure: static o => o.SessionTimeout = TimeSpan.FromSeconds(10));
             await using (client.ConfigureAwait(false))
                 await QuorateInMemoryOptions.WaitForGroupsAsync(cluster._members[0], client, cancellationToken).ConfigureAwait(false);
@@ -58,8 +64,12 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
 
     /// <summary>Gets the ID of the leader that a majority of the members follows, or 0 if there is none.</summary>
     public int Leader =>
-        _members.Where(static member => !member.Ended.IsCompleted).GroupBy(static member => member.Leader)
-            .FirstOrDefault(led => led.Count() > _members.Length / 2)?.Key ?? 0;
+        _members
+            .Where(static member => !member.Ended.IsCompleted)
+            .GroupBy(static member => member.Leader)
+            .FirstOrDefault(led => led.Count() > _members.Length / 2)
+            ?.Key
+        ?? 0;
 
     /// <summary>Creates a client of this cluster. Dispose of the client before you dispose of the cluster.</summary>
     /// <param name="machine">
@@ -108,14 +118,23 @@ public sealed class QuorateInMemoryCluster : IAsyncDisposable
         await Task.WhenAll(_members.Select(static member => member.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
-    private QuorateMember Find(int member) => member >= 1 && member <= _members.Length ? _members[member - 1]
-        : throw new ArgumentOutOfRangeException(nameof(member), member, $"The members are numbered from 1 to {_members.Length}.");
+    private QuorateMember Find(int member) =>
+        member >= 1 && member <= _members.Length
+            ? _members[member - 1]
+            : throw new ArgumentOutOfRangeException(nameof(member), member, $"The members are numbered from 1 to {_members.Length}.");
 
     private QuorateMember CreateMember(int id, string clients)
     {
-        var all = Enumerable.Range(1,
-            _members.Length).Select(static one => FormattableString.Invariant($"{one}={TestTopology.PeerOf(one)}"));
-        var settings = new QuorateOptions { Id = id, Members = string.Join(',', all), Peer = "127.0.0.1:0", ZooKeeper = clients };
+        var all = Enumerable
+            .Range(1, _members.Length)
+            .Select(static one => FormattableString.Invariant($"{one}={TestTopology.PeerOf(one)}"));
+        var settings = new QuorateOptions
+        {
+            Id = id,
+            Members = string.Join(',', all),
+            Peer = "127.0.0.1:0",
+            ZooKeeper = clients,
+        };
         return _options.CreateMember(settings, (network, post) => _topology.Join(id, network, post));
     }
 }

@@ -37,7 +37,8 @@ public sealed class QuorateInMemoryOptions
         ConfigureMember?.Invoke(settings);
         return new QuorateMember(settings, LoggerFactory?.CreateLogger<QuorateMember>() ?? (ILogger)NullLogger.Instance)
         {
-            CustomKinds = _primitives, NetworkWrapper = through,
+            CustomKinds = _primitives,
+            NetworkWrapper = through,
         };
     }
 

@@ -20,7 +20,8 @@ internal sealed class TestTopology
         lock (_lock)
         {
             _machines[bound] = machine;
-            if (toMembers) _peers[PeerOf(machine)] = bound;
+            if (toMembers)
+                _peers[PeerOf(machine)] = bound;
         }
     }
 
@@ -37,14 +38,16 @@ internal sealed class TestTopology
 
     public bool AreLinked(int one, int other)
     {
-        lock (_lock) return _isolated.Contains(one) == _isolated.Contains(other);
+        lock (_lock)
+            return _isolated.Contains(one) == _isolated.Contains(other);
     }
 
     /// <summary>Returns the network as seen from the specified machine.</summary>
     public LinkedNetwork Join(int machine, INetwork network, Action<Action> post)
     {
         var joined = new LinkedNetwork(this, machine, network, post);
-        lock (_lock) _networks.Add(joined);
+        lock (_lock)
+            _networks.Add(joined);
         return joined;
     }
 
@@ -57,6 +60,7 @@ internal sealed class TestTopology
             _isolated = [.. machines];
             networks = [.. _networks];
         }
-        foreach (var network in networks) network.Cut();
+        foreach (var network in networks)
+            network.Cut();
     }
 }

@@ -8,7 +8,8 @@ internal sealed class ApiCaller(TestCluster cluster, string token, int id = 1)
     public async Task<(int Code, string Body)> SendAsync(string method, string path, string? json = null)
     {
         using var request = Request(method, path);
-        if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
+        if (json is not null)
+            request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         using var response = await cluster.Http.SendAsync(request);
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }

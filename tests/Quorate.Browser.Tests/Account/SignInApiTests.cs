@@ -9,8 +9,12 @@ public sealed class SignInApiTests
     /// <summary>Writes the users file. Each line is a name and its permissions.</summary>
     internal static string WriteUsers(string path, params string[] lines)
     {
-        File.WriteAllLines(path, lines.Select(line => line.Split(' ', 2))
-            .Select(line => $"{line[0]} {UserLine.SecretOf(TestCluster.PasswordOf(line[0]))} {line[1]}"));
+        File.WriteAllLines(
+            path,
+            lines
+                .Select(line => line.Split(' ', 2))
+                .Select(line => $"{line[0]} {UserLine.SecretOf(TestCluster.PasswordOf(line[0]))} {line[1]}")
+        );
         return path;
     }
 
@@ -26,7 +30,8 @@ public sealed class SignInApiTests
         foreach (string group in (string[])["?group=default", "?group=single"])
         {
             await root.ExpectAsync(200, "PUT", "maps/secret/k" + group, "1");
-            foreach (int id in cluster.Ids) await CheckPermissionsAsync(new(cluster, await cluster.SignInAsync("ann", id), id), group);
+            foreach (int id in cluster.Ids)
+                await CheckPermissionsAsync(new(cluster, await cluster.SignInAsync("ann", id), id), group);
         }
         await root.ExpectAsync(200, "GET", "sessions");
         await root.ExpectAsync(409, "POST", "members/remove?id=9");
@@ -36,7 +41,8 @@ public sealed class SignInApiTests
         Assert.Contains("ann|http post|/api/login|done", lines);
         Assert.Contains(lines, line => line.StartsWith("root|member remove|", StringComparison.Ordinal));
 
-        foreach (int id in cluster.Ids) cluster.Kill(id);
+        foreach (int id in cluster.Ids)
+            cluster.Kill(id);
         cluster.Start(1);
         await cluster.WaitUntilAsync(async () => await Record.ExceptionAsync(() => cluster.SignInAsync("ann")) is null, "ann signs in");
         Assert.True((bool)JsonNode.Parse(await root.ExpectAsync(200, "GET", "login"))!["mayAdminister"]!);
@@ -55,8 +61,10 @@ public sealed class SignInApiTests
         Task EndsAsync(int i) => Assert.ThrowsAsync<HttpRequestException>(() => streams[i].WaitAsync(TimeSpan.FromSeconds(60)));
 
         string[] lines = await File.ReadAllLinesAsync(users);
-        await File.WriteAllLinesAsync(users,
-            [$"renewed {UserLine.SecretOf("new")} read=m", lines[2].Replace("read=m", "read=x", StringComparison.Ordinal), .. lines[3..]]);
+        await File.WriteAllLinesAsync(
+            users,
+            [$"renewed {UserLine.SecretOf("new")} read=m", lines[2].Replace("read=m", "read=x", StringComparison.Ordinal), .. lines[3..]]
+        );
         await callers[3].ExpectAsync(204, "DELETE", "login");
         for (int i = 0; i < 4; i++)
         {
@@ -112,10 +120,23 @@ public sealed class SignInApiTests
         Assert.Equal("own", (string?)Assert.Single(listed)!["name"]);
         string[] refused =
         [
-            "GET maps/secret", "GET maps/secret/k", "PUT maps/shared/k", "DELETE maps/shared/k", "GET counters/secret",
-            "POST counters/shared", "GET locks/secret", "GET locks/secret/requests", "POST locks/shared", "DELETE locks/shared",
-            "GET queues/secret", "GET queues/secret/items", "DELETE queues/shared/dead", "DELETE primitives/map/secret", "GET sessions",
-            "POST break/lock/own", "POST transfer",
+            "GET maps/secret",
+            "GET maps/secret/k",
+            "PUT maps/shared/k",
+            "DELETE maps/shared/k",
+            "GET counters/secret",
+            "POST counters/shared",
+            "GET locks/secret",
+            "GET locks/secret/requests",
+            "POST locks/shared",
+            "DELETE locks/shared",
+            "GET queues/secret",
+            "GET queues/secret/items",
+            "DELETE queues/shared/dead",
+            "DELETE primitives/map/secret",
+            "GET sessions",
+            "POST break/lock/own",
+            "POST transfer",
         ];
         foreach (string[] request in refused.Select(line => line.Split(' ')))
             await ann.ExpectAsync(403, request[0], $"{request[1]}{group}&fence=1", "1");
@@ -126,9 +147,18 @@ public sealed class SignInApiTests
     private static async Task<List<string>> ReadAuditAsync(TestCluster cluster, string lastName)
     {
         string text = "";
-        await cluster.WaitUntilAsync(async () => (text = await File.ReadAllTextAsync(cluster.PathOf("audit1"))).EndsWith('\n')
-            && text.Contains(lastName, StringComparison.Ordinal), "the audit log is written");
-        return [.. text.TrimEnd().Split('\n').Select(line => JsonNode.Parse(line)!)
-            .Select(line => $"{line["who"]}|{line["what"]}|{line["name"]}|{line["outcome"]}")];
+        await cluster.WaitUntilAsync(
+            async () =>
+                (text = await File.ReadAllTextAsync(cluster.PathOf("audit1"))).EndsWith('\n')
+                && text.Contains(lastName, StringComparison.Ordinal),
+            "the audit log is written"
+        );
+        return
+        [
+            .. text.TrimEnd()
+                .Split('\n')
+                .Select(line => JsonNode.Parse(line)!)
+                .Select(line => $"{line["who"]}|{line["what"]}|{line["name"]}|{line["outcome"]}"),
+        ];
     }
 }

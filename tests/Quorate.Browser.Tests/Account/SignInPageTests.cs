@@ -81,8 +81,12 @@ public sealed class SignInPageTests
         var bob = new ApiCaller(cluster, await cluster.SignInAsync("bob"));
         await bob.ExpectAsync(200, "PUT", "maps/m/k", "[1]");
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url() + "#/maps?name=m&key=k");
-        async Task RevokeAsync() => await new ApiCaller(cluster, await tab.Page.EvaluateAsync<string>("sessionStorage['quorate:/:token']"))
-            .ExpectAsync(204, "DELETE", "login");
+        async Task RevokeAsync() =>
+            await new ApiCaller(cluster, await tab.Page.EvaluateAsync<string>("sessionStorage['quorate:/:token']")).ExpectAsync(
+                204,
+                "DELETE",
+                "login"
+            );
         await tab.SignInAsync("ann");
         await tab.Field("Value").FillAsync("[1, unfinished");
         await RevokeAsync();
@@ -151,14 +155,18 @@ public sealed class SignInPageTests
         builder.Services.AddDataProtection().PersistKeysToFileSystem(new DirectoryInfo(Path.Join(directory.Path, "keys")));
         string users = WriteUsers(Path.Join(directory.Path, "users"), "ann read=* write=*");
         builder.Services.AddQuorate(o =>
-            (o.Storage, o.ZooKeeper, o.Data, o.Users, o.HttpChanges) = ("memory", "127.0.0.1:0", directory.Path, users, "users"));
+            (o.Storage, o.ZooKeeper, o.Data, o.Users, o.HttpChanges) = ("memory", "127.0.0.1:0", directory.Path, users, "users")
+        );
         await using var app = builder.Build();
-        app.Use((context, next) =>
-        {
-            // This is what a member sees behind a TLS proxy that does not preserve the host.
-            if (context.Request.Host.Host == "proxy.test") (context.Request.Scheme, context.Request.Host) = ("http", new("backend:80"));
-            return next(context);
-        });
+        app.Use(
+            (context, next) =>
+            {
+                // This is what a member sees behind a TLS proxy that does not preserve the host.
+                if (context.Request.Host.Host == "proxy.test")
+                    (context.Request.Scheme, context.Request.Host) = ("http", new("backend:80"));
+                return next(context);
+            }
+        );
         app.MapQuorate("/ops/cluster");
         app.MapQuorate("/staff").RequireAuthorization();
         app.MapGet("/enter", context => context.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity([new(ClaimTypes.Name, "bob")], "app"))));

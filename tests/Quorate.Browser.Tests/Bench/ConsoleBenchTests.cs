@@ -40,9 +40,10 @@ public class ConsoleBenchTests
         var data = new ConsoleData(Entries: 10_000, Partitions: 16, Children: 60, Locks: 60, Items: 60);
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await data.FillAsync([client], new Address("127.0.0.1", cluster.ClientPort()), timeout.Token);
-        await cluster.WaitUntilAsync(async () =>
-            (await cluster.GetAsync("api/status?cached=true")).ToJsonString().Contains("\"wide\"", StringComparison.Ordinal),
-            "the status lists the group");
+        await cluster.WaitUntilAsync(
+            async () => (await cluster.GetAsync("api/status?cached=true")).ToJsonString().Contains("\"wide\"", StringComparison.Ordinal),
+            "the status lists the group"
+        );
         await using var tab = await ConsoleTab.OpenAsync("about:blank");
         await tab.Page.AddInitScriptAsync(Recorder);
         var views = ConsoleViews.For(data.Partitions);
@@ -61,7 +62,8 @@ public class ConsoleBenchTests
     public void A_small_run_reports_every_view()
     {
         using var bench = Command.Start(
-            "bench console --entries 60 --partitions 2 --children 60 --locks 60 --items 60 --rounds 2 --seconds 0.02 --json".Split(' '));
+            "bench console --entries 60 --partitions 2 --children 60 --locks 60 --items 60 --rounds 2 --seconds 0.02 --json".Split(' ')
+        );
         Assert.True(bench.WaitForEnd(120) == 0, bench.Error);
         var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(bench.Out)!;
         foreach (var view in ConsoleViews.For(2))
@@ -79,15 +81,26 @@ public class ConsoleBenchTests
         ConsolePoll[] polls = [.. ConsoleViews.Shell, .. view.Polls];
         await cluster.WaitUntilAsync(
             () => page.EvaluateAsync<bool>("count => recorded.timers.size >= count && recorded.pending === 0", polls.Length),
-            $"the view {view.Name} has run the {polls.Length} polls that ConsoleViews.cs lists");
-        var responses = (await page.EvaluateAsync<string[][]>("() => Object.entries(recorded.responses)"))
-            .ToDictionary(pair => Normalize(pair[0]), pair => pair[1]);
+            $"the view {view.Name} has run the {polls.Length} polls that ConsoleViews.cs lists"
+        );
+        var responses = (await page.EvaluateAsync<string[][]>("() => Object.entries(recorded.responses)")).ToDictionary(
+            pair => Normalize(pair[0]),
+            pair => pair[1]
+        );
         string advice = $"Update '{view.Name}' in ConsoleViews.cs. The page requested:\n{string.Join('\n', responses.Keys)}";
-        var results = await Task.WhenAll(polls.Select((poll, i) => poll.RefreshAsync(url =>
-        {
-            Assert.True(responses.Remove(Normalize(url), out string? body), $"Only the benchmark requests {url}. {advice}");
-            return Task.FromResult(JsonNode.Parse(body)!);
-        }, previous.ElementAtOrDefault(i))));
+        var results = await Task.WhenAll(
+            polls.Select(
+                (poll, i) =>
+                    poll.RefreshAsync(
+                        url =>
+                        {
+                            Assert.True(responses.Remove(Normalize(url), out string? body), $"Only the benchmark requests {url}. {advice}");
+                            return Task.FromResult(JsonNode.Parse(body)!);
+                        },
+                        previous.ElementAtOrDefault(i)
+                    )
+            )
+        );
         Assert.True(responses.Count == 0, $"Only the page requests {string.Join(", ", responses.Keys)}. {advice}");
         double[] delays = await page.EvaluateAsync<double[]>("() => [...recorded.timers.values()].map(timer => timer.delay)");
         Assert.Equal(delays.Order().Select(delay => (view.Name, delay)), results.Select(r => (view.Name, 1000 * r.RefreshSeconds)).Order());

@@ -11,13 +11,19 @@ public sealed class CoordinationAccessTests
         cluster.AddUser("app", "--read", "*", "--write", "*", "--hold", "*");
         cluster.AddUser("ann", "--read", "mail", "--hold", "jobs/");
         await cluster.StartAsync("auditLog=" + cluster.PathOf("audit"));
-        await using var app = QuorateClient.Create(new QuorateClientOptions
-        {
-            ConnectionString = cluster.Servers, ClientName = "app-1", User = "app", Password = TestCluster.PasswordOf("app"),
-        });
+        await using var app = QuorateClient.Create(
+            new QuorateClientOptions
+            {
+                ConnectionString = cluster.Servers,
+                ClientName = "app-1",
+                User = "app",
+                Password = TestCluster.PasswordOf("app"),
+            }
+        );
         var grant = await app.GetLock("jobs/1").AcquireAsync();
         await using var hidden = await app.GetLock("secret").AcquireAsync();
-        foreach (string name in new[] { "mail", "jobs/secret" }) await app.GetWorkQueue<string>(name).DeadLetters.AddAsync("letter");
+        foreach (string name in new[] { "mail", "jobs/secret" })
+            await app.GetWorkQueue<string>(name).DeadLetters.AddAsync("letter");
 
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url() + "#/locks");
         await tab.SignInAsync("ann");
@@ -37,7 +43,8 @@ public sealed class CoordinationAccessTests
         string audit = "";
         await cluster.WaitUntilAsync(
             async () => (audit = await File.ReadAllTextAsync(cluster.PathOf("audit"))).Contains("/api/queues/", StringComparison.Ordinal),
-            "the refusal is audited");
+            "the refusal is audited"
+        );
         Assert.DoesNotMatch("/api/coordination|inventory |sessions ", audit);
 
         cluster.Http.DefaultRequestHeaders.Add("Quorate-Token", await cluster.SignInAsync("ann"));

@@ -37,11 +37,13 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     [Fact]
     public async Task The_work_of_a_read_does_not_depend_on_the_number_of_locks()
     {
-        await using QuorateClient holder = cluster.Connect("many"), waiter = cluster.Connect("waiter");
+        await using QuorateClient holder = cluster.Connect("many"),
+            waiter = cluster.Connect("waiter");
         await holder.Groups.CreateAsync("many", new QuorateGroupOptions { Partitions = 1, Replicas = 1 });
         var group = holder.GetGroup("many");
         var grants = await Task.WhenAll(
-            Enumerable.Range(0, CoordinationListing.MaxPrimitives).Select(i => group.GetLock($"a{i}").AcquireAsync()));
+            Enumerable.Range(0, CoordinationListing.MaxPrimitives).Select(i => group.GetLock($"a{i}").AcquireAsync())
+        );
         var request = new CoordinationRequest(new DefaultHttpContext(), (ConnectedClient)holder);
         var partition = await request.Sessions.PartitionOfAsync("z", "many", default);
         Task<CoordinationPage> ReadAsync(CoordinationQuery query) =>
@@ -61,8 +63,13 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
         long since = found.Oldest!.SinceMillis;
         Assert.Single((await ReadAsync(contended with { GrantedBy = since })).Locks);
         Assert.Empty((await ReadAsync(contended with { GrantedBy = since - 1 })).Locks);
-        bool IsStuckAfter(int millis) => (bool)JsonNode.Parse(EntryJson.Line(json =>
-            new CoordinationJson([], DateTimeOffset.FromUnixTimeMilliseconds(since + millis)).Write(json, partition, found)))!["stuck"]!;
+        bool IsStuckAfter(int millis) =>
+            (bool)
+                JsonNode.Parse(
+                    EntryJson.Line(json =>
+                        new CoordinationJson([], DateTimeOffset.FromUnixTimeMilliseconds(since + millis)).Write(json, partition, found)
+                    )
+                )!["stuck"]!;
         Assert.Equal((false, true), (IsStuckAfter(CoordinationJson.StuckMillis - 1), IsStuckAfter(CoordinationJson.StuckMillis)));
 
         await grant.DisposeAsync();
@@ -75,12 +82,14 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     [Fact]
     public async Task A_search_is_bounded_and_a_failed_partition_does_not_hide_the_others()
     {
-        var page = new MergedPage<string>(10, (partition, from, _, _) => Task.FromResult<PartialPage<string>>(partition.Number switch
-        {
-            0 => new([], [(byte)(from[0] + 1)], 1),
-            1 => new([([0], "before the gap"), ([200], "after the gap")], [], 2),
-            _ => throw new QuorateUnavailableException("no quorum"),
-        }));
+        var page = new MergedPage<string>(10, (partition, from, _, _) => Task.FromResult<PartialPage<string>>(
+                partition.Number switch
+                {
+                    0 => new([], [(byte)(from[0] + 1)], 1),
+                    1 => new([([0], "before the gap"), ([200], "after the gap")], [], 2),
+                    _ => throw new QuorateUnavailableException("no quorum"),
+                }
+            ));
         await page.FillAsync([.. Enumerable.Range(0, 3).Select(number => new PartitionSessions(null!, "shop", number))], [0], default);
         Assert.Equal(["before the gap"], page.Items);
         Assert.InRange(Assert.Single(page.Next), 1, MergedPage<string>.MaxRefills + 1);
@@ -90,7 +99,8 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     [Fact]
     public async Task A_search_through_long_names_ends_its_page_early()
     {
-        const int length = 256, perPage = CoordinationListing.MaxSearched / length;
+        const int length = 256,
+            perPage = CoordinationListing.MaxSearched / length;
         await using var holder = cluster.Connect(new string('é', length - 4));
         await holder.Groups.CreateAsync("long", new QuorateGroupOptions { Partitions = 1, Replicas = 1 });
         var group = holder.GetGroup("long");
@@ -108,11 +118,24 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     {
         (string, int)[] cases =
         [
-            ("locks?limit=200", 200), ("locks?limit=201", 400), ("locks?limit=0", 400), ("locks?kind=map", 400), ("locks?show=x", 400),
-            ("locks?search=" + new string('a', 512), 200), ("locks?search=" + new string('a', 513), 400), ("locks?group=none", 404),
-            ("locks?from=x", 400), ("lock", 400), ("lock?name=a%00", 400), ("lock?name=a&from=ff", 200), ("queue?name=a&kind=lock", 400),
-            ("queue?name=a&kind=queue&from=ffffffffffffffff", 200), ("clients?from=00", 400), ("client?session=7", 400),
-            ("client?session=0x7@999", 200), ("client?session=0x7&from=00", 400),
+            ("locks?limit=200", 200),
+            ("locks?limit=201", 400),
+            ("locks?limit=0", 400),
+            ("locks?kind=map", 400),
+            ("locks?show=x", 400),
+            ("locks?search=" + new string('a', 512), 200),
+            ("locks?search=" + new string('a', 513), 400),
+            ("locks?group=none", 404),
+            ("locks?from=x", 400),
+            ("lock", 400),
+            ("lock?name=a%00", 400),
+            ("lock?name=a&from=ff", 200),
+            ("queue?name=a&kind=lock", 400),
+            ("queue?name=a&kind=queue&from=ffffffffffffffff", 200),
+            ("clients?from=00", 400),
+            ("client?session=7", 400),
+            ("client?session=0x7@999", 200),
+            ("client?session=0x7&from=00", 400),
         ];
         foreach (var (route, status) in cases)
             Assert.Equal((route, status), (route, (int)await cluster.SendAsync(HttpMethod.Get, "coordination/" + route)));
@@ -126,7 +149,8 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     [Fact]
     public async Task Only_a_client_with_the_name_of_a_members_HTTP_client_needs_a_search()
     {
-        await using QuorateClient client = cluster.Connect("HTTP of café"), member = cluster.Connect("HTTP of [::1]:2181");
+        await using QuorateClient client = cluster.Connect("HTTP of café"),
+            member = cluster.Connect("HTTP of [::1]:2181");
         await member.GetCounter("namesake").AddAsync(1);
         await client.GetCounter("namesake").AddAsync(1);
         Assert.NotEmpty(await cluster.ReadAllAsync("clients?search=CAFÉ", page => page["clients"]));

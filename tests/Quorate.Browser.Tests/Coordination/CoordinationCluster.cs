@@ -14,14 +14,26 @@ public sealed class CoordinationCluster : IAsyncLifetime, IDisposable
     {
         await Members.StartAsync("auditLog=" + Members.PathOf("audit"));
         await using var client = Connect("setup");
-        await client.Groups.CreateAsync("shop",
-            new QuorateGroupOptions { Partitions = 4, Replicas = 1, PartitionBy = QuoratePartitionBy.Key });
+        await client.Groups.CreateAsync(
+            "shop",
+            new QuorateGroupOptions
+            {
+                Partitions = 4,
+                Replicas = 1,
+                PartitionBy = QuoratePartitionBy.Key,
+            }
+        );
     }
 
-    public QuorateClient Connect(string name, int timeoutSeconds = 30) => QuorateClient.Create(new QuorateClientOptions
-    {
-        ConnectionString = Members.Servers, ClientName = name, SessionTimeout = TimeSpan.FromSeconds(timeoutSeconds),
-    });
+    public QuorateClient Connect(string name, int timeoutSeconds = 30) =>
+        QuorateClient.Create(
+            new QuorateClientOptions
+            {
+                ConnectionString = Members.Servers,
+                ClientName = name,
+                SessionTimeout = TimeSpan.FromSeconds(timeoutSeconds),
+            }
+        );
 
     internal Task<ConsoleTab> OpenAsync(string page) => ConsoleTab.OpenAsync($"{Members.Url()}#/{page}");
 
@@ -31,12 +43,13 @@ public sealed class CoordinationCluster : IAsyncLifetime, IDisposable
     public async Task<List<JsonNode>> ReadAllAsync(string route, Func<JsonNode, JsonNode?> list)
     {
         var all = new List<JsonNode>();
-        for (string? from = ""; from is not null;)
+        for (string? from = ""; from is not null; )
         {
             JsonNode page = new JsonObject();
             await Members.WaitUntilAsync(
                 async () => (page = await ReadAsync($"{route}&from={from}"))["unavailable"] is not JsonArray { Count: > 0 },
-                "all partitions respond");
+                "all partitions respond"
+            );
             all.AddRange(list(page)!.AsArray().OfType<JsonNode>());
             from = (string?)page["next"];
         }
@@ -53,9 +66,11 @@ public sealed class CoordinationCluster : IAsyncLifetime, IDisposable
     public Task WaitForWaitersAsync(string query, int count) =>
         Members.WaitUntilAsync(async () => (int)(await ReadAsync("lock?" + query))["waiters"]! == count, $"{count} requests wait");
 
-    public Task WaitForAuditAsync(params string[] texts) => Members.WaitUntilAsync(
-        async () => (await File.ReadAllLinesAsync(Members.PathOf("audit"))).Any(line => texts.All(line.Contains)),
-        "the audit log has a line with " + string.Join(" and ", texts));
+    public Task WaitForAuditAsync(params string[] texts) =>
+        Members.WaitUntilAsync(
+            async () => (await File.ReadAllLinesAsync(Members.PathOf("audit"))).Any(line => texts.All(line.Contains)),
+            "the audit log has a line with " + string.Join(" and ", texts)
+        );
 
     public Task DisposeAsync() => Task.CompletedTask;
 

@@ -10,7 +10,8 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
     [Fact]
     public async Task A_stuck_lock_is_found_without_its_name_and_only_the_grant_that_was_shown_is_broken()
     {
-        await using QuorateClient first = cluster.Connect("billing-1"), stuck = cluster.Connect("<b>hung</b>", timeoutSeconds: 5),
+        await using QuorateClient first = cluster.Connect("billing-1"),
+            stuck = cluster.Connect("<b>hung</b>", timeoutSeconds: 5),
             last = cluster.Connect("billing-3");
         string query = "group=shop&name=" + Uri.EscapeDataString(Hostile);
         await using var leadership = await first.GetElection("scheduler").CampaignAsync();

@@ -18,8 +18,10 @@ public sealed class GroupFailureTests : IDisposable
     {
         var groups = s_protocols.Select(static p => $"{p}=1:{p}:replicas=3:label=n=1:label=n=2:label=n=3").Append("hints=1:gossip");
         await _cluster.StartAsync("labels=n={id}", "groups=" + string.Join(',', groups));
-        await _cluster.WaitUntilAsync(async () => (await _cluster.GetAsync("api/topology", Observer))["groups"]!.AsArray().Count == 6,
-            "all groups exist");
+        await _cluster.WaitUntilAsync(
+            async () => (await _cluster.GetAsync("api/topology", Observer))["groups"]!.AsArray().Count == 6,
+            "all groups exist"
+        );
         await WaitUntilHealthyAsync();
         await using var tab = await ConsoleTab.OpenAsync(_cluster.Url(Observer) + "#/groups?group=hints");
         await Expect(tab.Row("All data").GetByText("Peer")).ToHaveCountAsync(4);
@@ -45,14 +47,20 @@ public sealed class GroupFailureTests : IDisposable
         var maps = names.Select(name => client.GetGroup(name).GetMap<int, int>("numbers")).ToArray();
         await Task.WhenAll(maps.Select(static map => map.SetAsync(0, 0)));
         _cluster[paused].Signal(Signals.Stop);
-        await Task.WhenAll(maps.Select(static async map =>
-        {
-            for (int i = 0; i < 10; i++) await map.SetAsync(i, i);
-        }));
+        await Task.WhenAll(
+            maps.Select(static async map =>
+            {
+                for (int i = 0; i < 10; i++)
+                    await map.SetAsync(i, i);
+            })
+        );
         foreach (string name in names)
-            await WaitForAsync(name, g => CellOf(g, paused) is { Role: "missing", Lag: >= 10 }
+            await WaitForAsync(name, g =>
+                CellOf(g, paused) is { Role: "missing", Lag: >= 10 }
                 && g.Members[paused - 1] is { Lag: >= 10, Leads: null }
-                && g.Partitions[0].Leader is { } leader && CellOf(g, leader).Lag == 0);
+                && g.Partitions[0].Leader is { } leader
+                && CellOf(g, leader).Lag == 0
+            );
         await Expect(tab.Row("Leader").GetByRole(AriaRole.Cell).Nth(paused - 1)).ToContainTextAsync("behind");
         await tab.Main.GetByText("Legend").ClickAsync();
         await tab.CheckAppearanceAsync("groups-paused");
@@ -94,12 +102,15 @@ public sealed class GroupFailureTests : IDisposable
     private async Task<GroupGrid> WaitForAsync(string group, Func<GroupGrid, bool> condition)
     {
         GroupGrid? grid = null;
-        await _cluster.WaitUntilAsync(async () =>
-        {
-            var json = await _cluster.GetAsync("api/topology/partitions?group=" + group, Observer);
-            grid = json.Deserialize(TopologyJson.Default.GroupGrid);
-            return condition(grid!);
-        }, $"group {group} has the expected state");
+        await _cluster.WaitUntilAsync(
+            async () =>
+            {
+                var json = await _cluster.GetAsync("api/topology/partitions?group=" + group, Observer);
+                grid = json.Deserialize(TopologyJson.Default.GroupGrid);
+                return condition(grid!);
+            },
+            $"group {group} has the expected state"
+        );
         return grid!;
     }
 }

@@ -15,7 +15,8 @@ public sealed class GroupPageTests
         {
             await Expect(numbers).ToHaveCountAsync(64);
             seen.AddRange(await numbers.AllTextContentsAsync());
-            if (page == 3) break;
+            if (page == 3)
+                break;
             await tab.Button("Next").PressAsync("Enter");
             await Expect(numbers.Last).Not.ToHaveTextAsync(seen[^1]);
             await Expect(tab.Button("Next")).ToBeFocusedAsync();
@@ -31,11 +32,14 @@ public sealed class GroupPageTests
         Assert.Equal(256, before.Sum());
 
         using var drain = Command.Start("members", "remove", "3", "--timeout", "600", "--http", cluster.HttpAddress());
-        await cluster.WaitUntilAsync(async () =>
-        {
-            await tab.Page.EvaluateAsync("document.dispatchEvent(new Event('visibilitychange'))"); // one move is shorter than a poll
-            return await tab.Row("Joining").Locator("td:nth-of-type(3)").GetByText("Leaving").CountAsync() > 0;
-        }, "a replica moves off member 3");
+        await cluster.WaitUntilAsync(
+            async () =>
+            {
+                await tab.Page.EvaluateAsync("document.dispatchEvent(new Event('visibilitychange'))"); // one move is shorter than a poll
+                return await tab.Row("Joining").Locator("td:nth-of-type(3)").GetByText("Leaving").CountAsync() > 0;
+            },
+            "a replica moves off member 3"
+        );
         await Expect(tab.Row("Draining")).ToBeVisibleAsync();
         await Expect(tab.Row("Healthy")).ToHaveCountAsync(0);
         await cluster.WaitUntilAsync(async () => (await ReplicasAsync(cluster)).ElementAtOrDefault(2) < before[2], "a move completes");
@@ -65,7 +69,14 @@ public sealed class GroupPageTests
         }
         Assert.Null(from);
         (string, int)[] requests =
-            [("group=b", 200), ("limit=1000", 200), ("limit=1001", 400), ("limit=0", 400), ("from=-1", 400), ("problems=x", 400)];
+        [
+            ("group=b", 200),
+            ("limit=1000", 200),
+            ("limit=1001", 400),
+            ("limit=0", 400),
+            ("from=-1", 400),
+            ("problems=x", 400),
+        ];
         foreach (var (query, code) in requests)
         {
             using var response = await cluster.Http.GetAsync(cluster.Url() + "api/topology/partitions?" + query);
@@ -74,7 +85,9 @@ public sealed class GroupPageTests
     }
 
     private static async Task<int[]> ReplicasAsync(TestCluster cluster) =>
-    [
-        .. (await cluster.GetAsync("api/topology/partitions?group=orders&limit=1"))["members"]!.AsArray().Select(m => (int)m!["replicas"]!),
-    ];
+        [
+            .. (await cluster.GetAsync("api/topology/partitions?group=orders&limit=1"))["members"]!
+                .AsArray()
+                .Select(m => (int)m!["replicas"]!),
+        ];
 }

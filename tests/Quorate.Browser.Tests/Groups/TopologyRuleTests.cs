@@ -47,9 +47,11 @@ public sealed class TopologyRuleTests
     {
         var progress = new ReplicaProgress();
         progress.OnReport(new ReplicaId(2), long.MaxValue, []);
-        for (int i = 0; i < 3; i++) progress.Sample(new() { [0] = 5 });
+        for (int i = 0; i < 3; i++)
+            progress.Sample(new() { [0] = 5 });
         Assert.Equal(ReplicaProgress.MaxLag, progress.LagOf(0, 5));
-        for (int i = 0; i < 2; i++) progress.Sample(new() { [0] = 5 });
+        for (int i = 0; i < 2; i++)
+            progress.Sample(new() { [0] = 5 });
         Assert.Equal(0, progress.LagOf(0, 5));
     }
 
@@ -61,7 +63,13 @@ public sealed class TopologyRuleTests
     [InlineData("deleting", 2, 2, "deleting")]
     public void The_condition_covers_the_whole_group_unless_the_member_is_older(string state, int? unavailable, int silent, string expected)
     {
-        var group = new GroupStatus { Name = "a", Protocol = "raft", State = state, Partitions = 2 };
+        var group = new GroupStatus
+        {
+            Name = "a",
+            Protocol = "raft",
+            State = state,
+            Partitions = 2,
+        };
         Assert.Equal(expected, (group with { Unavailable = unavailable, Silent = silent }).Condition);
     }
 }

@@ -26,9 +26,13 @@ public sealed class EntryApiTests(MapCluster cluster)
     [Fact]
     public async Task A_search_of_keys_stops_at_its_limit_and_continues()
     {
-        const int Work = 4096, Examined = BrowseQuery.MaxWork / Work;
-        await MapCluster.FillAsync(cluster.Client, "long",
-            Enumerable.Range(1, Examined + 1).Select(i => $"{i:000}".PadRight(Work - BrowseQuery.RowWork, '-')));
+        const int Work = 4096,
+            Examined = BrowseQuery.MaxWork / Work;
+        await MapCluster.FillAsync(
+            cluster.Client,
+            "long",
+            Enumerable.Range(1, Examined + 1).Select(i => $"{i:000}".PadRight(Work - BrowseQuery.RowWork, '-'))
+        );
         Assert.Equal([1, 0], (await ReadPagesAsync($"entries/long?contains={Examined}")).Select(page => page.Length));
         Assert.Equal([0, 1], (await ReadPagesAsync($"entries/long?contains={Examined + 1}")).Select(page => page.Length));
         var pages = await ReadPagesAsync("entries/long?limit=1000");
@@ -53,14 +57,22 @@ public sealed class EntryApiTests(MapCluster cluster)
     public async Task Pages_have_no_gaps_if_one_partition_has_most_keys()
     {
         await cluster.Client.Groups.CreateAsync("keyed", new QuorateGroupOptions { Partitions = 8, PartitionBy = QuoratePartitionBy.Key });
-        string[] keys = [.. Enumerable.Range(0, 1000).Select(i => $"{i:000}")
-            .Where((key, i) => i % 25 == 0 || GroupRow.PartitionOf(KeySlots.Of(System.Text.Encoding.UTF8.GetBytes(key)), 8) == 0)];
+        string[] keys =
+        [
+            .. Enumerable
+                .Range(0, 1000)
+                .Select(i => $"{i:000}")
+                .Where((key, i) => i % 25 == 0 || GroupRow.PartitionOf(KeySlots.Of(System.Text.Encoding.UTF8.GetBytes(key)), 8) == 0),
+        ];
         await MapCluster.FillAsync(cluster.Client.GetGroup("keyed"), "m", keys);
         foreach (int limit in (int[])[3, 50])
             Assert.Equal(keys, (await ReadPagesAsync($"entries/m?group=keyed&limit={limit}")).SelectMany(page => page));
-        Assert.Equal(keys.Where(key => key.Contains('5', StringComparison.Ordinal)),
-            (await ReadPagesAsync("entries/m?group=keyed&contains=5&limit=20")).SelectMany(page => page));
-        foreach (string key in keys[..20]) Assert.Equal(key, (string?)(await GetAsync($"entries/m/{key}?group=keyed"))["key"]);
+        Assert.Equal(
+            keys.Where(key => key.Contains('5', StringComparison.Ordinal)),
+            (await ReadPagesAsync("entries/m?group=keyed&contains=5&limit=20")).SelectMany(page => page)
+        );
+        foreach (string key in keys[..20])
+            Assert.Equal(key, (string?)(await GetAsync($"entries/m/{key}?group=keyed"))["key"]);
     }
 
     [Fact]
@@ -70,11 +82,23 @@ public sealed class EntryApiTests(MapCluster cluster)
         string longest = new('x', BrowseQuery.MaxContainsBytes);
         (string Path, int Status)[] cases =
         [
-            ($"entries/none?contains={longest}", 200), ($"entries/none?contains={longest}x", 400), ("entries/none?limit=1000", 200),
-            ("entries/none?limit=1001", 400), ("entries/none?from=*", 400), ("entries/none?group=none", 404), ("entries/none/key", 404),
-            ("entries/", 400), ("entries/?name=a&name=b", 400), ("entries/?name=a%00", 400), ("maps/?name=a&key=b&key=c", 400),
-            ("entries/integers?prefix=1", 400), ("entries/integers?start=x", 400), ("maps/integers/1?name=other&key=2", 200),
-            ("counters/?name=..", 200), ("locks/?name=..&key=requests", 200), ("primitives/?name=map&key=integers", 200),
+            ($"entries/none?contains={longest}", 200),
+            ($"entries/none?contains={longest}x", 400),
+            ("entries/none?limit=1000", 200),
+            ("entries/none?limit=1001", 400),
+            ("entries/none?from=*", 400),
+            ("entries/none?group=none", 404),
+            ("entries/none/key", 404),
+            ("entries/", 400),
+            ("entries/?name=a&name=b", 400),
+            ("entries/?name=a%00", 400),
+            ("maps/?name=a&key=b&key=c", 400),
+            ("entries/integers?prefix=1", 400),
+            ("entries/integers?start=x", 400),
+            ("maps/integers/1?name=other&key=2", 200),
+            ("counters/?name=..", 200),
+            ("locks/?name=..&key=requests", 200),
+            ("primitives/?name=map&key=integers", 200),
         ];
         foreach (var (path, status) in cases)
         {
@@ -88,7 +112,7 @@ public sealed class EntryApiTests(MapCluster cluster)
     private async Task<List<string[]>> ReadPagesAsync(string path, string rows = "entries", string name = "key")
     {
         List<string[]> pages = [];
-        for (string? from = ""; from is not null;)
+        for (string? from = ""; from is not null; )
         {
             var page = await GetAsync($"{path}&from={from}");
             pages.Add([.. page[rows]!.AsArray().Select(row => (string)row![name]!)]);

@@ -15,8 +15,13 @@ public sealed class GossipMapTests(MapCluster cluster)
         secured.AddUser("admin", "--read", "*", "--write", "*");
         secured.AddUser("ann", "--read", "loads,numbers");
         await secured.StartAsync("groups=hints=1:gossip");
-        await secured.WaitUntilAsync(async () => (await secured.GetAsync("api/status?cached=true"))["groups"]!.AsArray()
-            .Any(group => (string?)group!["name"] == "hints" && (string?)group["condition"] == "serving"), "the group exists");
+        await secured.WaitUntilAsync(
+            async () =>
+                (await secured.GetAsync("api/status?cached=true"))["groups"]!
+                    .AsArray()
+                    .Any(group => (string?)group!["name"] == "hints" && (string?)group["condition"] == "serving"),
+            "the group exists"
+        );
         await using var admin = QuorateClient.Create($"{secured.Servers};user=admin;password={TestCluster.PasswordOf("admin")}");
         var map = admin.GetGossip("hints").GetMap<string, string>("loads");
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => $"k{i:00}").Append(hostile).Select(key => map.PutAsync(key, "first")));
@@ -53,7 +58,8 @@ public sealed class GossipMapTests(MapCluster cluster)
         const string path = "api/entries/large?group=rumors";
         await cluster.Client.Groups.CreateAsync("rumors", new QuorateGroupOptions { Protocol = "gossip" });
         var map = cluster.Client.GetGossip("rumors").GetMap<string, byte[]>("large");
-        foreach (string key in (string[])["a", "b", "c"]) await map.PutAsync(key, new byte[GossipLimits.Default.AnswerBytes / 2]);
+        foreach (string key in (string[])["a", "b", "c"])
+            await map.PutAsync(key, new byte[GossipLimits.Default.AnswerBytes / 2]);
         var page = await cluster.Members.GetAsync(path);
         Assert.Equal([128, 128], page["entries"]!.AsArray().Select(entry => Convert.FromBase64String((string)entry!["preview"]!).Length));
         page = await cluster.Members.GetAsync($"{path}&from={page["next"]}");

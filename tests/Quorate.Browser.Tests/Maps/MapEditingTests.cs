@@ -89,12 +89,19 @@ public sealed class MapEditingTests(MapCluster cluster)
     [BrowserFact]
     public async Task A_save_changes_only_what_was_edited()
     {
-        (string Stored, string Shown, string Typed, string Saved)[] cases = // stored bytes are written in Latin-1
+        (
+            string Stored,
+            string Shown,
+            string Typed,
+            string Saved
+        )[] cases = // stored bytes are written in Latin-1
         [
             ("[9007199254740993, 1.0]", "[9007199254740993, 1.0]", "[9007199254740993, 2.0]", "[9007199254740993, 2.0]"),
             ("\u00ef\u00bb\u00bfa\r\nb", "a\nb", "a\nb\nc", "\u00ef\u00bb\u00bfa\r\nb\r\nc"),
-            ("a\r\n\n", "61 0d 0a 0a", "62 0d 0a 0a", "b\r\n\n"), ("\u00ff\0", "ff 00", "ff00 01", "\u00ff\0\u0001"),
-            ("", "", " x ", " x "), ("x", "x", "", ""),
+            ("a\r\n\n", "61 0d 0a 0a", "62 0d 0a 0a", "b\r\n\n"),
+            ("\u00ff\0", "ff 00", "ff00 01", "\u00ff\0\u0001"),
+            ("", "", " x ", " x "),
+            ("x", "x", "", ""),
         ];
         var map = cluster.Client.GetMap<int, byte[]>("exact");
         await using var tab = await cluster.OpenAsync("");
@@ -142,7 +149,14 @@ public sealed class MapEditingTests(MapCluster cluster)
         async Task UploadAsync(byte[] bytes)
         {
             var chooser = await tab.Page.RunAndWaitForFileChooserAsync(() => tab.Button("Upload").ClickAsync());
-            await chooser.SetFilesAsync(new FilePayload { Name = "file", MimeType = "application/octet-stream", Buffer = bytes });
+            await chooser.SetFilesAsync(
+                new FilePayload
+                {
+                    Name = "file",
+                    MimeType = "application/octet-stream",
+                    Buffer = bytes,
+                }
+            );
         }
     }
 

@@ -49,7 +49,8 @@ public sealed class MapViewTests(MapCluster cluster)
         string[] keys = ["", "\0", " a ", "%2F", "..", "<img src=x onerror=alert(1)>", "?#&+", "a\nb", new('\u00e9', 2048), "\u202eabc"];
         string name = "../<img src=x>%2F?#&+\n\u202e".PadRight(510, 'n');
         var map = cluster.Client.GetMap<string, int>(name);
-        foreach (var (index, key) in keys.Index()) await map.SetAsync(key, index);
+        foreach (var (index, key) in keys.Index())
+            await map.SetAsync(key, index);
         await using var tab = await cluster.OpenAsync("q=..");
         await Keys(tab).ClickAsync();
         await Expect(Keys(tab).Last).ToHaveTextAsync("U+202Eabc");
@@ -86,7 +87,8 @@ public sealed class MapViewTests(MapCluster cluster)
             Assert.True(code == 0, error);
         }
         var copy = (await TextMap.OpenAsync(cluster.Client, "copy", "bytes", "", default)).All;
-        await foreach (var entry in raw.ReadAllAsync()) Assert.Equal(entry.Value, (await copy.GetAsync(entry.Key))!.Value);
+        await foreach (var entry in raw.ReadAllAsync())
+            Assert.Equal(entry.Value, (await copy.GetAsync(entry.Key))!.Value);
         Assert.Equal(4, await copy.CountAsync());
         Assert.Equal(3_600_000, (int)(await cluster.Members.GetAsync("api/entries/copy/json"))["ttlMs"]!);
     }
@@ -122,10 +124,11 @@ public sealed class MapViewTests(MapCluster cluster)
     {
         await MapCluster.FillAsync(cluster.Client, "paused", ["ax", "bx"]);
         await using var tab = await cluster.OpenAsync("");
-        await tab.Page.RouteAsync(url => url.Contains("contains=x&limit", StringComparison.Ordinal), route => route.FulfillAsync(new()
-        {
-            Body = """{"entries":[],"partitions":512,"next":"Yg"}""", ContentType = "application/json",
-        }));
+        await tab.Page.RouteAsync(
+            url => url.Contains("contains=x&limit", StringComparison.Ordinal),
+            route =>
+                route.FulfillAsync(new() { Body = """{"entries":[],"partitions":512,"next":"Yg"}""", ContentType = "application/json" })
+        );
         await cluster.GoAsync(tab, "name=paused&match=contains&q=x");
         await tab.Button("Continue search").ClickAsync();
         await Expect(Keys(tab)).ToHaveTextAsync(["bx"]);
@@ -139,7 +142,8 @@ public sealed class MapViewTests(MapCluster cluster)
         secured.AddUser("ann", "--read", "own,shared", "--write", "own");
         await secured.StartAsync("auditLog=" + secured.PathOf("audit"));
         await using var admin = QuorateClient.Create($"{secured.Servers};user=admin;password={TestCluster.PasswordOf("admin")}");
-        foreach (string name in (string[])["own", "secret", "shared"]) await MapCluster.FillAsync(admin, name, ["k"]);
+        foreach (string name in (string[])["own", "secret", "shared"])
+            await MapCluster.FillAsync(admin, name, ["k"]);
         await using var tab = await ConsoleTab.OpenAsync(secured.Url() + "#/maps");
         await tab.SignInAsync("ann");
         await Expect(Keys(tab)).ToHaveTextAsync(["own", "shared"]);
@@ -157,8 +161,13 @@ public sealed class MapViewTests(MapCluster cluster)
             Assert.Equal(value, (await admin.GetMap<string, int>(name).GetAsync("k"))!.Value);
         }
         string[] parts = ["\"who\":\"ann\"", "http put", "name=own", "key=k", "\"outcome\":\"done\""];
-        await secured.WaitUntilAsync(async () => (await File.ReadAllLinesAsync(secured.PathOf("audit")))
-            .Any(line => parts.All(part => line.Contains(part, StringComparison.Ordinal))), "the change is audited");
+        await secured.WaitUntilAsync(
+            async () =>
+                (await File.ReadAllLinesAsync(secured.PathOf("audit"))).Any(line =>
+                    parts.All(part => line.Contains(part, StringComparison.Ordinal))
+                ),
+            "the change is audited"
+        );
     }
 
     private static ILocator Keys(ConsoleTab tab) => tab.Main.Locator("tbody a");

@@ -21,8 +21,10 @@ public sealed class BackupAgeTests
             await cluster.WaitUntilReadyAsync(id);
             await WaitForBackupAsync(cluster, id);
         }
-        foreach (int id in cluster.Ids) cluster.Kill(id);
-        foreach (int id in cluster.Ids) cluster.Start(id);
+        foreach (int id in cluster.Ids)
+            cluster.Kill(id);
+        foreach (int id in cluster.Ids)
+            cluster.Start(id);
         await Expect(tab.Field("Last backup")).ToContainTextAsync("None known");
     }
 
@@ -48,14 +50,19 @@ public sealed class BackupAgeTests
     [Fact]
     public void A_time_in_the_future_does_not_hide_later_backups()
     {
-        const long Now = 1_000_000, Limit = Now + NewestBackup.MaxSkewMillis;
+        const long Now = 1_000_000,
+            Limit = Now + NewestBackup.MaxSkewMillis;
         var newest = new NewestBackup(Now);
-        foreach (long millis in (long[])[Limit, Limit + 1, Now, -1]) newest.Merge(millis);
+        foreach (long millis in (long[])[Limit, Limit + 1, Now, -1])
+            newest.Merge(millis);
         Assert.Equal(Limit, newest.Millis);
         newest.Record(Now - 5, Now - 1);
         Assert.Equal(Now - 5, newest.Millis);
     }
 
-    private static Task WaitForBackupAsync(TestCluster cluster, int id) => cluster.WaitUntilAsync(
-        async () => (await cluster.GetAsync("api/overview", id))["lastBackup"] is not null, $"member {id} knows the backup");
+    private static Task WaitForBackupAsync(TestCluster cluster, int id) =>
+        cluster.WaitUntilAsync(
+            async () => (await cluster.GetAsync("api/overview", id))["lastBackup"] is not null,
+            $"member {id} knows the backup"
+        );
 }

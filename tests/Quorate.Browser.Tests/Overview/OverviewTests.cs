@@ -14,7 +14,8 @@ public sealed class OverviewTests
         await cluster.StartAsync("groups=orders=2", "labels=zone=z{id}");
         int leader = 0;
         await cluster.WaitUntilAsync(async () => (leader = (int)(await cluster.GetAsync("api/status"))["leader"]!) != 0, "a leader exists");
-        int own = (leader % 3) + 1, other = (own % 3) + 1;
+        int own = (leader % 3) + 1,
+            other = (own % 3) + 1;
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url(own));
         await Matches(Health(tab, "ok"), @"^All 3 members are up to date\.$");
         await Matches(tab.Field("Fault tolerance"), "1 member may fail");
@@ -39,7 +40,13 @@ public sealed class OverviewTests
         await Expect(recovery).ToBeVisibleAsync();
         await Matches(tab.Field("Recent events"), $"Quorum lost.*Lost contact with member {leader}");
         await tab.CheckAppearanceAsync("overview-no-quorum");
-        foreach (string[] command in (string[][])[["members", "remove", $"{other}"], ["transfer-leadership"]])
+        foreach (
+            string[] command in (string[][])
+                [
+                    ["members", "remove", $"{other}"],
+                    ["transfer-leadership"],
+                ]
+        )
         {
             var (code, _, error) = Command.Run([.. command, "--http", cluster.HttpAddress(own)]);
             Assert.Equal(1, code);
@@ -94,8 +101,10 @@ public sealed class OverviewTests
     {
         using var cluster = new TestCluster(1);
         await cluster.StartAsync("groups=orders=2");
-        await cluster.WaitUntilAsync(async () => (await cluster.GetAsync("api/status"))["groups"]!.AsArray()
-            .Any(group => (string?)group!["condition"] == "serving"), "the group serves");
+        await cluster.WaitUntilAsync(
+            async () => (await cluster.GetAsync("api/status"))["groups"]!.AsArray().Any(group => (string?)group!["condition"] == "serving"),
+            "the group serves"
+        );
         await LoadAsync(cluster, async () =>
         {
             using var response = await cluster.Http.PutAsync(cluster.Url() + "api/maps/m/k?group=orders", new StringContent("1"));
@@ -182,11 +191,15 @@ public sealed class OverviewTests
     }
 
     /// <summary>Repeats a request until the history has a latency.</summary>
-    private static Task LoadAsync(TestCluster cluster, Func<Task> request) => cluster.WaitUntilAsync(async () =>
-    {
-        await request();
-        return (await cluster.GetAsync("api/overview"))["samples"]!.AsArray().Any(sample => sample!["p99"] is not null);
-    }, "a request was timed");
+    private static Task LoadAsync(TestCluster cluster, Func<Task> request) =>
+        cluster.WaitUntilAsync(
+            async () =>
+            {
+                await request();
+                return (await cluster.GetAsync("api/overview"))["samples"]!.AsArray().Any(sample => sample!["p99"] is not null);
+            },
+            "a request was timed"
+        );
 
     private static ILocator Health(ConsoleTab tab, string level) => tab.Main.Locator($".overview-health.{level} p");
 

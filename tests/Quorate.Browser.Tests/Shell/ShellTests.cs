@@ -11,10 +11,13 @@ public sealed class ShellTests
     [NodeFact]
     public async Task The_code_passes_the_type_checker_and_the_linter()
     {
-        using var check = Process.Start(new ProcessStartInfo(Path.Join(Programs.Repository, "tests/check-console"))
-        {
-            RedirectStandardOutput = true, RedirectStandardError = true,
-        })!;
+        using var check = Process.Start(
+            new ProcessStartInfo(Path.Join(Programs.Repository, "tests/check-console"))
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
         string[] output = await Task.WhenAll(check.StandardOutput.ReadToEndAsync(), check.StandardError.ReadToEndAsync());
         await check.WaitForExitAsync();
         Assert.True(check.ExitCode == 0, string.Concat(output));
@@ -29,7 +32,8 @@ public sealed class ShellTests
         await Expect(tab.Link("Overview")).ToHaveAttributeAsync("aria-current", "page");
         await tab.Page.Keyboard.PressAsync("Tab");
         await Expect(tab.Button("Skip to content")).ToBeFocusedAsync();
-        foreach (string key in (string[])["Tab", "Tab", "Enter"]) await tab.Page.Keyboard.PressAsync(key);
+        foreach (string key in (string[])["Tab", "Tab", "Enter"])
+            await tab.Page.Keyboard.PressAsync(key);
         await Expect(tab.Page).ToHaveURLAsync(cluster.Url() + "#/groups");
         await Expect(tab.Main).ToBeFocusedAsync();
 

@@ -19,7 +19,8 @@ internal sealed class ConsoleTab : IAsyncDisposable
         page.PageError += (_, error) => _errors.Enqueue(error);
         page.Console += (_, message) =>
         {
-            if (message.Text.Contains("Content Security Policy", StringComparison.Ordinal)) _errors.Enqueue(message.Text);
+            if (message.Text.Contains("Content Security Policy", StringComparison.Ordinal))
+                _errors.Enqueue(message.Text);
         };
     }
 
@@ -35,19 +36,31 @@ internal sealed class ConsoleTab : IAsyncDisposable
     {
         var tab = new ConsoleTab(await (await NewContextAsync()).NewPageAsync());
         if (Environment.GetEnvironmentVariable("QUORATE_CONSOLE_FROM_SOURCE") == "1")
-            await tab.Page.RouteAsync("**/console/*/**/*.{js,css}", route => route.FulfillAsync(new()
-            {
-                Path = Path.Join(Programs.Repository, "src/Quorate/Http/WebConsole/assets",
-                    route.Request.Url.Split("/console/")[^1].Split('/', 2)[1]),
-            }));
+            await tab.Page.RouteAsync("**/console/*/**/*.{js,css}", route =>
+                route.FulfillAsync(
+                    new()
+                    {
+                        Path = Path.Join(
+                            Programs.Repository,
+                            "src/Quorate/Http/WebConsole/assets",
+                            route.Request.Url.Split("/console/")[^1].Split('/', 2)[1]
+                        ),
+                    }
+                )
+            );
         await tab.Page.GotoAsync(url);
         return tab;
     }
 
-    public static async Task<IBrowserContext> NewContextAsync() => await (await s_browser.Value).NewContextAsync(new()
-    {
-        ViewportSize = new() { Width = 1280, Height = 800 }, ReducedMotion = ReducedMotion.Reduce, IgnoreHTTPSErrors = true,
-    });
+    public static async Task<IBrowserContext> NewContextAsync() =>
+        await (await s_browser.Value).NewContextAsync(
+            new()
+            {
+                ViewportSize = new() { Width = 1280, Height = 800 },
+                ReducedMotion = ReducedMotion.Reduce,
+                IgnoreHTTPSErrors = true,
+            }
+        );
 
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
@@ -68,8 +81,10 @@ internal sealed class ConsoleTab : IAsyncDisposable
     public Task InterceptOnceAsync(string urlPart, Func<IRoute, Task> handle)
     {
         int requests = 0;
-        return Page.RouteAsync(url => url.Contains(urlPart, StringComparison.Ordinal),
-            route => Interlocked.Increment(ref requests) == 1 ? handle(route) : route.FallbackAsync());
+        return Page.RouteAsync(
+            url => url.Contains(urlPart, StringComparison.Ordinal),
+            route => Interlocked.Increment(ref requests) == 1 ? handle(route) : route.FallbackAsync()
+        );
     }
 
     /// <summary>
@@ -99,16 +114,29 @@ internal sealed class ConsoleTab : IAsyncDisposable
     private async Task SaveScreenshotAsync(string name)
     {
         if (Environment.GetEnvironmentVariable("QUORATE_SCREENSHOTS") is { Length: > 0 } folder)
-            await Page.ScreenshotAsync(new() { Path = Path.Join(folder, name + ".png"), FullPage = true, Caret = ScreenshotCaret.Initial });
+            await Page.ScreenshotAsync(
+                new()
+                {
+                    Path = Path.Join(folder, name + ".png"),
+                    FullPage = true,
+                    Caret = ScreenshotCaret.Initial,
+                }
+            );
     }
 
     private static async Task<IBrowser> LaunchAsync()
     {
         SetDefaultExpectTimeout(30_000);
-        return await (await Playwright.CreateAsync()).Chromium.LaunchAsync(new()
-        {
-            ExecutablePath = Programs.Chromium,
-            Args = ["--disable-gpu", "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"],
-        });
+        return await (await Playwright.CreateAsync()).Chromium.LaunchAsync(
+            new()
+            {
+                ExecutablePath = Programs.Chromium,
+                Args =
+                [
+                    "--disable-gpu",
+                    "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
+                ],
+            }
+        );
     }
 }

@@ -9,8 +9,11 @@ internal static class Programs
 
     public static string Repository { get; } = Path.GetFullPath(Path.Join(ThisFile(), "../../../.."));
 
-    public static string? Find(params string[] names) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .SelectMany(folder => names.Select(name => Path.Join(folder, name))).FirstOrDefault(File.Exists);
+    public static string? Find(params string[] names) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .SelectMany(folder => names.Select(name => Path.Join(folder, name)))
+            .FirstOrDefault(File.Exists);
 
     private static string ThisFile([CallerFilePath] string path = "") => path;
 }

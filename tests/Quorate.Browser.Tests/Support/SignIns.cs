@@ -16,7 +16,8 @@ internal static class SignIns
     public static async Task SignInWithKeyAsync(this ConsoleTab tab, TestCluster cluster, int id = 1)
     {
         await Expect(tab.Page.Locator("input[type=password]")).ToBeVisibleAsync();
-        if (await tab.Field("Password").IsVisibleAsync()) await tab.Button("Use the operator key").ClickAsync();
+        if (await tab.Field("Password").IsVisibleAsync())
+            await tab.Button("Use the operator key").ClickAsync();
         await SubmitAsync(tab, "Operator key", (await File.ReadAllTextAsync(cluster.KeyFile(id))).Trim());
     }
 

@@ -39,27 +39,39 @@ internal sealed class TestCluster(int count) : IDisposable
         using var command = Command.Start(["user", "add", name, "--file", PathOf("users"), .. permissions]);
         command.Type(PasswordOf(name));
         Assert.True(command.WaitForEnd(60) == 0, command.Error);
-        if (!Settings.Contains("users=" + PathOf("users"))) Settings.Add("users=" + PathOf("users"));
+        if (!Settings.Contains("users=" + PathOf("users")))
+            Settings.Add("users=" + PathOf("users"));
     }
 
     /// <summary>Starts all members, and waits until they are ready.</summary>
     public async Task StartAsync(params string[] settings)
     {
         Settings.AddRange(settings);
-        foreach (int id in Ids) Start(id);
-        foreach (int id in Ids) await WaitUntilReadyAsync(id);
+        foreach (int id in Ids)
+            Start(id);
+        foreach (int id in Ids)
+            await WaitUntilReadyAsync(id);
     }
 
     public void Start(int id)
     {
         List<string> arguments =
         [
-            "serve", "--id", $"{id}", "--data", PathOf($"{id}"), "--zookeeper", LocalCluster.Loopback(ClientPort(id)),
-            "--http", HttpAddress(id), "--until-input-ends",
+            "serve",
+            "--id",
+            $"{id}",
+            "--data",
+            PathOf($"{id}"),
+            "--zookeeper",
+            LocalCluster.Loopback(ClientPort(id)),
+            "--http",
+            HttpAddress(id),
+            "--until-input-ends",
         ];
         if (count > 1)
             arguments.AddRange("--members", string.Join(',', Ids.Select(i => $"{i}={LocalCluster.Loopback(_ports.Peer + i - 1)}")));
-        foreach (string setting in Settings) arguments.AddRange("--set", setting.Replace("{id}", $"{id}", StringComparison.Ordinal));
+        foreach (string setting in Settings)
+            arguments.AddRange("--set", setting.Replace("{id}", $"{id}", StringComparison.Ordinal));
         _members.Add(id, Command.Start([.. arguments]));
     }
 
@@ -73,18 +85,22 @@ internal sealed class TestCluster(int count) : IDisposable
 
     public async Task<JsonNode> GetAsync(string path, int id = 1) => JsonNode.Parse(await Http.GetStringAsync(Url(id) + path))!;
 
-    public Task WaitUntilReadyAsync(int id) => WaitUntilAsync(async () =>
-    {
-        try
-        {
-            using var response = await Http.GetAsync(Url(id) + "health/ready");
-            return response.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false; // the member is not listening yet
-        }
-    }, $"member {id} is ready");
+    public Task WaitUntilReadyAsync(int id) =>
+        WaitUntilAsync(
+            async () =>
+            {
+                try
+                {
+                    using var response = await Http.GetAsync(Url(id) + "health/ready");
+                    return response.IsSuccessStatusCode;
+                }
+                catch (HttpRequestException)
+                {
+                    return false; // the member is not listening yet
+                }
+            },
+            $"member {id} is ready"
+        );
 
     public async Task WaitUntilAsync(Func<Task<bool>> condition, string description)
     {
@@ -95,7 +111,8 @@ internal sealed class TestCluster(int count) : IDisposable
 
     public void Dispose()
     {
-        foreach (int id in _members.Keys.ToArray()) Kill(id);
+        foreach (int id in _members.Keys.ToArray())
+            Kill(id);
         Http.Dispose();
         _directory.Dispose();
     }

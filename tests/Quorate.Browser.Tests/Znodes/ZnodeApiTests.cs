@@ -66,7 +66,12 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
         member.Create(path, acl: [new(31 - permission, "world", "anyone"), new(31, "ip", "127.0.0.1"), new(31, "digest", DigestOf("a:1"))]);
         member.Create(path + "/child");
         target = target.Replace("@", path, StringComparison.Ordinal);
-        object? body = permission switch { 2 => Data("x"), 16 => AclOf(Acl.Open), _ => null };
+        object? body = permission switch
+        {
+            2 => Data("x"),
+            16 => AclOf(Acl.Open),
+            _ => null,
+        };
         await Api.SendAsync(403, method, target, body);
         await Api.As("digest", "a:wrong").SendAsync(403, method, target, body);
         await Api.As("digest", "a:1").SendAsync(200, method, target, body);
@@ -127,8 +132,16 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
             await Api.SendAsync(400, "POST", "?path=" + path);
         var longest = Enumerable.Repeat(Acl.Open[0], ZnodeBody.MaxAclEntries).ToArray();
         object[] bodies =
-            [5, new { base64 = "!" }, new { data = "" }, AclOf(), AclOf(new Acl(1, "ip", "x")), AclOf([.. longest, longest[0]])];
-        foreach (object body in bodies) await Api.SendAsync(400, "POST", "?path=/a", body);
+        [
+            5,
+            new { base64 = "!" },
+            new { data = "" },
+            AclOf(),
+            AclOf(new Acl(1, "ip", "x")),
+            AclOf([.. longest, longest[0]]),
+        ];
+        foreach (object body in bodies)
+            await Api.SendAsync(400, "POST", "?path=/a", body);
         await Api.SendAsync(200, "POST", "?path=/a", AclOf(longest));
         foreach (string target in (string[])["?path=/a", "?path=/zookeeper&mzxid=any", "/subtree?path=/&zxid=any"])
             await Api.SendAsync(400, "DELETE", target);
@@ -154,7 +167,13 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
     [InlineData("none", "0.0.0.0:2281", "want", true, true)]
     public void A_caller_needs_a_client_port_that_it_could_use(string plain, string secure, string certificates, bool local, bool remote)
     {
-        var options = new QuorateOptions { ZooKeeper = plain, SecureClientPort = secure, TlsCertificate = "a", TlsClients = certificates };
+        var options = new QuorateOptions
+        {
+            ZooKeeper = plain,
+            SecureClientPort = secure,
+            TlsCertificate = "a",
+            TlsClients = certificates,
+        };
         Assert.Equal((local, remote), (ZnodeAccess.PortRefusal(options, true) is null, ZnodeAccess.PortRefusal(options, false) is null));
     }
 
@@ -162,11 +181,13 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
     public void Past_the_limit_of_guesses_known_passwords_are_refused_too()
     {
         var limit = new GuessLimit();
-        for (int i = 0; i < GuessLimit.MaxPerCaller; i++) Assert.True(limit.Admit("ann", $"{i}", 0));
+        for (int i = 0; i < GuessLimit.MaxPerCaller; i++)
+            Assert.True(limit.Admit("ann", $"{i}", 0));
         Assert.False(limit.Admit("ann", "0", 0));
         Assert.Throws<BadHttpRequestException>(() => limit.Admit("ann", "one more", 0));
         Assert.Throws<BadHttpRequestException>(() => limit.Admit("ann", "0", GuessLimit.PeriodMillis - 1));
-        for (int i = 1; i < GuessLimit.MaxCallers; i++) limit.Admit($"{i}", "0", 0);
+        for (int i = 1; i < GuessLimit.MaxCallers; i++)
+            limit.Admit($"{i}", "0", 0);
         Assert.Throws<BadHttpRequestException>(() => limit.Admit("one more", "0", 0));
         Assert.True(limit.Admit("ann", "0", GuessLimit.PeriodMillis));
     }

@@ -33,8 +33,10 @@ internal sealed class ZnodeClient(HttpClient http, string url, params (string Na
     public async Task<(int Status, string Text)> TrySendAsync(string method, string target, object? body = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), $"{url}api/znodes{target}");
-        if (body is not null) request.Content = JsonContent.Create(body);
-        foreach (var (name, value) in headers) request.Headers.Add(name, value);
+        if (body is not null)
+            request.Content = JsonContent.Create(body);
+        foreach (var (name, value) in headers)
+            request.Headers.Add(name, value);
         using var response = await http.SendAsync(request);
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }

@@ -13,7 +13,8 @@ public sealed class ZnodeClusterTests
     {
         using var cluster = new TestCluster(3);
         await cluster.StartAsync();
-        foreach (int id in cluster.Ids) await CreateAsync(cluster, new ZnodeClient(cluster.Http, cluster.Url(id)), $"/n{id}");
+        foreach (int id in cluster.Ids)
+            await CreateAsync(cluster, new ZnodeClient(cluster.Http, cluster.Url(id)), $"/n{id}");
         var api = new ZnodeClient(cluster.Http, cluster.Url(3));
         cluster.Kill(1);
         cluster.Kill(2);
@@ -30,8 +31,21 @@ public sealed class ZnodeClusterTests
     {
         using var tools = new TestCluster(1);
         var (clients, peers, http) = LocalCluster.FreePorts(4);
-        using var dev = Command.Start("dev", "--protocol", protocol, "--data", tools.PathOf("dev"), "--zookeeper-port", $"{clients}",
-            "--peer-port", $"{peers}", "--http-port", $"{http}", "--set", "segmentBytes=33554432");
+        using var dev = Command.Start(
+            "dev",
+            "--protocol",
+            protocol,
+            "--data",
+            tools.PathOf("dev"),
+            "--zookeeper-port",
+            $"{clients}",
+            "--peer-port",
+            $"{peers}",
+            "--http-port",
+            $"{http}",
+            "--set",
+            "segmentBytes=33554432"
+        );
         dev.WaitFor(static output => output.Contains("console: ", StringComparison.Ordinal), 60);
         await CreateAsync(tools, new ZnodeClient(tools.Http, $"http://{LocalCluster.Loopback(http)}/"), "/n");
         dev.Signal(15);
@@ -42,43 +56,59 @@ public sealed class ZnodeClusterTests
     public async Task Required_SASL_and_user_permissions_apply_and_changes_are_audited()
     {
         using var cluster = new TestCluster(1);
-        await File.WriteAllTextAsync(cluster.PathOf("jaas"),
-            """Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret1" user_boss="secret2"; };""");
+        await File.WriteAllTextAsync(
+            cluster.PathOf("jaas"),
+            """Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret1" user_boss="secret2"; };"""
+        );
         cluster.AddUser("ann", "--read", "*", "--write", "*");
         cluster.AddUser("reader", "--read", "*");
         cluster.AddUser("shop", "--read", "shop", "--write", "shop");
-        await cluster.StartAsync("jaasFile=" + cluster.PathOf("jaas"), "requiredAuthSchemes=sasl", "saslSuperUsers=boss",
-            "x509=true", "auditLog=" + cluster.PathOf("audit"));
+        await cluster.StartAsync(
+            "jaasFile=" + cluster.PathOf("jaas"),
+            "requiredAuthSchemes=sasl",
+            "saslSuperUsers=boss",
+            "x509=true",
+            "auditLog=" + cluster.PathOf("audit")
+        );
         var api = new ZnodeClient(cluster.Http, cluster.Url());
         async Task<ZnodeClient> SignInAsync(string user) => api.With("Quorate-Token", await cluster.SignInAsync(user, 1));
         var (ann, reader) = (await SignInAsync("ann"), (await SignInAsync("reader")).As("sasl", "kafka:secret1"));
         await api.As("sasl", "boss:secret2").SendAsync(403, "GET", "?path=/");
         ZnodeClient[] refused =
         [
-            ann, ann.As("digest", "kafka:secret1"), ann.As("sasl", "kafka:secret2"), ann.As("sasl", "unknown:"),
+            ann,
+            ann.As("digest", "kafka:secret1"),
+            ann.As("sasl", "kafka:secret2"),
+            ann.As("sasl", "unknown:"),
             api.With(OperatorKey.Header, new OperatorKey(cluster.PathOf("1")).Open()),
             (await SignInAsync("shop")).As("sasl", "boss:secret2"),
         ];
-        foreach (var caller in refused) await caller.SendAsync(403, "GET", "?path=/");
+        foreach (var caller in refused)
+            await caller.SendAsync(403, "GET", "?path=/");
 
         await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/kafka", AclOf(new Acl(31, "auth", "")));
-        await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/other",
-            AclOf(new(31, "sasl", "other"), new(31, "x509", "CN=ann")));
+        await ann.As("sasl", "kafka:secret1")
+            .SendAsync(200, "POST", "?path=/other", AclOf(new(31, "sasl", "other"), new(31, "x509", "CN=ann")));
         Assert.True((bool)(await reader.GetAsync("?path=/kafka"))["readOnly"]!);
         await reader.SendAsync(403, "DELETE", "?path=/kafka&mzxid=any");
         await reader.SendAsync(403, "GET", "?path=/other");
         await ann.As("sasl", "boss:secret2").SendAsync(200, "PUT", "?path=/other&mzxid=any", Data("x"));
 
         string log = "";
-        await cluster.WaitUntilAsync(async () => (log = await File.ReadAllTextAsync(cluster.PathOf("audit")))
-            .Contains("http put", StringComparison.Ordinal), "the change is audited");
+        await cluster.WaitUntilAsync(
+            async () => (log = await File.ReadAllTextAsync(cluster.PathOf("audit"))).Contains("http put", StringComparison.Ordinal),
+            "the change is audited"
+        );
         Assert.Matches("\"who\":\"ann as sasl:boss\".*\"what\":\"setData\",\"name\":\"/other\",\"outcome\":\"done\"", log);
         Assert.Matches("\"who\":\"ann\".*\"what\":\"login\".*refused: the SASL user kafka", log);
         Assert.DoesNotContain("secret", log + cluster[1].Out + cluster[1].Error, StringComparison.Ordinal);
 
-        for (int i = 1; i < GuessLimit.MaxPerCaller; i++) await reader.As("digest", $"a:{i}").GetAsync("/identities");
-        await cluster.WaitUntilAsync(async () =>
-            (await reader.As("digest", $"a:{Guid.NewGuid()}").TrySendAsync("GET", "/identities")).Status == 429, "guesses are refused");
+        for (int i = 1; i < GuessLimit.MaxPerCaller; i++)
+            await reader.As("digest", $"a:{i}").GetAsync("/identities");
+        await cluster.WaitUntilAsync(
+            async () => (await reader.As("digest", $"a:{Guid.NewGuid()}").TrySendAsync("GET", "/identities")).Status == 429,
+            "guesses are refused"
+        );
     }
 
     [Fact]
@@ -90,19 +120,26 @@ public sealed class ZnodeClusterTests
         await api.GetAsync("/children?path=/");
         await api.SendAsync(200, "POST", "?path=/n", Data("1"));
         await api.SendAsync(412, "PUT", "?path=/n&mzxid=0", Data("2"));
-        await cluster.WaitUntilAsync(async () => (await api.TrySendAsync("POST", "?path=/n/&mode=sequential", Data(new('x', 1_000_000))))
-            .Text.Contains("memory budget", StringComparison.Ordinal), "the member is full");
+        await cluster.WaitUntilAsync(
+            async () =>
+                (await api.TrySendAsync("POST", "?path=/n/&mode=sequential", Data(new('x', 1_000_000)))).Text.Contains(
+                    "memory budget",
+                    StringComparison.Ordinal
+                ),
+            "the member is full"
+        );
         await api.SendAsync(200, "DELETE", "/subtree?path=/n&zxid=any");
         cluster[1].Signal(15);
         cluster[1].WaitForEnd(60);
         int writes = 0;
-        var outcome = Quorate.Shell.MemberReplay.Run(cluster.PathOf("record"), "",
-            line => writes += line.Contains("WriteInSession", StringComparison.Ordinal) ? 1 : 0);
+        var outcome = Quorate.Shell.MemberReplay.Run(cluster.PathOf("record"), "", line =>
+            writes += line.Contains("WriteInSession", StringComparison.Ordinal) ? 1 : 0
+        );
         Assert.True(outcome.IsClean, outcome.Breach + outcome.Difference + outcome.Damage);
         Assert.NotEqual(0, writes);
     }
 
     /// <summary>Creates a znode, also if an election interrupts an attempt.</summary>
-    private static Task CreateAsync(TestCluster cluster, ZnodeClient api, string path) => cluster.WaitUntilAsync(
-        async () => (await api.TrySendAsync("POST", "?path=" + path)).Status is 200 or 409, path + " is created");
+    private static Task CreateAsync(TestCluster cluster, ZnodeClient api, string path) =>
+        cluster.WaitUntilAsync(async () => (await api.TrySendAsync("POST", "?path=" + path)).Status is 200 or 409, path + " is created");
 }

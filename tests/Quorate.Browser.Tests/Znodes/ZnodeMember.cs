@@ -16,8 +16,11 @@ public sealed class ZnodeMember : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        await Cluster.StartAsync($"maxSessionTimeout={SessionMillis}", "enforceQuota=true",
-            "superDigest=" + ZnodeClient.DigestOf("root:r"));
+        await Cluster.StartAsync(
+            $"maxSessionTimeout={SessionMillis}",
+            "enforceQuota=true",
+            "superDigest=" + ZnodeClient.DigestOf("root:r")
+        );
         Session = new RawSession(Cluster.ClientPort(), SessionMillis);
     }
 
@@ -36,9 +39,11 @@ public sealed class ZnodeMember : IAsyncLifetime, IDisposable
     internal void CreateMany(string parent, int count)
     {
         Create(parent);
-        var creates = Enumerable.Range(0, count)
+        var creates = Enumerable
+            .Range(0, count)
             .Select(i => (Op.Create, Op.CreateBody($"{parent}/{i * 7919L % count:d6}", [], Acl.Open, 0)));
-        foreach (var batch in creates.Chunk(5_000)) Session.Must(Op.Multi, Op.MultiBody(batch));
+        foreach (var batch in creates.Chunk(5_000))
+            Session.Must(Op.Multi, Op.MultiBody(batch));
     }
 
     internal void Set(string path, string data) => Session.Must(Op.SetData, Op.SetDataBody(path, Encoding.UTF8.GetBytes(data), -1));

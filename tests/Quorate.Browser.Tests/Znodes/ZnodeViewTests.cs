@@ -75,14 +75,18 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
     public async Task The_member_refuses_a_delete_if_the_ACL_changed_while_the_request_was_sent(string path, string action)
     {
         member.Create(path, "kept");
-        if (path == "/branch") member.Create("/branch/child");
+        if (path == "/branch")
+            member.Create("/branch/child");
         await using var tab = await OpenAsync(path);
         await Expect(tab.Field("Value")).ToHaveValueAsync("kept");
-        await tab.Page.RouteAsync(static url => url.Contains("zxid=", StringComparison.Ordinal), route =>
-        {
-            member.Session.Must(Op.SetAcl, Op.SetAclBody(path, Acl.Open, 0));
-            return route.ContinueAsync();
-        });
+        await tab.Page.RouteAsync(
+            static url => url.Contains("zxid=", StringComparison.Ordinal),
+            route =>
+            {
+                member.Session.Must(Op.SetAcl, Op.SetAclBody(path, Acl.Open, 0));
+                return route.ContinueAsync();
+            }
+        );
         await tab.Button("Delete").ClickAsync();
         await tab.ChooseAsync(action);
         await Expect(tab.Dialog).ToContainTextAsync("Another client has changed " + path);
@@ -102,7 +106,8 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
             await tab.Field("Name").FillAsync(mode);
             await tab.Field("Type").SelectOptionAsync(mode);
             await tab.Dialog.GetByLabel("Value", new() { Exact = true }).FillAsync("7");
-            if (mode == "container") await tab.CheckAppearanceAsync("znodes-create");
+            if (mode == "container")
+                await tab.CheckAppearanceAsync("znodes-create");
             await tab.ChooseAsync("Create");
             await Expect(tab.Main.Locator("h1")).ToContainTextAsync(mode);
             await Expect(tab.Row("ip:10.0.0.0/8")).ToContainTextAsync("Read");

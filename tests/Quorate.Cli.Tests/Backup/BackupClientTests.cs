@@ -14,7 +14,8 @@ public class BackupClientTests
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
         await using var client = cluster.Connect(configure: static options => options.SessionTimeout = TimeSpan.FromSeconds(10));
-        for (int key = 0; key < 10; key++) await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
+        for (int key = 0; key < 10; key++)
+            await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
         using var output = new MemoryStream();
         output.WriteByte(42);
         await using var forwardOnly = new DeflateStream(Stream.Null, CompressionLevel.NoCompression);
@@ -28,7 +29,8 @@ public class BackupClientTests
         Assert.Equal((await client.BackupAsync(output, stop)).Bytes + 1, output.Length);
         output.Position = 1;
         int partitions = 0;
-        for (var reader = new BackupReader(output); reader.Read();) partitions += reader.Kind == BackupRecord.BeginPartition ? 1 : 0;
+        for (var reader = new BackupReader(output); reader.Read(); )
+            partitions += reader.Kind == BackupRecord.BeginPartition ? 1 : 0;
         Assert.Equal(1, partitions);
     }
 
@@ -40,7 +42,8 @@ public class BackupClientTests
         int key = 0;
         var full = await Assert.ThrowsAnyAsync<QuorateException>(async () =>
         {
-            for (; ; key++) await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
+            for (; ; key++)
+                await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
         });
         Assert.Contains("memory", full.Message);
         Assert.InRange(key, 1, (await client.BackupAsync(Stream.Null)).Bytes / 100_000);

@@ -20,18 +20,30 @@ public sealed partial class OnlineBackupTests : IDisposable
     [Fact]
     public async Task A_backup_during_transfers_and_a_leader_kill_restores_with_the_sum_intact()
     {
-        int ports = LocalCluster.FreePorts(3).Peer, acknowledged;
+        int ports = LocalCluster.FreePorts(3).Peer,
+            acknowledged;
         string list = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{id}=127.0.0.1:{ports + id - 1}"));
-        for (int id = 1; id <= 3; id++) Serve($"m{id}", "--id", $"{id}", "--members", list);
+        for (int id = 1; id <= 3; id++)
+            Serve($"m{id}", "--id", $"{id}", "--members", list);
         string[] servers = [.. _members.Select(AddressOf)];
         await using (var client = QuorateClient.Create(string.Join(',', servers)))
         {
             await client.Groups.CreateAsync("a", new() { Partitions = 3, PartitionBy = QuoratePartitionBy.Key }, _limit.Token);
-            await client.Groups.CreateAsync("b", new() { Partitions = 1, Protocol = "primary-backup", Storage = "memory" }, _limit.Token);
+            await client.Groups.CreateAsync(
+                "b",
+                new()
+                {
+                    Partitions = 1,
+                    Protocol = "primary-backup",
+                    Storage = "memory",
+                },
+                _limit.Token
+            );
             await client.Groups.CreateAsync("loose", new QuorateGroupOptions { Protocol = "gossip" }, _limit.Token);
             await client.GetGossip("loose").GetCounter("visits").AddAsync(7, _limit.Token);
             var load = Task.WhenAll(Enumerable.Range(0, 4).Select(teller => TransferAsync(client, teller)));
-            while ((acknowledged = Volatile.Read(ref _transfers)) < 100 && !load.IsCompleted) await Task.Delay(10, _limit.Token);
+            while ((acknowledged = Volatile.Read(ref _transfers)) < 100 && !load.IsCompleted)
+                await Task.Delay(10, _limit.Token);
             int leader = int.Parse(RootLeader().Matches(_members[0].Error + _members[0].Out)[^1].Groups[1].Value, provider: null);
             await using var file = File.Create(BackupFile);
             var result = await client.BackupAsync(file, new OnFirstProgress(() => _members[leader - 1].Signal(Signals.Kill)), _limit.Token);
@@ -59,7 +71,8 @@ public sealed partial class OnlineBackupTests : IDisposable
         byte[] previous = await File.ReadAllBytesAsync(BackupFile);
         member.Kill();
         using var backup = Command.Start(member.Asking(["backup", BackupFile]));
-        while (Directory.GetFiles(_directory.Path).Length < 2) await Task.Delay(10, _limit.Token);
+        while (Directory.GetFiles(_directory.Path).Length < 2)
+            await Task.Delay(10, _limit.Token);
         backup.Signal(Signals.Term);
         Assert.Equal(130, backup.WaitForEnd(30));
         Assert.Equal(previous, await File.ReadAllBytesAsync(Assert.Single(Directory.GetFiles(_directory.Path))));
@@ -80,14 +93,17 @@ public sealed partial class OnlineBackupTests : IDisposable
             int account = random.Next(Accounts - 1);
             try
             {
-                await client.TransactAsync((transaction, _) =>
-                {
-                    transaction.Add(AccountsOf(client.GetGroup("a")), account, -1);
-                    transaction.Add(AccountsOf(client.GetGroup("a")), account + 1, -1);
-                    transaction.Add(AccountsOf(client.GetGroup("b")), account, 2);
-                    transaction.Add(AccountsOf(client), teller, 1);
-                    return Task.CompletedTask;
-                }, _limit.Token);
+                await client.TransactAsync(
+                    (transaction, _) =>
+                    {
+                        transaction.Add(AccountsOf(client.GetGroup("a")), account, -1);
+                        transaction.Add(AccountsOf(client.GetGroup("a")), account + 1, -1);
+                        transaction.Add(AccountsOf(client.GetGroup("b")), account, 2);
+                        transaction.Add(AccountsOf(client), teller, 1);
+                        return Task.CompletedTask;
+                    },
+                    _limit.Token
+                );
             }
             catch (QuorateException lost) when (lost is QuorateUnavailableException or QuorateOutcomeUnknownException)
             {
@@ -103,8 +119,20 @@ public sealed partial class OnlineBackupTests : IDisposable
 
     private Command Serve(string name, params string[] more)
     {
-        _members.Add(Command.Start(["serve", "--data", Path.Combine(_directory.Path, name), "--zookeeper", "127.0.0.1:0",
-            "--http", "127.0.0.1:0", "--set", "maxSessionTimeout=4000", .. more]));
+        _members.Add(
+            Command.Start([
+                "serve",
+                "--data",
+                Path.Combine(_directory.Path, name),
+                "--zookeeper",
+                "127.0.0.1:0",
+                "--http",
+                "127.0.0.1:0",
+                "--set",
+                "maxSessionTimeout=4000",
+                .. more,
+            ])
+        );
         return _members[^1];
     }
 

@@ -12,7 +12,8 @@ public sealed class FormationTests
         long[] ids = [0, 1, 255, 509];
         string[] ListOf(long self) =>
             [.. ids.Select(id => e.Line(id, id == 1 ? "observer" : "participant", id == self ? "0.0.0.0" : "localhost"))];
-        foreach (long id in ids.Where(id => id != 1)) e.Start(id, ListOf(id));
+        foreach (long id in ids.Where(id => id != 1))
+            e.Start(id, ListOf(id));
         string expected = string.Join('\n', ListOf(-1)) + "\nversion=300000001";
         Assert.Equal(expected, TestEnsemble.Read(await e.ConnectAsync(509)));
         Assert.Contains("serverId=509\n", e.Ask(509, "conf"), StringComparison.Ordinal);

@@ -59,7 +59,8 @@ public sealed class ReconfigTests
         RawSession[] clients = [await e.ConnectAsync(0), await e.ConnectAsync(1), await e.ConnectAsync(2)];
         long version = clients.Select(c => VersionOf(Read(c))).Distinct().Single();
         byte[][] requests = [.. clients.Select((_, i) => RawConnection.Request(100, Reconfig, Body(e.Line(10 + i), from: version)))];
-        for (int i = 0; i < clients.Length; i++) clients[i].Connection.Send(requests[i]);
+        for (int i = 0; i < clients.Length; i++)
+            clients[i].Connection.Send(requests[i]);
         Assert.Equal([BadVersion, BadVersion, Ok], clients.Select(c => c.Read(100).Err).Order());
         Assert.All(clients, c => Assert.Equal(version + 1, VersionOf(Read(c))));
         Assert.All(clients, c => Assert.Equal((3, Node), Assert.Single(c.Events)));
@@ -85,9 +86,9 @@ public sealed class ReconfigTests
 
         admin.Must(Op.SetAcl, Op.SetAclBody(Node, Acl.Open, -1));
         Read(client);
-        client.Connection.Send(
-        [
-            .. RawConnection.Request(101, Reconfig, Body(line)), .. RawConnection.Request(102, Op.GetData, Op.PathWatch(Node, false)),
+        client.Connection.Send([
+            .. RawConnection.Request(101, Reconfig, Body(line)),
+            .. RawConnection.Request(102, Op.GetData, Op.PathWatch(Node, false)),
             .. RawConnection.Request(103, Op.SetAcl, Op.SetAclBody(Node, [new(1, "world", "anyone")], -1)),
             .. RawConnection.Request(104, Reconfig, Body(remove: "100")),
         ]);
@@ -105,7 +106,8 @@ public sealed class ReconfigTests
     public async Task A_users_file_also_restricts_the_super_user(string user, int error, string outcome)
     {
         using var files = new TemporaryDirectory();
-        string users = Path.Join(files.Path, "users"), audit = Path.Join(files.Path, "audit");
+        string users = Path.Join(files.Path, "users"),
+            audit = Path.Join(files.Path, "audit");
         await File.WriteAllTextAsync(users, user + "\n");
         await using var e = new TestEnsemble(o => (o.Users, o.AuditLog) = (users, audit));
         e.StartAll(1);
@@ -121,7 +123,8 @@ public sealed class ReconfigTests
         e.StartAll(1, 2, 3);
         var client = await e.ConnectAsync(1);
         await e.UntilAsync(() => e[3].QueryAsync(m => m.Groups!.All.Any(p => p.Sessions.Serving)));
-        string before = Read(client), kept = string.Join(',', before.Split('\n')[..2]);
+        string before = Read(client),
+            kept = string.Join(',', before.Split('\n')[..2]);
         Assert.Equal(ReconfigInProgress, client.Call(Reconfig, Body(all: kept)).Err);
         await e.UntilAsync(() => client.Call(Reconfig, Body(all: kept, from: VersionOf(before))).Err == Ok);
         Assert.Equal($"{kept},version={VersionOf(before) + 1:x}", Read(client).Replace('\n', ','));

@@ -45,8 +45,12 @@ public sealed class ServerLineTests
     [Fact]
     public void The_longest_accepted_list_fits_into_a_bootstrap_record()
     {
-        static ServerLine[] Servers(int extra) => [.. Enumerable.Range(1, 9).Select(id =>
-            new ServerLine(id, new string('h', 170 + (id == 1 ? extra : 0)), id, 10 + id, id > 3, ""))];
+        static ServerLine[] Servers(int extra) =>
+            [
+                .. Enumerable
+                    .Range(1, 9)
+                    .Select(id => new ServerLine(id, new string('h', 170 + (id == 1 ? extra : 0)), id, 10 + id, id > 3, "")),
+            ];
         static string? Check(int extra) =>
             EnsembleSettings.Apply(new QuorateOptions { Compatibility = { Servers = Servers(extra), ServerId = 1 } }, false);
         int longest = Enumerable.Range(0, 200).Last(extra => Check(extra) is null);

@@ -41,7 +41,8 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
     public string[] StartAll(params long[] ids)
     {
         string[] lines = [.. ids.Select(id => Line(id))];
-        foreach (long id in ids) Start(id, lines);
+        foreach (long id in ids)
+            Start(id, lines);
         return lines;
     }
 
@@ -49,9 +50,15 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
     {
         var options = new QuorateOptions
         {
-            Data = Path.Join(_directory.Path, $"{id}"), ZooKeeper = $"127.0.0.1:{PortOf(id)}",
+            Data = Path.Join(_directory.Path, $"{id}"),
+            ZooKeeper = $"127.0.0.1:{PortOf(id)}",
             SuperDigest = Quorate.ZooKeeper.ZooKeeperConnection.DigestOf("super:test"),
-            Compatibility = { Servers = [.. lines.Select(line => ServerLine.Parse(line, out _)!)], ServerId = id, AllowReconfig = true },
+            Compatibility =
+            {
+                Servers = [.. lines.Select(line => ServerLine.Parse(line, out _)!)],
+                ServerId = id,
+                AllowReconfig = true,
+            },
         };
         Assert.Null(EnsembleSettings.Apply(options, listenOnAllAddresses: false));
         options.Peer = $"127.0.0.1:{PortOf(id) + 1}";
@@ -61,7 +68,8 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
 
     public async Task StopAsync(long id)
     {
-        if (_members.Remove(id, out var member)) await member.DisposeAsync();
+        if (_members.Remove(id, out var member))
+            await member.DisposeAsync();
     }
 
     public async Task<RawSession> ConnectAsync(long id, bool isSuper = true)
@@ -69,7 +77,8 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
         await UntilAsync(() => this[id].IsServing);
         var session = new RawSession(PortOf(id), timeOut: 30_000);
         _sessions.Add(session);
-        if (isSuper) session.Must(Op.Auth, Op.AuthBody("digest", "super:test"));
+        if (isSuper)
+            session.Must(Op.Auth, Op.AuthBody("digest", "super:test"));
         return session;
     }
 
@@ -88,7 +97,8 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
     {
         for (int tries = 0; !await condition(); tries++)
         {
-            if (tries == 1000) Assert.Fail(string.Join('\n', Lines.TakeLast(30)));
+            if (tries == 1000)
+                Assert.Fail(string.Join('\n', Lines.TakeLast(30)));
             await Task.Delay(20);
         }
     }
@@ -100,13 +110,18 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
         _directory.Dispose();
     }
 
-    public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Lines.Enqueue(formatter(state, exception));
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    ) => Lines.Enqueue(formatter(state, exception));
 
     private int PortOf(long id) => _ports.TryGetValue(id, out int port) ? port : _ports[id] = PortClaims.Claim(2)!.Value;
 }

@@ -113,8 +113,17 @@ public sealed class DirectoryExportTests
         var members = new ClusterConfiguration([new(new(1), 1, true, "a:2888"), new(new(2), 2, true, "b:2888")]);
         var source = new ExportSource(new PartitionStateMachine(), new SessionTable(), members, default, new ReplicaId(1), []);
         ServerLine[] lines = [ServerLine.Parse(1, "0.0.0.0:2888:3888", out _)!, ServerLine.Parse(2, second, out _)!];
-        var report = new DirectoryExportReport(source, new TreeExport(source.Machine.Tree, new(source.Sessions)),
-            new CompatibilityOptions { DataDir = "/data", ServerId = 1, Servers = lines }, "");
+        var report = new DirectoryExportReport(
+            source,
+            new TreeExport(source.Machine.Tree, new(source.Sessions)),
+            new CompatibilityOptions
+            {
+                DataDir = "/data",
+                ServerId = 1,
+                Servers = lines,
+            },
+            ""
+        );
         Assert.Equal(differs, report.Warnings().Any(static warning => warning.Contains("server.2=b:2888", StringComparison.Ordinal)));
     }
 
@@ -137,8 +146,10 @@ public sealed class DirectoryExportTests
     }
 
     private static string[] Hashes(string folder) =>
-    [
-        .. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
-            .Select(static file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}"),
-    ];
+        [
+            .. Directory
+                .GetFiles(folder, "*", SearchOption.AllDirectories)
+                .Order(StringComparer.Ordinal)
+                .Select(static file => $"{file} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))}"),
+        ];
 }

@@ -19,10 +19,11 @@ public sealed class ExportFailoverTests
         string[] body =
         [
             isTree ? """{"path":"/app","sequence":3000}""" : """{"kind":"queue","name":"q"}""",
-            .. Enumerable.Range(1_000, 3_000).Select(i => $$"""{{{(isTree ? $"\"path\":\"/app/{i}\"," : "")}}"text":"{{i,300}}"}"""),
+            .. Enumerable.Range(1_000, 3_000).Select(i => $$"""{{{(isTree ? $"\"path\":\"/app/{i}\"," : "")}}"text":"{{i, 300}}"}"""),
         ];
         byte[] file = Encoding.UTF8.GetBytes(Lines([isTree ? TreeHeader : GroupHeader, .. body, End]));
-        using RestartingStream input = new(cluster, pass: 2), output = new(cluster, pass: 1);
+        using RestartingStream input = new(cluster, pass: 2),
+            output = new(cluster, pass: 1);
         input.Write(file, 0, file.Length);
         await Task.Run(() => client.LoadAsync(input, place));
         Assert.Equal(body, Body(await Task.Run(() => client.ExportAsync(place, output))));
@@ -50,8 +51,10 @@ public sealed class ExportFailoverTests
 
         private void BeforeTransfer(int bytes)
         {
-            if (Position >= Middle || Position + bytes < Middle || --pass != 0) return;
-            for (int member = 1; member <= 3; member++) cluster.RestartAsync(member).GetAwaiter().GetResult();
+            if (Position >= Middle || Position + bytes < Middle || --pass != 0)
+                return;
+            for (int member = 1; member <= 3; member++)
+                cluster.RestartAsync(member).GetAwaiter().GetResult();
             HasRestarted = true;
         }
     }

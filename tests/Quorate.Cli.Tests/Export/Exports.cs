@@ -9,7 +9,8 @@ internal static class Exports
 {
     public const string GroupHeader = """{"format":"quorate-export","version":1,"group":"default"}""";
     public const string TreeHeader = """{"format":"quorate-export","version":1,"path":"/app"}""";
-    public const string Map = """{"kind":"map","name":"m","keyType":"string"}""", End = """{"end":true}""";
+    public const string Map = """{"kind":"map","name":"m","keyType":"string"}""",
+        End = """{"end":true}""";
 
     public static string Lines(params IEnumerable<string> lines) => string.Join('\n', lines) + "\n";
 
@@ -22,24 +23,42 @@ internal static class Exports
         into ??= new MemoryStream();
         using var file = new ExportWriter(into, TextWriter.Null, source[0] == '/' ? "path" : "group", source);
         await using var session = client.Session(auth);
-        if (source[0] == '/') await new SubtreeExport(session, file).RunAsync(source);
-        else await new GroupExport(await GroupData.OpenAsync((ConnectedClient)client, source), file).ExportAllAsync();
+        if (source[0] == '/')
+            await new SubtreeExport(session, file).RunAsync(source);
+        else
+            await new GroupExport(await GroupData.OpenAsync((ConnectedClient)client, source), file).ExportAllAsync();
         file.Complete();
         return Encoding.UTF8.GetString(into.ToArray());
     }
 
     public static Task<ILoad> LoadAsync(
-        this QuorateClient client, string text, string destination, ExistingData existing = default, string? auth = null) =>
-        client.LoadAsync(new MemoryStream(Encoding.UTF8.GetBytes(text)), destination, existing, auth);
+        this QuorateClient client,
+        string text,
+        string destination,
+        ExistingData existing = default,
+        string? auth = null
+    ) => client.LoadAsync(new MemoryStream(Encoding.UTF8.GetBytes(text)), destination, existing, auth);
 
     public static async Task<ILoad> LoadAsync(
-        this QuorateClient client, Stream input, string destination, ExistingData existing = default, string? auth = null)
+        this QuorateClient client,
+        Stream input,
+        string destination,
+        ExistingData existing = default,
+        string? auth = null
+    )
     {
         using var file = new ExportReader(input);
         await using var session = client.Session(auth);
-        ILoad load = destination[0] == '/' ? new SubtreeLoad(session, file, destination, existing, maxSequenceGap: 5_000)
-            : new GroupLoad(await GroupData.OpenAsync((ConnectedClient)client, destination), file, existing, null,
-                new() { ["tags"] = [KeyFormats.Of<string>()] });
+        ILoad load =
+            destination[0] == '/'
+                ? new SubtreeLoad(session, file, destination, existing, maxSequenceGap: 5_000)
+                : new GroupLoad(
+                    await GroupData.OpenAsync((ConnectedClient)client, destination),
+                    file,
+                    existing,
+                    null,
+                    new() { ["tags"] = [KeyFormats.Of<string>()] }
+                );
         try
         {
             await load.CheckAsync();

@@ -11,10 +11,25 @@ public sealed partial class GroupExportTests
 {
     private static readonly byte[][] s_values =
     [
-        [], [0], [0xFF, 0xFE], .. new[]
+        [],
+        [0],
+        [0xFF, 0xFE],
+        .. new[]
         {
-            "text", "007", "1.0", "1\n", "null", " {}", "{ \"a\" :\t1e2 }", "{\n}", "[1] [2]", "\"\\ud800\"", "\uFEFFé😀\u2028", "a\r\nb",
-            new string('[', 64) + new string(']', 64), new string('[', 200) + new string(']', 200),
+            "text",
+            "007",
+            "1.0",
+            "1\n",
+            "null",
+            " {}",
+            "{ \"a\" :\t1e2 }",
+            "{\n}",
+            "[1] [2]",
+            "\"\\ud800\"",
+            "\uFEFFé😀\u2028",
+            "a\r\nb",
+            new string('[', 64) + new string(']', 64),
+            new string('[', 200) + new string(']', 200),
         }.Select(Encoding.UTF8.GetBytes),
     ];
 
@@ -40,7 +55,8 @@ public sealed partial class GroupExportTests
         var copy = client.GetGroup("copy");
         for (int i = 0; i < s_values.Length; i++)
             Assert.Equal(s_values[i], await copy.GetMap<int, byte[]>("bytes").GetValueOrDefaultAsync(i));
-        for (int i = 0; i < 10; i++) Assert.Equal([i], await copy.GetMultimap<string, int>("tags").GetAsync($"k\0{i}"));
+        for (int i = 0; i < 10; i++)
+            Assert.Equal([i], await copy.GetMultimap<string, int>("tags").GetAsync($"k\0{i}"));
         await Assert.ThrowsAsync<InvalidOperationException>(() => copy.GetMap<string, int>("bytes").SetAsync("text", 1));
         Assert.Equal(await client.GetList<int>("list").GetAllAsync(), await copy.GetList<int>("list").GetAllAsync());
         Assert.Equal(0, await copy.GetQueue<int>("queue", 10).DequeueAsync());
@@ -56,8 +72,11 @@ public sealed partial class GroupExportTests
         var taking = client.GetWorkQueue<int>("q").TakeAsync();
         string[] body =
         [
-            """{"kind":"work-queue","name":"q"}""", """{"value":1,"deadLetter":true,"attempts":5,"error":"failed"}""",
-            """{"value":2,"delayMs":3600000}""", """{"value":3,"attempts":2}""", """{"kind":"custom","name":"a/b"}""",
+            """{"kind":"work-queue","name":"q"}""",
+            """{"value":1,"deadLetter":true,"attempts":5,"error":"failed"}""",
+            """{"value":2,"delayMs":3600000}""",
+            """{"value":3,"attempts":2}""",
+            """{"kind":"custom","name":"a/b"}""",
             """{"keyBase64":"/w==","text":"row"}""",
         ];
         await client.LoadAsync(Lines([GroupHeader, .. body, End]), "default");
@@ -72,8 +91,12 @@ public sealed partial class GroupExportTests
     {
         await using var client = QuorateInMemory.Start();
         await client.LoadAsync(Lines(GroupHeader, Map, """{"key":"a","value":1,"ttlMs":3600000,"remainingMs":20}""", End), "default");
-        await client.GetMap<string, int>("m").FollowAsync("a").FirstAsync(entry => entry is null)
-            .AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        await client
+            .GetMap<string, int>("m")
+            .FollowAsync("a")
+            .FirstAsync(entry => entry is null)
+            .AsTask()
+            .WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [Fact]
@@ -97,8 +120,15 @@ public sealed partial class GroupExportTests
     public async Task Existing_data_is_refused_merged_or_replaced_and_ids_never_go_back()
     {
         await using var client = QuorateInMemory.Start();
-        static string File(string key, int number) => Lines(GroupHeader, Map, $$"""{"key":"{{key}}","value":1}""",
-            """{"kind":"id-generator","name":"ids"}""", $$"""{"value":{{number}}}""", End);
+        static string File(string key, int number) =>
+            Lines(
+                GroupHeader,
+                Map,
+                $$"""{"key":"{{key}}","value":1}""",
+                """{"kind":"id-generator","name":"ids"}""",
+                $$"""{"value":{{number}}}""",
+                End
+            );
         var map = client.GetMap<string, int>("m");
         await client.LoadAsync(File("a", 500), "default");
         await Assert.ThrowsAsync<CommandException>(() => client.LoadAsync(File("b", 900), "default"));
@@ -109,8 +139,9 @@ public sealed partial class GroupExportTests
 
         await client.GetList<int>("m").AddAsync(1);
         foreach (string heading in (string[])["""{"kind":"list","name":"m"}""", Map.Replace("string", "guid")])
-            await Assert.ThrowsAsync<CommandException>(
-                () => client.LoadAsync(Lines(GroupHeader, heading, End), "default", ExistingData.Merge));
+            await Assert.ThrowsAsync<CommandException>(() =>
+                client.LoadAsync(Lines(GroupHeader, heading, End), "default", ExistingData.Merge)
+            );
     }
 
     [Fact]
@@ -135,9 +166,16 @@ public sealed partial class GroupExportTests
         await client.Groups.CreateAsync("g", new QuorateGroupOptions { Protocol = "gossip" });
         string[] body =
         [
-            """{"kind":"map","name":"m"}""", """{"key":"a","value":1}""", """{"kind":"variable","name":"v"}""", """{"value":2}""",
-            """{"kind":"counter","name":"c"}""", """{"value":-3}""", """{"kind":"set","name":"s"}""", """{"key":"x"}""",
-            """{"kind":"flag","name":"f"}""", "{}",
+            """{"kind":"map","name":"m"}""",
+            """{"key":"a","value":1}""",
+            """{"kind":"variable","name":"v"}""",
+            """{"value":2}""",
+            """{"kind":"counter","name":"c"}""",
+            """{"value":-3}""",
+            """{"kind":"set","name":"s"}""",
+            """{"key":"x"}""",
+            """{"kind":"flag","name":"f"}""",
+            "{}",
         ];
         foreach (var existing in Enum.GetValues<ExistingData>())
         {
@@ -149,7 +187,8 @@ public sealed partial class GroupExportTests
         static string Entry(int key, int value) => $$"""{"key":"{{new string('k', key)}}","text":"{{new string('v', value)}}"}""";
         await LoadAsync(Entry(4093, 1_048_567));
         string[] refused = [Entry(4094, 0), Entry(1, 1_048_568), """{"key":"a","value":1,"ttlMs":5}""", """{"kind":"log","name":"l"}"""];
-        foreach (string line in refused) await Assert.ThrowsAsync<FormatException>(() => LoadAsync(line));
+        foreach (string line in refused)
+            await Assert.ThrowsAsync<FormatException>(() => LoadAsync(line));
     }
 
     private static string[] Comparable(string export) =>
@@ -157,7 +196,8 @@ public sealed partial class GroupExportTests
 
     private static async Task FillAsync(QuorateClient client)
     {
-        for (int i = 0; i < s_values.Length; i++) await client.GetMap<int, byte[]>("bytes").SetAsync(i, s_values[i]);
+        for (int i = 0; i < s_values.Length; i++)
+            await client.GetMap<int, byte[]>("bytes").SetAsync(i, s_values[i]);
         await client.GetMap<(string, long), string>("tuples").SetAsync(("é", -5), "readable");
         await client.GetMap<DateTimeOffset, int>("times").SetAsync(DateTimeOffset.MaxValue, 1);
         await client.GetMap<string, int>("expiring").SetAsync("k", 1, TimeSpan.FromHours(1));

@@ -7,12 +7,15 @@ namespace Quorate.Cli.Tests.Export;
 
 public sealed class SubtreeExportTests
 {
-    private const int Ephemeral = 1, Sequential = 2;
+    private const int Ephemeral = 1,
+        Sequential = 2;
     private const string ReadOnly = """ "acl":[{"scheme":"world","id":"anyone","perms":1}]""";
 
     private static readonly string[] s_protected =
     [
-        """{"path":"/app"}""", """{"path":"/app/a"}""", $$"""{"path":"/app/p",{{ReadOnly}}}""",
+        """{"path":"/app"}""",
+        """{"path":"/app/a"}""",
+        $$"""{"path":"/app/p",{{ReadOnly}}}""",
         $$"""{"path":"/app/p/c","value":1,{{ReadOnly}}}""",
     ];
 
@@ -70,7 +73,8 @@ public sealed class SubtreeExportTests
             """;
         string[] body =
         [
-            $$"""{"path":"/app","text":"","sequence":7,{{acl}}}""", """{"path":"/app/box","sequence":1,"container":true}""",
+            $$"""{"path":"/app","text":"","sequence":7,{{acl}}}""",
+            """{"path":"/app/box","sequence":1,"container":true}""",
             """{"path":"/app/box/é","base64":"AP8=","ttlMs":3600000}""",
             $$"""{"path":"/app/large","text":"{{new string('x', 1_048_575 - 30)}}",{{acl}}}""",
         ];
@@ -102,7 +106,8 @@ public sealed class SubtreeExportTests
     [Fact]
     public async Task Ephemeral_nodes_are_reported_and_never_replaced()
     {
-        await using QuorateClient client = QuorateInMemory.Start(), other = QuorateInMemory.Start();
+        await using QuorateClient client = QuorateInMemory.Start(),
+            other = QuorateInMemory.Start();
         await using var session = client.Session();
         await CreateAsync(session, "/app", 0);
         await CreateAsync(session, "/app/lock", Ephemeral);
@@ -121,7 +126,10 @@ public sealed class SubtreeExportTests
         await using var client = QuorateInMemory.Start();
         string[] faults =
         [
-            """{"path":"/app/a/b"}""", """{"path":"/apple"}""", """{"path":"/app/.."}""", """{"path":"/app/a","acl":[]}""",
+            """{"path":"/app/a/b"}""",
+            """{"path":"/apple"}""",
+            """{"path":"/app/.."}""",
+            """{"path":"/app/a","acl":[]}""",
             """{"path":"/app/a","acl":[{"scheme":"sasl","id":"a@b@c","perms":1}]}""",
         ];
         foreach (string line in faults)

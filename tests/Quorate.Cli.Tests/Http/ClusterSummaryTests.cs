@@ -3,18 +3,45 @@ namespace Quorate.Cli.Tests.Http;
 /// <summary>The sentence that an operator reads first, case by case.</summary>
 public class ClusterSummaryTests
 {
-    private static MemberView View(int id, bool linked = true, string why = "") => new(id, $"10.0.0.{id}:7101", true, linked, 100, "")
-    {
-        Why = why, Since = linked ? "" : $"2026-12-03T18:15:3{id}Z", Behind = 0, Lags = false,
-    };
+    private static MemberView View(int id, bool linked = true, string why = "") =>
+        new(id, $"10.0.0.{id}:7101", true, linked, 100, "")
+        {
+            Why = why,
+            Since = linked ? "" : $"2026-12-03T18:15:3{id}Z",
+            Behind = 0,
+            Lags = false,
+        };
 
-    private static MemberStatus Status(params MemberView[] members) => new()
-    {
-        Id = 1, Role = "follower", Serving = true, Term = 3, Leader = 2, Commit = 100, Applied = 100, Zxid = "0x0", Sessions = 0,
-        Connections = 0, Watches = 0, Nodes = 5, DataBytes = 44, Storage = "disk", LowSpace = false, Cluster = "c", Directory = "d",
-        Run = 1, ZooKeeper = "", Peer = "", UptimeSeconds = 1, Version = "0.1.0", Time = "2026-12-03T20:00:00Z",
-        VotersNeeded = 2, MayFail = 1, Members = members,
-    };
+    private static MemberStatus Status(params MemberView[] members) =>
+        new()
+        {
+            Id = 1,
+            Role = "follower",
+            Serving = true,
+            Term = 3,
+            Leader = 2,
+            Commit = 100,
+            Applied = 100,
+            Zxid = "0x0",
+            Sessions = 0,
+            Connections = 0,
+            Watches = 0,
+            Nodes = 5,
+            DataBytes = 44,
+            Storage = "disk",
+            LowSpace = false,
+            Cluster = "c",
+            Directory = "d",
+            Run = 1,
+            ZooKeeper = "",
+            Peer = "",
+            UptimeSeconds = 1,
+            Version = "0.1.0",
+            Time = "2026-12-03T20:00:00Z",
+            VotersNeeded = 2,
+            MayFail = 1,
+            Members = members,
+        };
 
     private static void Is(string level, string text, MemberStatus status) => Assert.Equal((level, text), (status.Level, status.Summary));
 
@@ -28,51 +55,126 @@ public class ClusterSummaryTests
     [Fact]
     public void Who_is_missing_since_when_and_why()
     {
-        Is("warning", "member 3 (connection refused) is missing since 18:15:33 UTC; no further failure can be tolerated",
-            Status(View(1), View(2), View(3, linked: false, "connection refused")) with { MayFail = 0 });
-        Is("warning", "members 4 and 5 are missing since 18:15:35 UTC; no further failure can be tolerated",
-            Status(View(1), View(2), View(3), View(4, linked: false), View(5, linked: false)) with { MayFail = 0 });
-        Is("warning", "members 4 and 5 (no answer) are missing since 18:15:35 UTC",
-            Status(View(1), View(2), View(3), View(4, false, "no answer"), View(5, false, "no answer")) with { MayFail = null });
-        Is("warning", "member 5 is missing since 18:15:35 UTC; one more may fail",
-            Status(View(1), View(2), View(3), View(4), View(5, linked: false)));
+        Is(
+            "warning",
+            "member 3 (connection refused) is missing since 18:15:33 UTC; no further failure can be tolerated",
+            Status(View(1), View(2), View(3, linked: false, "connection refused")) with
+            {
+                MayFail = 0,
+            }
+        );
+        Is(
+            "warning",
+            "members 4 and 5 are missing since 18:15:35 UTC; no further failure can be tolerated",
+            Status(View(1), View(2), View(3), View(4, linked: false), View(5, linked: false)) with
+            {
+                MayFail = 0,
+            }
+        );
+        Is(
+            "warning",
+            "members 4 and 5 (no answer) are missing since 18:15:35 UTC",
+            Status(View(1), View(2), View(3), View(4, false, "no answer"), View(5, false, "no answer")) with
+            {
+                MayFail = null,
+            }
+        );
+        Is(
+            "warning",
+            "member 5 is missing since 18:15:35 UTC; one more may fail",
+            Status(View(1), View(2), View(3), View(4), View(5, linked: false))
+        );
     }
 
     [Fact]
     public void A_member_that_is_missing_since_another_day_has_the_day() =>
-        Is("warning", "member 2 is missing since 2026-12-03 18:15:32 UTC; one more may fail",
-            Status(View(1), View(2, linked: false), View(3)) with { Time = "2026-12-04T01:00:00Z" });
+        Is(
+            "warning",
+            "member 2 is missing since 2026-12-03 18:15:32 UTC; one more may fail",
+            Status(View(1), View(2, linked: false), View(3)) with
+            {
+                Time = "2026-12-04T01:00:00Z",
+            }
+        );
 
     [Fact]
     public void Nobody_leads()
     {
         static MemberStatus Leaderless(params MemberView[] members) => Status(members) with { Serving = false, Leader = 0 };
-        Is("error", "no leader: 2 of 3 voters must be running; member 2 (no such host) and member 3 are missing since 18:15:33 UTC",
-            Leaderless(View(1), View(2, linked: false, "no such host"), View(3, linked: false)) with { MayFail = -1 });
+        Is(
+            "error",
+            "no leader: 2 of 3 voters must be running; member 2 (no such host) and member 3 are missing since 18:15:33 UTC",
+            Leaderless(View(1), View(2, linked: false, "no such host"), View(3, linked: false)) with
+            {
+                MayFail = -1,
+            }
+        );
         Is("error", "no leader: an election is under way", Leaderless(View(1), View(2), View(3)));
-        Is("error", "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:33 UTC",
-            Leaderless(View(1), View(2, linked: false), View(3, linked: false)) with { MayFail = -1, VotersNeeded = null });
-        Is("error", "no leader: an election is under way; 3 entries of this member's log are damaged",
-            Leaderless(View(1), View(2), View(3)) with { Damaged = 3 });
+        Is(
+            "error",
+            "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:33 UTC",
+            Leaderless(View(1), View(2, linked: false), View(3, linked: false)) with
+            {
+                MayFail = -1,
+                VotersNeeded = null,
+            }
+        );
+        Is(
+            "error",
+            "no leader: an election is under way; 3 entries of this member's log are damaged",
+            Leaderless(View(1), View(2), View(3)) with
+            {
+                Damaged = 3,
+            }
+        );
     }
 
     [Fact]
     public void A_member_that_does_not_serve_says_what_it_lacks()
     {
-        Is("error", "this member is not serving yet: it is 1,540 entries behind",
-            Status(View(1), View(2)) with { Serving = false, Applied = 100, Commit = 1640 });
-        Is("error", "this member was removed from the cluster: stop it, or add it again",
-            Status(View(2)) with { Serving = false, Role = "removed" });
-        Is("warning", "there is no cluster yet: waiting for member 2 (no such host)",
-            Status(View(1), View(2, linked: false, "no such host")) with { Serving = false, Role = "forming" });
+        Is(
+            "error",
+            "this member is not serving yet: it is 1,540 entries behind",
+            Status(View(1), View(2)) with
+            {
+                Serving = false,
+                Applied = 100,
+                Commit = 1640,
+            }
+        );
+        Is(
+            "error",
+            "this member was removed from the cluster: stop it, or add it again",
+            Status(View(2)) with
+            {
+                Serving = false,
+                Role = "removed",
+            }
+        );
+        Is(
+            "warning",
+            "there is no cluster yet: waiting for member 2 (no such host)",
+            Status(View(1), View(2, linked: false, "no such host")) with
+            {
+                Serving = false,
+                Role = "forming",
+            }
+        );
     }
 
     [Fact]
     public void Full_disks_and_slow_members_are_named()
     {
         Is("warning", "the disk of member 2 is full", Status(View(1), View(2) with { LowSpace = true }, View(3)));
-        Is("warning", "the disks of members 1 and 2 are full: new writes are refused",
-            Status(View(1), View(2) with { LowSpace = true }, View(3)) with { LowSpace = true, WritesRefused = true });
+        Is(
+            "warning",
+            "the disks of members 1 and 2 are full: new writes are refused",
+            Status(View(1), View(2) with { LowSpace = true }, View(3)) with
+            {
+                LowSpace = true,
+                WritesRefused = true,
+            }
+        );
         Is("warning", "member 3 is 1,200 entries behind", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = true }));
         Is("ok", "all 3 members are up to date", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = false }));
     }
@@ -83,7 +185,14 @@ public class ClusterSummaryTests
         var fine = Status(View(1), View(2), View(3));
         Is("warning", "member 2 has not regained its vote", fine with { WithoutVote = [2] });
         Is("warning", "this member is not ready: it is waiting for its vote", fine with { WaitingFor = "its vote" });
-        var group = new GroupStatus { Name = "g", Protocol = "raft", State = "serving", Partitions = 1, Trouble = "t" };
+        var group = new GroupStatus
+        {
+            Name = "g",
+            Protocol = "raft",
+            State = "serving",
+            Partitions = 1,
+            Trouble = "t",
+        };
         Is("warning", "group g: t; group g: t; group g: t and 2 more", fine with { Groups = [.. Enumerable.Repeat(group, 5)] });
         Is("warning", "group g is being created", fine with { Groups = [group with { State = "making", Trouble = "" }] });
     }
@@ -91,6 +200,13 @@ public class ClusterSummaryTests
     /// <summary>A member of the first release says neither how many must be there nor how many may fail.</summary>
     [Fact]
     public void What_is_not_known_is_left_out() =>
-        Is("warning", "member 3 is missing",
-            Status(View(1), View(2), View(3, linked: false) with { Since = "" }) with { MayFail = null, VotersNeeded = null });
+        Is(
+            "warning",
+            "member 3 is missing",
+            Status(View(1), View(2), View(3, linked: false) with { Since = "" }) with
+            {
+                MayFail = null,
+                VotersNeeded = null,
+            }
+        );
 }

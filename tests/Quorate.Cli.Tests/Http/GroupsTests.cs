@@ -15,8 +15,10 @@ public class GroupsTests
     {
         var log = new Heard();
         await using var members = new MembersInProcess(3, log);
-        for (int i = 0; i < 3; i++) members.All[i].Options.Groups = $"Orders={i + 2}:replicas=2:label=disk=ssd"; // they do not agree
-        for (int i = 0; i < 2; i++) members.All[i].Options.Labels = "disk=ssd";
+        for (int i = 0; i < 3; i++)
+            members.All[i].Options.Groups = $"Orders={i + 2}:replicas=2:label=disk=ssd"; // they do not agree
+        for (int i = 0; i < 2; i++)
+            members.All[i].Options.Labels = "disk=ssd";
         await members.StartAsync();
         var seen = new List<GroupStatus>();
         for (int i = 0; i < 3; i++)
@@ -28,14 +30,19 @@ public class GroupsTests
         int partitions = seen[0].Partitions;
         Assert.All(seen, g => Assert.Equal(partitions, g.Partitions));
         Assert.Equal([partitions, partitions, 0], seen.Select(static g => g.Held));
-        Assert.Equal(["Orders", "serving", $"{partitions}", $"{seen[0].Held}", $"{seen[0].Led}", "20 MB", ""],
-            StatusText.Row(seen[0] with { DataBytes = 20_000_000 }));
+        Assert.Equal(
+            ["Orders", "serving", $"{partitions}", $"{seen[0].Held}", $"{seen[0].Led}", "20 MB", ""],
+            StatusText.Row(seen[0] with { DataBytes = 20_000_000 })
+        );
         Assert.Equal("degraded", StatusText.Row(seen[0] with { Partitions = 2, Unavailable = 1 })[1]);
         Assert.Equal("unavailable", StatusText.Row(seen[0] with { Partitions = 2, Unavailable = 2 })[1]);
 
         int holder = seen.FindIndex(g => g.Held > 0);
-        await members.WaitForAsync(holder, _ => Lines(holder, "quorate_partition_serving") is { Length: > 0 } lines
-            && lines.Length == seen[holder].Held && lines.All(line => Regex.IsMatch(line, "group=\"Orders\",partition=\"[0-9]+\"} 1$")));
+        await members.WaitForAsync(holder, _ =>
+            Lines(holder, "quorate_partition_serving") is { Length: > 0 } lines
+            && lines.Length == seen[holder].Held
+            && lines.All(line => Regex.IsMatch(line, "group=\"Orders\",partition=\"[0-9]+\"} 1$"))
+        );
         await members.WaitForAsync(holder, _ => Lines(holder, "quorate_groups_troubled")[0].EndsWith(" 0", StringComparison.Ordinal));
 
         // The next leader has other settings: it says so, and changes nothing.
@@ -47,8 +54,13 @@ public class GroupsTests
         Assert.Contains(log.Lines, line => line.StartsWith(other, StringComparison.Ordinal));
         Assert.Equal(partitions, (await members.All[left].StatusAsync()).Groups[0].Partitions);
 
-        string[] Lines(int index, string metric) => [.. QuorateMetrics.Prometheus(members.All[index]).Split('\n')
-            .Where(line => line.StartsWith(metric + "{", StringComparison.Ordinal))];
+        string[] Lines(int index, string metric) =>
+            [
+                .. QuorateMetrics
+                    .Prometheus(members.All[index])
+                    .Split('\n')
+                    .Where(line => line.StartsWith(metric + "{", StringComparison.Ordinal)),
+            ];
     }
 
     private sealed class Heard : ILogger
@@ -60,7 +72,12 @@ public class GroupsTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter) => Lines.Enqueue(formatter(state, exception));
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Lines.Enqueue(formatter(state, exception));
     }
 }

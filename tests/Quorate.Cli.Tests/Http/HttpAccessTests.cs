@@ -15,15 +15,29 @@ namespace Quorate.Cli.Tests.Http;
 /// <summary>Sends every HTTP row of the operation table through the gate, as every kind of caller.</summary>
 public sealed class HttpAccessTests : IDisposable, IAudit
 {
-    private const string Maps = "/api/maps/" + HttpRoute.CatchAll, From = "10.0.0.5:4000";
+    private const string Maps = "/api/maps/" + HttpRoute.CatchAll,
+        From = "10.0.0.5:4000";
 
     /// <summary>What docs/security.md opens to every caller. It is written out here, so that a wrong row fails the matrix.</summary>
     private static readonly string[] s_openReads =
     [
-        "/api/overview", "/api/login", "/console/" + HttpRoute.CatchAll,
-        "/api/topology", "/api/topology/partitions",
-        "/", "/health", "/health/live", "/health/ready", "/health/safe-to-stop", "/metrics", "/api/status", "/api/members", "/api/groups",
-        "/api/openapi.json", "/registers/" + HttpRoute.CatchAll, "/ring",
+        "/api/overview",
+        "/api/login",
+        "/console/" + HttpRoute.CatchAll,
+        "/api/topology",
+        "/api/topology/partitions",
+        "/",
+        "/health",
+        "/health/live",
+        "/health/ready",
+        "/health/safe-to-stop",
+        "/metrics",
+        "/api/status",
+        "/api/members",
+        "/api/groups",
+        "/api/openapi.json",
+        "/registers/" + HttpRoute.CatchAll,
+        "/ring",
     ];
 
     private readonly TemporaryDirectory _directory = new();
@@ -54,8 +68,10 @@ public sealed class HttpAccessTests : IDisposable, IAudit
         var access = new HttpAccess(anyone, key, [], () => this);
         foreach (var row in Rows)
         {
-            bool reads = row.Method is "GET" or "HEAD", ran = false;
-            bool isOpen = reads ? s_openReads.Contains(row.Route)
+            bool reads = row.Method is "GET" or "HEAD",
+                ran = false;
+            bool isOpen = reads
+                ? s_openReads.Contains(row.Route)
                 : row.Route is "/api/members/keys" or "/api/login" && caller != "foreign page";
             bool allowed = isOpen || who.Length > 0;
             _lines.Clear();
@@ -63,11 +79,13 @@ public sealed class HttpAccessTests : IDisposable, IAudit
             ActAs(caller, context, key);
 
             // A planted bug applies to one thread, and nothing here leaves it.
-            var answered = access.Guard(new HttpRoute(row.Route, _ =>
-            {
-                ran = true;
-                return Task.CompletedTask;
-            })).Handler(context);
+            var answered = access
+                .Guard(new HttpRoute(row.Route, _ =>
+                    {
+                        ran = true;
+                        return Task.CompletedTask;
+                    }))
+                .Handler(context);
             Assert.True(answered.IsCompletedSuccessfully);
 
             Assert.Equal((row, allowed, allowed ? 200 : 403), (row, ran, context.Response.StatusCode));
@@ -79,20 +97,29 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     [Fact]
     public async Task Members_serve_exactly_the_rows_of_the_table_and_each_behind_the_gate()
     {
-        QuorateOptions Options(string protocol) => new() { Data = _directory.Path, HttpChanges = "operator", Protocol = protocol };
+        QuorateOptions Options(string protocol) =>
+            new()
+            {
+                Data = _directory.Path,
+                HttpChanges = "operator",
+                Protocol = protocol,
+            };
         var ringOptions = Options("totem");
         (ringOptions.Totem, ringOptions.Storage) = ("safe", "memory");
         await using var member = new QuorateMember(Options("raft"), NullLogger.Instance);
         await using var registers = new RegisterGroup(Options("caspaxos"), NullLogger.Instance);
         await using var ring = new RingGroup(ringOptions, NullLogger.Instance);
-        var served = new IServed[] { member, registers, ring }.SelectMany(MemberHttp.RoutesOf)
-            .SelectMany(route => route.Operations.Select(row => (Route: route, Row: row))).ToList();
+        var served = new IServed[] { member, registers, ring }
+            .SelectMany(MemberHttp.RoutesOf)
+            .SelectMany(route => route.Operations.Select(row => (Route: route, Row: row)))
+            .ToList();
 
         Assert.Equal(Rows.ToHashSet(), served.Select(one => one.Row).ToHashSet());
         foreach (var (route, row) in served)
         {
             Assert.Equal((row, 405), (row, await AskAsync(route, Request("PATCH"))));
-            if (row.Permission != Permission.None) Assert.Equal((row, 403), (row, await AskAsync(route, Request(row.Method))));
+            if (row.Permission != Permission.None)
+                Assert.Equal((row, 403), (row, await AskAsync(route, Request(row.Method))));
         }
     }
 
@@ -125,7 +152,13 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     [InlineData("svc.example.com", 403)]
     public async Task Data_are_served_under_the_names_of_the_members(string host, int code)
     {
-        var options = new QuorateOptions { Id = 1, Data = _directory.Path, HttpChanges = "anyone", Members = "1=members-0.members:7101" };
+        var options = new QuorateOptions
+        {
+            Id = 1,
+            Data = _directory.Path,
+            HttpChanges = "anyone",
+            Members = "1=members-0.members:7101",
+        };
         await using var member = new QuorateMember(options, NullLogger.Instance);
         var access = HttpAccess.Of(member, options);
         Assert.Equal(code, await AskAsync(access.Guard(new HttpRoute(Maps, _ => Task.CompletedTask)), Request("GET", host)));
@@ -136,10 +169,10 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     public async Task A_change_is_audited_with_its_version_and_the_address_of_the_caller()
     {
         await AskAsync(Audited(Maps, context =>
-        {
-            context.Response.Headers.ETag = "\"18\"";
-            return Task.CompletedTask;
-        }), Request("PUT"));
+            {
+                context.Response.Headers.ETag = "\"18\"";
+                return Task.CompletedTask;
+            }), Request("PUT"));
         Assert.Equal(new AuditedChange(From, From, "http put", "/api/maps/a/k", "done", 18), Assert.Single(_lines));
     }
 
@@ -147,17 +180,19 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     [InlineData(null, "done")]
     [InlineData("this member does not lead", "refused: this member does not lead")]
     [InlineData("leadership was lost" + ChangeOutcome.MayHappen, "unknown: leadership was lost; it may happen yet")]
-    [InlineData("index 3 is also damaged and would be lost with index 2: specify it as well",
-        "refused: index 3 above 2 is damaged, too, and would be lost with it: name it as well")]
+    [InlineData(
+        "index 3 is also damaged and would be lost with index 2: specify it as well",
+        "refused: index 3 above 2 is damaged, too, and would be lost with it: name it as well"
+    )]
     [InlineData("member 3 is being drained", "started: member 3 is being drained")]
     public async Task A_change_of_the_members_is_audited_with_its_own_outcome_whatever_the_response(string? failure, string outcome)
     {
         var change = failure is null ? Task.CompletedTask : Task.FromException(AdminErrors.Create(failure));
         var route = Audited("/api/members/remove", context => Reply.HandleAsync(context, 409, async () =>
-        {
-            await HttpAudit.TrackAsync(context, change);
-            throw new QuorateException("the member has stopped");
-        }));
+            {
+                await HttpAudit.TrackAsync(context, change);
+                throw new QuorateException("the member has stopped");
+            }));
         Assert.Equal(409, await AskAsync(route, Request("POST")));
         Assert.Equal(outcome, Assert.Single(_lines).Outcome);
     }
@@ -167,10 +202,14 @@ public sealed class HttpAccessTests : IDisposable, IAudit
 
     private static void ActAs(string caller, HttpContext context, OperatorKey key)
     {
-        if (caller is "key" or "foreign page") context.Request.Headers[OperatorKey.Header] = key.Open();
-        if (caller == "wrong key") context.Request.Headers[OperatorKey.Header] = "wrong";
-        if (caller == "foreign page") context.Request.Headers.Origin = "https://other.test";
-        if (caller is not ("authorized" or "anonymous endpoint")) return;
+        if (caller is "key" or "foreign page")
+            context.Request.Headers[OperatorKey.Header] = key.Open();
+        if (caller == "wrong key")
+            context.Request.Headers[OperatorKey.Header] = "wrong";
+        if (caller == "foreign page")
+            context.Request.Headers.Origin = "https://other.test";
+        if (caller is not ("authorized" or "anonymous endpoint"))
+            return;
         object[] metadata = caller == "authorized" ? [new AuthorizeAttribute()] : [new AuthorizeAttribute(), new AllowAnonymousAttribute()];
         context.SetEndpoint(new Endpoint(null, new EndpointMetadataCollection(metadata), null));
         context.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, "ann")], "test"));

@@ -25,7 +25,9 @@ public class MapQuorateTests
     }
 
     private static async Task<(WebApplication App, HttpClient Client, string Address)> StartAsync(
-        WebApplicationBuilder builder, Action<WebApplication> map)
+        WebApplicationBuilder builder,
+        Action<WebApplication> map
+    )
     {
         var app = builder.Build();
         app.Urls.Add("http://127.0.0.1:0");
@@ -39,10 +41,15 @@ public class MapQuorateTests
         (int)(await SendAsync(client, method, path, headers)).StatusCode;
 
     private static Task<HttpResponseMessage> SendAsync(
-        HttpClient client, HttpMethod method, string path, params (string Name, string Value)[] headers)
+        HttpClient client,
+        HttpMethod method,
+        string path,
+        params (string Name, string Value)[] headers
+    )
     {
         var request = new HttpRequestMessage(method, path);
-        foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
+        foreach (var (name, value) in headers)
+            request.Headers.TryAddWithoutValidation(name, value);
         return client.SendAsync(request);
     }
 
@@ -52,8 +59,9 @@ public class MapQuorateTests
         using var directory = new TemporaryDirectory();
         int peer = LocalCluster.FreePorts(2).Peer;
         var builder = Builder();
-        builder.Services.AddQuorate(o => (o.Storage, o.ZooKeeper, o.Data, o.Members) =
-            ("memory", "127.0.0.1:0", directory.Path, "1=" + LocalCluster.Loopback(peer)));
+        builder.Services.AddQuorate(o =>
+            (o.Storage, o.ZooKeeper, o.Data, o.Members) = ("memory", "127.0.0.1:0", directory.Path, "1=" + LocalCluster.Loopback(peer))
+        );
         var (app, client, address) = await StartAsync(builder, app =>
         {
             app.MapGet("/", () => "my own service");
@@ -69,7 +77,8 @@ public class MapQuorateTests
                 Assert.Equal(200, await CodeAsync(client, HttpMethod.Get, "/quorate" + path));
             Assert.Equal(404, await CodeAsync(client, HttpMethod.Get, "/quorate/nothing"));
             Assert.Equal(405, await CodeAsync(client, HttpMethod.Post, "/quorate/health"));
-            const string routes = "available routes: /api/members, /api/maps/NAME/KEY, /api/entries/NAME/KEY, /api/counters/NAME, "
+            const string routes =
+                "available routes: /api/members, /api/maps/NAME/KEY, /api/entries/NAME/KEY, /api/counters/NAME, "
                 + "/api/queues/NAME, /api/primitives, /api/primitives/KIND/NAME, /api/locks/NAME, /api/groups, "
                 + "/api/sessions, /api/sessions/ID, /api/break/KIND/NAME, /api/znodes, /api/znodes/children, "
                 + "/api/znodes/subtree, /api/znodes/identities, /api/coordination/locks, /api/coordination/lock, "
@@ -101,12 +110,14 @@ public class MapQuorateTests
     {
         const string remove = "/quorate/api/members/remove?id=2";
         var refused = await SendAsync(client, HttpMethod.Post, remove);
-        string file = Path.Combine(data, "operator.key"), key = File.ReadAllText(file).Trim();
+        string file = Path.Combine(data, "operator.key"),
+            key = File.ReadAllText(file).Trim();
         var said = JsonDocument.Parse(await refused.Content.ReadAsStringAsync()).RootElement;
         Assert.Equal((HttpStatusCode.Forbidden, file), (refused.StatusCode, said.GetProperty("keyFile").GetString()));
         var remote = await SendAsync(client, HttpMethod.Post, remove, ("X-Forwarded-For", "192.0.2.1"));
         Assert.DoesNotContain(data, await remote.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         Assert.Equal(403, await CodeAsync(client, HttpMethod.Post, remove, ("Quorate-Key", new string('0', key.Length))));
         // A page of another site that knew the key could not use it either.
         Assert.Equal(403, await CodeAsync(client, HttpMethod.Post, remove, ("Quorate-Key", key), ("Origin", "https://example.com")));
@@ -169,12 +180,20 @@ public class MapQuorateTests
     public async Task Several_members_of_one_process_have_a_prefix_each_and_the_application_s_routes_win()
     {
         using var directory = new TemporaryDirectory();
-        QuorateMember Make(int id) => new(new QuorateOptions
-        {
-            Id = id, Storage = "memory", ZooKeeper = "127.0.0.1:0", Data = Path.Combine(directory.Path, $"{id}"),
-        }, NullLogger.Instance);
+        QuorateMember Make(int id) =>
+            new(
+                new QuorateOptions
+                {
+                    Id = id,
+                    Storage = "memory",
+                    ZooKeeper = "127.0.0.1:0",
+                    Data = Path.Combine(directory.Path, $"{id}"),
+                },
+                NullLogger.Instance
+            );
         QuorateMember[] members = [Make(1), Make(2)];
-        foreach (var member in members) member.Start();
+        foreach (var member in members)
+            member.Start();
         var (app, client, _) = await StartAsync(Builder(), app =>
         {
             app.MapQuorate(members[0], "");
@@ -184,7 +203,8 @@ public class MapQuorateTests
         await using (app)
         using (client)
         {
-            foreach (var member in members) await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
+            foreach (var member in members)
+                await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
             Assert.Equal("mine", await client.GetStringAsync("/health"));
             Assert.Equal("serving\n", await client.GetStringAsync("/two/health"));
             foreach (var (prefix, id) in new[] { ("", 1), ("/two", 2) })
@@ -193,7 +213,8 @@ public class MapQuorateTests
                 Assert.Equal(id, status.GetProperty("id").GetInt32());
             }
         }
-        foreach (var member in members) await member.DisposeAsync();
+        foreach (var member in members)
+            await member.DisposeAsync();
     }
 
     [Fact]
@@ -219,7 +240,8 @@ public class MapQuorateTests
     {
         protected override Task<AuthenticateResult> HandleAuthenticateAsync()
         {
-            if (Request.Headers.Authorization.ToString() != "Bearer ours") return Task.FromResult(AuthenticateResult.NoResult());
+            if (Request.Headers.Authorization.ToString() != "Bearer ours")
+                return Task.FromResult(AuthenticateResult.NoResult());
             var user = new ClaimsPrincipal(new ClaimsIdentity("token"));
             return Task.FromResult(AuthenticateResult.Success(new AuthenticationTicket(user, Scheme.Name)));
         }

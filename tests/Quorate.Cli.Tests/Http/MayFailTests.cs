@@ -6,11 +6,16 @@ namespace Quorate.Cli.Tests.Http;
 public class MayFailTests
 {
     private static ClusterConfiguration Voters(int count, QuorumRule rule = default, Func<int, (byte Weight, byte Zone)>? of = null) =>
-        new(Enumerable.Range(1, count).Select(i =>
-        {
-            var (weight, zone) = of?.Invoke(i) ?? ((byte)1, (byte)0);
-            return new ConfiguredMember(new ReplicaId((byte)i), 1, true, "", Weight: weight, Zone: zone);
-        }), rule: rule);
+        new(
+            Enumerable
+                .Range(1, count)
+                .Select(i =>
+                {
+                    var (weight, zone) = of?.Invoke(i) ?? ((byte)1, (byte)0);
+                    return new ConfiguredMember(new ReplicaId((byte)i), 1, true, "", Weight: weight, Zone: zone);
+                }),
+            rule: rule
+        );
 
     private static int MayFail(ClusterConfiguration configuration, params int[] gone) =>
         FailureTolerance.Of(configuration, id => !gone.Contains(id.Value));
@@ -35,7 +40,13 @@ public class MayFailTests
     public void Zones() => Assert.Equal(3, MayFail(Voters(9, new QuorumRule(QuorumKind.Zones), i => (1, (byte)((i - 1) / 3)))));
 
     [Fact]
-    public void Byzantine_and_flexible_quorums() => Assert.Equal((1, 0, 1), (
-        MayFail(Voters(4, new QuorumRule(QuorumKind.Byzantine))), MayFail(Voters(4, new QuorumRule(QuorumKind.Byzantine)), 4),
-        MayFail(Voters(5, new QuorumRule(QuorumKind.Flexible, Election: 4, Write: 2)))));
+    public void Byzantine_and_flexible_quorums() =>
+        Assert.Equal(
+            (1, 0, 1),
+            (
+                MayFail(Voters(4, new QuorumRule(QuorumKind.Byzantine))),
+                MayFail(Voters(4, new QuorumRule(QuorumKind.Byzantine)), 4),
+                MayFail(Voters(5, new QuorumRule(QuorumKind.Flexible, Election: 4, Write: 2)))
+            )
+        );
 }

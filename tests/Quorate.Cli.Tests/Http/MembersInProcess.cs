@@ -33,16 +33,20 @@ internal sealed class MembersInProcess : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        foreach (var member in All) member.Start();
-        foreach (var member in All) await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
+        foreach (var member in All)
+            member.Start();
+        foreach (var member in All)
+            await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
     }
 
     /// <summary>As `quorate serve` answers.</summary>
     public async Task<HttpServer> AnswerAsync(int index)
     {
         var address = Address.Parse(HttpOf(index), out _)!.Value;
-        var side = await HttpServer.StartAsync(new Quorate.Http.HttpEndpoint(false, address, ""),
-            new PlainRouter(MemberHttp.RoutesOf(All[index])).AnswerAsync);
+        var side = await HttpServer.StartAsync(
+            new Quorate.Http.HttpEndpoint(false, address, ""),
+            new PlainRouter(MemberHttp.RoutesOf(All[index])).AnswerAsync
+        );
         _sides.Add(side);
         return side;
     }
@@ -53,20 +57,31 @@ internal sealed class MembersInProcess : IAsyncDisposable
         for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(20))
         {
             var status = await All[index].StatusAsync();
-            if (condition(status)) return status;
+            if (condition(status))
+                return status;
             Assert.True(Stopwatch.GetElapsedTime(start).TotalSeconds < 60, $"not within 60 s; member {index + 1} says: {status.Summary}");
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var side in _sides) await side.DisposeAsync();
-        foreach (var member in All) await member.DisposeAsync();
+        foreach (var side in _sides)
+            await side.DisposeAsync();
+        foreach (var member in All)
+            await member.DisposeAsync();
         _directory.Dispose();
     }
 
-    private QuorateMember Make(int id, string list, string zookeeper) => new(new QuorateOptions
-    {
-        Id = id, Members = list, Storage = "memory", Data = Path.Combine(_directory.Path, $"{id}"), ZooKeeper = zookeeper,
-    }, _logger);
+    private QuorateMember Make(int id, string list, string zookeeper) =>
+        new(
+            new QuorateOptions
+            {
+                Id = id,
+                Members = list,
+                Storage = "memory",
+                Data = Path.Combine(_directory.Path, $"{id}"),
+                ZooKeeper = zookeeper,
+            },
+            _logger
+        );
 }

@@ -33,7 +33,8 @@ public class MetricsTests
 
         void Turn()
         {
-            for (int i = 0; i < 2 * distinct; i++) latencies.Add(TimedOperation.TypedRead, i / 2);
+            for (int i = 0; i < 2 * distinct; i++)
+                latencies.Add(TimedOperation.TypedRead, i / 2);
             latencies.Measure(10_000);
         }
     }
@@ -47,7 +48,8 @@ public class MetricsTests
         detector.Observe(syncs, 0);
         syncs.Add(500, fast);
         syncs.Add(micros, others);
-        for (int second = 0; second < 30; second++) Assert.Equal(isSlow, detector.Observe(syncs, 0) > 0);
+        for (int second = 0; second < 30; second++)
+            Assert.Equal(isSlow, detector.Observe(syncs, 0) > 0);
         Assert.Equal(0, detector.Observe(syncs, 4_999_999));
         Assert.Equal(5_000_000, detector.Observe(syncs, 5_000_000));
     }
@@ -79,12 +81,16 @@ public class MetricsTests
         using var listener = new MeterListener();
         listener.InstrumentPublished = static (instrument, subscriber) =>
         {
-            if (instrument is { IsObservable: true, Meter.Name: QuorateMetrics.MeterName }) subscriber.EnableMeasurementEvents(instrument);
+            if (instrument is { IsObservable: true, Meter.Name: QuorateMetrics.MeterName })
+                subscriber.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<double>((instrument, value, _, _) =>
-        {
-            if (value > 0) positive.Add(instrument.Name);
-        });
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, value, _, _) =>
+            {
+                if (value > 0)
+                    positive.Add(instrument.Name);
+            }
+        );
         listener.Start();
         listener.RecordObservableInstruments();
         await members.StartAsync();

@@ -14,15 +14,39 @@ public class OverviewRulesTests
 
     private static readonly MemberStatus s_healthy = new()
     {
-        Id = 1, Role = "follower", Serving = true, Term = 3, Leader = 2, Commit = 100, Applied = 100, Zxid = "0x0", Sessions = 0,
-        Connections = 0, Watches = 0, Nodes = 5, DataBytes = 44, Storage = "disk", LowSpace = false, Cluster = "c", Directory = "d",
-        Run = 1, ZooKeeper = "", Peer = "", UptimeSeconds = 60, Version = "0.2.0", VotersNeeded = 2, MayFail = 1,
+        Id = 1,
+        Role = "follower",
+        Serving = true,
+        Term = 3,
+        Leader = 2,
+        Commit = 100,
+        Applied = 100,
+        Zxid = "0x0",
+        Sessions = 0,
+        Connections = 0,
+        Watches = 0,
+        Nodes = 5,
+        DataBytes = 44,
+        Storage = "disk",
+        LowSpace = false,
+        Cluster = "c",
+        Directory = "d",
+        Run = 1,
+        ZooKeeper = "",
+        Peer = "",
+        UptimeSeconds = 60,
+        Version = "0.2.0",
+        VotersNeeded = 2,
+        MayFail = 1,
         Members = [View(1), View(2), View(3)],
     };
 
     private static readonly MemberStatus s_alone = s_healthy with
     {
-        Serving = false, Leader = 0, MayFail = -1, Members = [View(1), View(2, "connection refused"), View(3, "no answer")],
+        Serving = false,
+        Leader = 0,
+        MayFail = -1,
+        Members = [View(1), View(2, "connection refused"), View(3, "no answer")],
     };
 
     private static readonly Dictionary<string, MemberStatus> s_problems = new()
@@ -122,7 +146,8 @@ public class OverviewRulesTests
     public void The_ring_keeps_the_newest_items()
     {
         var ring = new HistoryRing<int>(3);
-        for (int i = 0; i < 3; i++) ring.Add(i);
+        for (int i = 0; i < 3; i++)
+            ring.Add(i);
         Assert.Equal([0, 1, 2], ring.Read(0).Items);
         ring.Add(3);
         Assert.Equal([1, 2, 3], ring.Read(0).Items);
@@ -151,11 +176,23 @@ public class OverviewRulesTests
 
     private static MemberStatus WithLoad(MeasuredLoad load) => s_healthy with { ResourceWarnings = [.. ResourceWarnings.Of(2, load, 0)] };
 
-    private static MemberStatus WithGroups(int count, string trouble = "") => s_healthy with
-    {
-        Groups = [.. Enumerable.Range(1, count).Select(i =>
-            new GroupStatus { Name = $"g{i}", Protocol = "raft", State = "serving", Partitions = 1, Trouble = trouble })],
-    };
+    private static MemberStatus WithGroups(int count, string trouble = "") =>
+        s_healthy with
+        {
+            Groups =
+            [
+                .. Enumerable
+                    .Range(1, count)
+                    .Select(i => new GroupStatus
+                    {
+                        Name = $"g{i}",
+                        Protocol = "raft",
+                        State = "serving",
+                        Partitions = 1,
+                        Trouble = trouble,
+                    }),
+            ],
+        };
 
     private static StatusSnapshot Snapshot(MemberStatus status, MemberDetails? details = null, long micros = 0) =>
         new(new Instant(micros, Now), status, [details ?? new(2)]);

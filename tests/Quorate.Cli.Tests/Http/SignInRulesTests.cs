@@ -41,7 +41,8 @@ public sealed class SignInRulesTests : IDisposable
     public void Sign_outs_survive_a_restart_and_their_limit_revives_no_token()
     {
         var tokens = Restart();
-        string other = tokens.Issue(UserOf("ann")).Token, oldest = tokens.Issue(User.Unrestricted).Token;
+        string other = tokens.Issue(UserOf("ann")).Token,
+            oldest = tokens.Issue(User.Unrestricted).Token;
         string[] issued = [.. Enumerable.Range(0, SignOuts.MaxPerUser + 2).Select(_ => tokens.Issue(User.Unrestricted).Token)];
         Assert.All(issued[..^3], token => Assert.True(tokens.Revoke(token)));
         Assert.NotNull(tokens.Verify(oldest));
@@ -71,7 +72,8 @@ public sealed class SignInRulesTests : IDisposable
         foreach (var row in OperationTable.All.Where(row => row is { Path: RequestPath.Http, Permission: not Permission.None }))
         {
             Assert.Null(AccessGate.AuthorizeRoute(writer with { Rights = UserRights.All }, row));
-            if (!row.Has(OperationTraits.ServesData)) Assert.NotNull(AccessGate.AuthorizeRoute(writer, row));
+            if (!row.Has(OperationTraits.ServesData))
+                Assert.NotNull(AccessGate.AuthorizeRoute(writer, row));
         }
     }
 
@@ -114,14 +116,28 @@ public sealed class SignInRulesTests : IDisposable
     [InlineData("none", "none", "127.0.0.1", "http", "http", 403)]
     [InlineData("none", "need", "10.0.0.5", "https", "", 403)]
     public async Task Passwords_need_what_the_client_port_needs(
-        string plainPort, string certificates, string from, string scheme, string forwarded, int code)
+        string plainPort,
+        string certificates,
+        string from,
+        string scheme,
+        string forwarded,
+        int code
+    )
     {
-        var login = LoginOf(new() { ZooKeeper = plainPort, SecureClientPort = "2281", TlsClients = certificates }, action => action());
+        var login = LoginOf(
+            new()
+            {
+                ZooKeeper = plainPort,
+                SecureClientPort = "2281",
+                TlsClients = certificates,
+            },
+            action => action()
+        );
         Assert.Equal(code, await PostAsync(login, context =>
-        {
-            (context.Connection.RemoteIpAddress, context.Request.Scheme) = (IPAddress.Parse(from), scheme);
-            context.Request.Headers["X-Forwarded-Proto"] = forwarded;
-        }));
+            {
+                (context.Connection.RemoteIpAddress, context.Request.Scheme) = (IPAddress.Parse(from), scheme);
+                context.Request.Headers["X-Forwarded-Proto"] = forwarded;
+            }));
     }
 
     [Theory]
@@ -129,9 +145,21 @@ public sealed class SignInRulesTests : IDisposable
     [InlineData("Forwarded")]
     public async Task A_local_proxy_does_not_make_plain_HTTP_confidential(string header)
     {
-        var login = LoginOf(new() { ZooKeeper = "none", SecureClientPort = "2281", TlsClients = "none" }, action => action());
-        Assert.Equal(403, await PostAsync(login, context =>
-            (context.Connection.RemoteIpAddress, context.Request.Headers[header]) = (IPAddress.Loopback, "10.0.0.5")));
+        var login = LoginOf(
+            new()
+            {
+                ZooKeeper = "none",
+                SecureClientPort = "2281",
+                TlsClients = "none",
+            },
+            action => action()
+        );
+        Assert.Equal(
+            403,
+            await PostAsync(login, context =>
+                (context.Connection.RemoteIpAddress, context.Request.Headers[header]) = (IPAddress.Loopback, "10.0.0.5")
+            )
+        );
     }
 
     [Fact]
@@ -148,7 +176,11 @@ public sealed class SignInRulesTests : IDisposable
     {
         var options = new QuorateOptions
         {
-            Users = "u", HttpChanges = "anyone", ZooKeeper = "none", SecureClientPort = "2281", TlsClients = certificates,
+            Users = "u",
+            HttpChanges = "anyone",
+            ZooKeeper = "none",
+            SecureClientPort = "2281",
+            TlsClients = certificates,
             Compatibility = { DataDir = "d" },
         };
         Assert.Equal((false, admits), (AuthenticationSettings.IsHttpOpen(options), AuthenticationSettings.AllowsHttpUsers(options)));
@@ -163,8 +195,16 @@ public sealed class SignInRulesTests : IDisposable
     public async Task A_page_writes_without_a_credential_only_if_it_cannot_be_rebound(string host, string origin, string site, int code)
     {
         var route = new HttpAccess(anyone: true, Key, ["member.test"], () => null).Guard(new("/api/transfer", _ => Task.CompletedTask));
-        Assert.Equal(code, await PostAsync(route, context =>
-            (context.Request.Host, context.Request.Headers.Origin, context.Request.Headers["Sec-Fetch-Site"]) = (new(host), origin, site)));
+        Assert.Equal(
+            code,
+            await PostAsync(route, context =>
+                (context.Request.Host, context.Request.Headers.Origin, context.Request.Headers["Sec-Fetch-Site"]) = (
+                    new(host),
+                    origin,
+                    site
+                )
+            )
+        );
     }
 
     [Theory]

@@ -17,7 +17,8 @@ public class StatusTests
             Assert.Equal(("ok", 1, 2, 5), (status.Level, status.MayFail, status.VotersNeeded, status.Nodes));
             Assert.Null(StatusText.Hint(status));
         }
-        int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader, gone = leader % 3;
+        int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader,
+            gone = leader % 3;
         await members.All[leader - 1].RemoveAsync((byte)(gone + 1));
         var removed = await members.WaitForAsync(gone, s => s.Role == "removed");
         Assert.Equal(("error", "this member was removed from the cluster: stop it, or add it again"), (removed.Level, removed.Summary));
@@ -37,11 +38,13 @@ public class StatusTests
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{members.HttpOf(0)}/api/members/remove?id=1");
             request.Headers.Host = host;
-            foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
+            foreach (var (name, value) in headers)
+                request.Headers.TryAddWithoutValidation(name, value);
             return (int)(await client.SendAsync(request)).StatusCode;
         }
 
-        const int asked = 409, kept = 403; // asked: the member refuses, because it is the last one
+        const int asked = 409,
+            kept = 403; // asked: the member refuses, because it is the last one
         string own = members.HttpOf(0);
         Assert.Equal(asked, await PostAsync(own));
         Assert.Equal(asked, await PostAsync("quorate.internal:8080"));

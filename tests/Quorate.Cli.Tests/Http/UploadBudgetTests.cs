@@ -6,7 +6,8 @@ namespace Quorate.Cli.Tests.Http;
 /// <summary>The bodies of HTTP requests share a budget (docs/memory.md).</summary>
 public sealed class UploadBudgetTests
 {
-    private const int Budget = 100_000, Small = 16 * 1024;
+    private const int Budget = 100_000,
+        Small = 16 * 1024;
 
     private static async Task<int> PutAsync(Uploads uploads, int bytes, Task answered)
     {

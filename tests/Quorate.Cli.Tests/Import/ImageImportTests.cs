@@ -46,14 +46,18 @@ public sealed class ImageImportTests : IDisposable
         SampleServer.Write(_directory.Path, (ImageImport.MaxEpoch + 1) << 32, dataBytes: 5000, [1, 2, 3, 4, long.MaxValue]);
         options.JuteMaxBuffer--;
         options.MemoryBudget = new ImageImport(Image, options).MemoryBytes;
-        Assert.Matches("/app has 5000.*jute.maxbuffer.*memoryBudget.*The epoch.*0x7fffffffffffffff",
-            string.Join(' ', ImageImport.Rehearse(Image, options, _directory.Path)));
+        Assert.Matches(
+            "/app has 5000.*jute.maxbuffer.*memoryBudget.*The epoch.*0x7fffffffffffffff",
+            string.Join(' ', ImageImport.Rehearse(Image, options, _directory.Path))
+        );
     }
 
     [Fact]
-    public void Passwords_follow_the_generator_of_Java() => Assert.Equal(
-        BinaryPrimitives.ReadUInt128LittleEndian(Convert.FromHexString("3bfd9e55352a524b3bb2a62d3a163a9e")),
-        ImportedSessions.PasswordOf(SampleServer.Sessions[^1]));
+    public void Passwords_follow_the_generator_of_Java() =>
+        Assert.Equal(
+            BinaryPrimitives.ReadUInt128LittleEndian(Convert.FromHexString("3bfd9e55352a524b3bb2a62d3a163a9e")),
+            ImportedSessions.PasswordOf(SampleServer.Sessions[^1])
+        );
 
     [Theory]
     [InlineData(0L)]

@@ -13,7 +13,10 @@ namespace Quorate.Cli.Tests.Import;
 [Trait("Tier", "Slow")]
 public sealed class ImportStartTests
 {
-    private const int NoNode = -101, NodeExists = -110, Ephemeral = 1, Sequential = 2;
+    private const int NoNode = -101,
+        NodeExists = -110,
+        Ephemeral = 1,
+        Sequential = 2;
 
     [Fact]
     public async Task Sessions_continue_over_TLS_links_with_members_that_were_behind_or_empty()
@@ -23,12 +26,15 @@ public sealed class ImportStartTests
         string list = TestMembers.ListOf(1, 2, 3);
         SampleServer.Write(members.PathOf("1"), SampleServer.Zxid - 1, sessions: []);
         SampleServer.Write(members.PathOf("3"), dataBytes: 1_048_000);
-        var all = Enumerable.Range(1, 3).Select(id =>
-        {
-            var options = Importing(members, id, list);
-            (options.TlsCertificate, options.TlsAuthority, options.TlsMembers) = (authority.Give($"m{id}"), authority.File, "true");
-            return members.Start(options);
-        }).ToArray();
+        var all = Enumerable
+            .Range(1, 3)
+            .Select(id =>
+            {
+                var options = Importing(members, id, list);
+                (options.TlsCertificate, options.TlsAuthority, options.TlsMembers) = (authority.Give($"m{id}"), authority.File, "true");
+                return members.Start(options);
+            })
+            .ToArray();
         await members.UntilAsync(() => all.All(static member => member.IsReady));
         using var session = new ResumedSession(all[0].ZooKeeper, SampleServer.Sessions[0]);
         var created = session.Send(OpCode.Create, "/app/n", "", 1, 31, "world", "anyone", Sequential);
@@ -52,10 +58,12 @@ public sealed class ImportStartTests
     {
         await using var members = new TestMembers();
         using var backup = new MemoryStream();
-        string own = TestMembers.ListOf(1), added = TestMembers.ListOf(2);
+        string own = TestMembers.ListOf(1),
+            added = TestMembers.ListOf(2);
         SampleServer.Write(members.PathOf("1"), ImageImport.MaxEpoch << 32, sessions: []);
         var first = await ImportAndRestartAsync(members, Importing(members, 1, own));
-        await using (var writer = await members.ConnectAsync(first)) await SampleData.WriteAndBackUpAsync(writer, first.ZooKeeper, backup);
+        await using (var writer = await members.ConnectAsync(first))
+            await SampleData.WriteAndBackUpAsync(writer, first.ZooKeeper, backup);
         await first.AddAsync(2, added[2..]);
         var second = members.Start(members.Options("2", 2, $"{own},{added}"));
         await members.UntilAsync(() => second.IsReady);
@@ -75,23 +83,28 @@ public sealed class ImportStartTests
         await using var members = new TestMembers();
         var (backup, list) = (members.PathOf("backup"), TestMembers.ListOf(204, 254));
         await using (var client = await members.ConnectAsync(members.Start(members.Options("old"))))
-        await using (var file = File.Create(backup)) await client.BackupAsync(file);
+        await using (var file = File.Create(backup))
+            await client.BackupAsync(file);
         string lines = string.Concat(list.Split(',').Zip([1001, 0], static (at, id) => $"server.{id}={at[4..]}:{PortClaims.Claim(1)}\n"));
         string Configure(string id)
         {
             SampleServer.Write(members.PathOf(id));
             File.WriteAllText(members.PathOf(id + "/myid"), id);
-            File.WriteAllText(members.PathOf(id + ".cfg"),
-                $"dataDir={members.PathOf(id)}\ntickTime=100\nclientPortAddress=127.0.0.1\nclientPort={PortClaims.Claim(1)}\n{lines}");
+            File.WriteAllText(
+                members.PathOf(id + ".cfg"),
+                $"dataDir={members.PathOf(id)}\ntickTime=100\nclientPortAddress=127.0.0.1\nclientPort={PortClaims.Claim(1)}\n{lines}"
+            );
             return members.PathOf(id + ".cfg");
         }
         string[] files = [Configure("1001"), Configure("0")];
-        string[] target = restoresWithZooCfg ? ["--zoo-cfg", files[0]]
+        string[] target = restoresWithZooCfg
+            ? ["--zoo-cfg", files[0]]
             : ["--data", members.PathOf("1001/quorate"), "--id", "204", "--members", list];
         Assert.Equal("", Command.Run(["restore", backup, .. target]).Error);
         var all = Array.ConvertAll(files, file => members.Start(Quorate.Cli.Serve.ServeSettings.Read(null, [], ["import=true"], [], file)));
         await members.UntilAsync(() => all.All(static member => member.IsReady));
-        foreach (var member in all) await member.DisposeAsync();
+        foreach (var member in all)
+            await member.DisposeAsync();
 
         Directory.Delete(members.PathOf("1001/version-2"), recursive: true);
         var export = Command.Run("export", "--zookeeper-dir", members.PathOf("back"), "--zoo-cfg", files[0]);
@@ -109,7 +122,8 @@ public sealed class ImportStartTests
         await using var client = await members.ConnectAsync(await ImportAndRestartAsync(members, options));
         var imported = await client.Sessions.ListAsync().Where(static session => !session.IsOwn).ToListAsync();
         Assert.Equal(SampleServer.Sessions.Length, imported.Count);
-        foreach (var session in imported) Assert.NotNull(await client.Sessions.EndAsync(session.Id));
+        foreach (var session in imported)
+            Assert.NotNull(await client.Sessions.EndAsync(session.Id));
     }
 
     [Fact]
@@ -158,10 +172,13 @@ public sealed class ImportStartTests
         string Line(int id, string role) => $"server.{id}=127.0.0.1:{port + id}:{port + 3 + id}:{role};127.0.0.1:{port + 6 + id}";
         Command Serve(int id)
         {
-            string dataDir = Directory.CreateDirectory(Path.Join(directory.Path, $"{id}")).FullName, file = dataDir + ".cfg";
+            string dataDir = Directory.CreateDirectory(Path.Join(directory.Path, $"{id}")).FullName,
+                file = dataDir + ".cfg";
             File.WriteAllText(Path.Join(dataDir, "myid"), $"{id}");
-            File.WriteAllLines(file,
-                [$"dataDir={dataDir}", "admin.enableServer=false", Line(0, "participant"), Line(1, "participant"), Line(2, "observer")]);
+            File.WriteAllLines(
+                file,
+                [$"dataDir={dataDir}", "admin.enableServer=false", Line(0, "participant"), Line(1, "participant"), Line(2, "observer")]
+            );
             return Command.Start("serve", "--zoo-cfg", file, "--import");
         }
         SampleDirectory.Write(Path.Join(directory.Path, "0"), nodes: 20_000);
@@ -181,7 +198,9 @@ public sealed class ImportStartTests
             killed.WaitForEnd(30);
         }
         SampleServer.Write(Path.Join(directory.Path, "0"));
-        using Command observer = Serve(2), empty = Serve(1), source = Serve(0);
+        using Command observer = Serve(2),
+            empty = Serve(1),
+            source = Serve(0);
         observer.WaitFor(static log => log.Contains("ready:", StringComparison.Ordinal));
         using var session = new ResumedSession($"127.0.0.1:{port + 8}", SampleServer.Sessions[0]);
         Assert.Equal(0, session.Send(OpCode.SetData, "/app", "", 3).Error);
@@ -198,7 +217,8 @@ public sealed class ImportStartTests
     /// <summary>Restarts without ZooKeeper's configuration, so that anonymous clients may administer the cluster.</summary>
     private static async Task<QuorateMember> ImportAndRestartAsync(TestMembers members, QuorateOptions options)
     {
-        await using (var member = members.Start(options)) await members.UntilAsync(() => member.IsReady);
+        await using (var member = members.Start(options))
+            await members.UntilAsync(() => member.IsReady);
         (options.Compatibility.Import, options.Compatibility.DataDir) = (false, "");
         return members.Start(options);
     }

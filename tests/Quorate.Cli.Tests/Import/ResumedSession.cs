@@ -24,8 +24,11 @@ internal sealed class ResumedSession : IDisposable
     public (long Zxid, int Error, string Body) Send(int operation, params object[] fields)
     {
         var reply = Exchange([1, operation, .. fields]).AsSpan(4);
-        return (BinaryPrimitives.ReadInt64BigEndian(reply), BinaryPrimitives.ReadInt32BigEndian(reply[8..]),
-            Encoding.Latin1.GetString(reply[12..]));
+        return (
+            BinaryPrimitives.ReadInt64BigEndian(reply),
+            BinaryPrimitives.ReadInt32BigEndian(reply[8..]),
+            Encoding.Latin1.GetString(reply[12..])
+        );
     }
 
     public void Dispose() => _socket.Dispose();
@@ -36,9 +39,12 @@ internal sealed class ResumedSession : IDisposable
         w.Int32Big(0);
         foreach (object value in fields)
         {
-            if (value is int number) w.Int32Big(number);
-            else if (value is long wide) w.JuteLong(wide);
-            else w.JuteBuffer(value as byte[] ?? Encoding.UTF8.GetBytes((string)value));
+            if (value is int number)
+                w.Int32Big(number);
+            else if (value is long wide)
+                w.JuteLong(wide);
+            else
+                w.JuteBuffer(value as byte[] ?? Encoding.UTF8.GetBytes((string)value));
         }
         w.PatchInt32Big(0, w.Length - sizeof(int));
         stream.Write(w.Written);

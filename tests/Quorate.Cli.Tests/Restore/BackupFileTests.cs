@@ -46,7 +46,8 @@ public sealed class BackupFileTests
     private static void ReadAll(byte[] file)
     {
         using var stream = new MemoryStream(file);
-        for (var reader = new BackupReader(stream); reader.Kind != BackupRecord.Trailer;) reader.Read();
+        for (var reader = new BackupReader(stream); reader.Kind != BackupRecord.Trailer; )
+            reader.Read();
     }
 
     private static void AssertRefused(byte[] file, string reason)
@@ -61,15 +62,20 @@ public sealed class BackupFileTests
     /// <summary>Copies the chosen records. A discarded attempt precedes each partition.</summary>
     private async Task<byte[]> RewriteAsync(Func<BackupReader, bool> keeps, RulesLevel rules = RulesLevel.Latest)
     {
-        using MemoryStream input = new(_file), output = new();
+        using MemoryStream input = new(_file),
+            output = new();
         var (reader, writer) = (new BackupReader(input), new BackupWriter(output));
         await writer.WriteHeaderAsync(reader.Header with { Rules = rules }, default);
         while (reader.Read())
         {
-            if (!keeps(reader)) continue;
-            if (reader.Kind == BackupRecord.Slice) await writer.WriteSliceAsync(reader.Content, default);
-            else if (reader.Kind == BackupRecord.EndPartition) await writer.EndPartitionAsync(default);
-            else if (reader.Kind == BackupRecord.GossipChunk) await writer.WriteGossipChunkAsync(reader.Group, reader.Content, default);
+            if (!keeps(reader))
+                continue;
+            if (reader.Kind == BackupRecord.Slice)
+                await writer.WriteSliceAsync(reader.Content, default);
+            else if (reader.Kind == BackupRecord.EndPartition)
+                await writer.EndPartitionAsync(default);
+            else if (reader.Kind == BackupRecord.GossipChunk)
+                await writer.WriteGossipChunkAsync(reader.Group, reader.Content, default);
             else
             {
                 await writer.BeginPartitionAsync(reader.Partition, default, default);

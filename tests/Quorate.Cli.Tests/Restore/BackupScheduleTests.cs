@@ -13,11 +13,16 @@ public sealed class BackupScheduleTests
         var old = now.AddDays(-2);
         string[] kept =
         [
-            own.PathOf(now), own.PathOf(now.AddDays(-1)), own.PathOf(now.AddDays(1)), own.PathOf(old) + ".saved",
-            new BackupFolder(directory.Path, 6, 1).PathOf(old), new BackupFolder(directory.Path, 5, 11).PathOf(old),
+            own.PathOf(now),
+            own.PathOf(now.AddDays(-1)),
+            own.PathOf(now.AddDays(1)),
+            own.PathOf(old) + ".saved",
+            new BackupFolder(directory.Path, 6, 1).PathOf(old),
+            new BackupFolder(directory.Path, 5, 11).PathOf(old),
             new BackupFolder(directory.Path, 5, 2).PathOf(now) + ".1.partial",
         ];
-        foreach (string path in kept.Append(own.PathOf(old)).Append(own.PathOf(old) + ".1.partial")) File.WriteAllText(path, "");
+        foreach (string path in kept.Append(own.PathOf(old)).Append(own.PathOf(old) + ".1.partial"))
+            File.WriteAllText(path, "");
         own.Prepare();
         own.Prune(now, keep: 2);
         Assert.Equivalent(kept, Directory.GetFiles(directory.Path), strict: true);
@@ -26,7 +31,14 @@ public sealed class BackupScheduleTests
     [Fact]
     public void The_settings_are_checked()
     {
-        Assert.Null(new QuorateOptions { BackupDirectory = "b", BackupIntervalMs = 1_000, BackupRetention = 1 }.Check());
+        Assert.Null(
+            new QuorateOptions
+            {
+                BackupDirectory = "b",
+                BackupIntervalMs = 1_000,
+                BackupRetention = 1,
+            }.Check()
+        );
         Assert.StartsWith("backupIntervalMs", new QuorateOptions { BackupIntervalMs = 999 }.Check());
         Assert.StartsWith("backupRetention", new QuorateOptions { BackupRetention = 0 }.Check());
         Assert.StartsWith("backupDirectory", new QuorateOptions { BackupDirectory = "b", Protocol = "caspaxos" }.Check());
@@ -51,7 +63,8 @@ public sealed class BackupScheduleTests
         Assert.Null((await member.StatusAsync()).BackupFailure);
         await member.StopAsync();
         string file = Assert.Single(Directory.GetFiles(options.BackupDirectory));
-        if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         using (var stream = File.OpenRead(file))
         {
             var header = BackupContents.Verify(stream).Header;
@@ -69,16 +82,20 @@ public sealed class BackupScheduleTests
     {
         using var authority = new Authority();
         await using var members = new TestMembers();
-        string list = TestMembers.ListOf(1, 2, 3), users = members.PathOf("users");
+        string list = TestMembers.ListOf(1, 2, 3),
+            users = members.PathOf("users");
         Assert.Equal(0, Command.Run("user", "add", "reader", "--file", users, "--certificate", "--read", "a").Code);
-        var started = Enumerable.Range(1, 3).Select(id =>
-        {
-            var options = members.Options($"data{id}", id, list);
-            (options.TlsCertificate, options.TlsAuthority) = (authority.Give($"CN=member{id}"), authority.File);
-            (options.SecureClientPort, options.TlsMembers, options.Users) = ("127.0.0.1:0", "true", users);
-            (options.BackupDirectory, options.BackupIntervalMs) = (members.PathOf("backups"), 1_000);
-            return members.Start(options);
-        }).ToArray();
+        var started = Enumerable
+            .Range(1, 3)
+            .Select(id =>
+            {
+                var options = members.Options($"data{id}", id, list);
+                (options.TlsCertificate, options.TlsAuthority) = (authority.Give($"CN=member{id}"), authority.File);
+                (options.SecureClientPort, options.TlsMembers, options.Users) = ("127.0.0.1:0", "true", users);
+                (options.BackupDirectory, options.BackupIntervalMs) = (members.PathOf("backups"), 1_000);
+                return members.Start(options);
+            })
+            .ToArray();
         await members.UntilAsync(() => Written(members) >= 3);
         Assert.DoesNotContain(members.Lines, static line => line.Contains("backup failed", StringComparison.Ordinal));
         await started[Math.Max(0, started[0].Leader - 1)].StopAsync();

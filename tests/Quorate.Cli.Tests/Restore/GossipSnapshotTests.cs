@@ -13,7 +13,8 @@ public sealed class GossipSnapshotTests
         {
             var random = new Random(seed);
             ConvergentState[] replicas = [new(1), new(2), new(3)];
-            ConvergentState converged = new(4), restored = new(5);
+            ConvergentState converged = new(4),
+                restored = new(5);
             for (int step = 0; step < 80; step++)
             {
                 var (writer, key) = (replicas[random.Next(3)], KeyOf(random.Next(Keys)));
@@ -27,17 +28,20 @@ public sealed class GossipSnapshotTests
             byte[][] chunks = [.. replicas.SelectMany(replica => ChunksOf(replica, random.Next(200)))];
             random.Shuffle(chunks);
             Assert.True(Merge(chunks, restored));
-            for (int key = 0; key < Keys; key++) Assert.Equal(converged.Find(KeyOf(key)), restored.Find(KeyOf(key)));
+            for (int key = 0; key < Keys; key++)
+                Assert.Equal(converged.Find(KeyOf(key)), restored.Find(KeyOf(key)));
         }
     }
 
     [Fact]
     public void Writes_between_chunks_lose_no_entry_and_a_missing_chunk_is_detected()
     {
-        ConvergentState live = new(1), restored = new(2);
+        ConvergentState live = new(1),
+            restored = new(2);
         void Overwrite()
         {
-            for (int key = 0; key < Keys; key++) live.Write(KeyOf(key), [1], 0, null);
+            for (int key = 0; key < Keys; key++)
+                live.Write(KeyOf(key), [1], 0, null);
         }
         Overwrite();
         var chunks = new List<byte[]>();
@@ -62,7 +66,7 @@ public sealed class GossipSnapshotTests
 
     private static IEnumerable<byte[]> ChunksOf(ConvergentState state, int bytes)
     {
-        for (byte[]? cursor = []; cursor is not null;)
+        for (byte[]? cursor = []; cursor is not null; )
         {
             var chunk = new ByteWriter();
             cursor = GossipSnapshot.WriteChunk(state, cursor, bytes, chunk);

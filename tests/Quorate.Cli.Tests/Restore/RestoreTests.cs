@@ -16,7 +16,8 @@ public sealed class RestoreTests
         await using var members = new TestMembers();
         using var backup = new MemoryStream();
         var old = members.Start(members.Options("old"));
-        await using (var writer = await members.ConnectAsync(old)) await SampleData.WriteAndBackUpAsync(writer, old.ZooKeeper, backup);
+        await using (var writer = await members.ConnectAsync(old))
+            await SampleData.WriteAndBackUpAsync(writer, old.ZooKeeper, backup);
         await old.StopAsync();
         backup.Position = 0;
         string list = TestMembers.ListOf(4, 5, 6);
@@ -24,8 +25,10 @@ public sealed class RestoreTests
         var (contents, cluster) = new ClusterRestore(members.Options("4", 4, list)).Run(backup);
         Assert.NotEqual(contents.Header.ClusterId, cluster);
         var first = members.Start(members.Options("4", 4, list));
-        await members.UntilAsync(async () => await first.StatusAsync() is { Serving: true, ClusterMayFail: 1, SafeToStop: true } status
-            && status.Groups.All(static g => g is { Moving: 0, Trouble: "" }));
+        await members.UntilAsync(async () =>
+            await first.StatusAsync() is { Serving: true, ClusterMayFail: 1, SafeToStop: true } status
+            && status.Groups.All(static g => g is { Moving: 0, Trouble: "" })
+        );
         await first.StopAsync();
         await using var client = await members.ConnectAsync(empty[0]);
         await SampleData.CheckAsync(client, empty[0].ZooKeeper);
@@ -50,7 +53,8 @@ public sealed class RestoreTests
             File.WriteAllBytes(seed, intact);
         }
         var member = members.Start(options);
-        await using (var client = await members.ConnectAsync(member)) await SampleData.CheckAsync(client, member.ZooKeeper);
+        await using (var client = await members.ConnectAsync(member))
+            await SampleData.CheckAsync(client, member.ZooKeeper);
         await member.StopAsync();
         Assert.Empty(Directory.GetFiles(members.PathOf("data/restore.seeds")));
         await using var later = await members.ConnectAsync(members.Start(options));
@@ -98,8 +102,14 @@ public sealed class RestoreTests
         await using var members = new TestMembers();
         Restore(new ClusterRestore(members.Options("data")) { MaxLeaseMillis = 600_000 });
         var member = members.Start(members.Options("data"));
-        await members.UntilAsync(() => member.QueryAsync(static m => m.Groups!.All.Count == 7
-            && m.Groups.All.Select(static p => p.Sessions).Append(m.Sessions).All(static s => s.Table.HoldBack?.TimeoutMillis == 600_000)));
+        await members.UntilAsync(() =>
+            member.QueryAsync(static m =>
+                m.Groups!.All.Count == 7
+                && m.Groups.All.Select(static p => p.Sessions)
+                    .Append(m.Sessions)
+                    .All(static s => s.Table.HoldBack?.TimeoutMillis == 600_000)
+            )
+        );
         Assert.False(member.IsServing);
         var (remaining, isPrepared) = await member.QueryAsync(static m =>
         {
@@ -151,7 +161,8 @@ public sealed class RestoreTests
         var (options, file, data) = (members.Options("old"), members.PathOf("cluster.qbak"), members.PathOf("new"));
         options.Protocol = protocol;
         var old = members.Start(options);
-        await using (var client = await members.ConnectAsync(old)) await client.GetMap<string, string>("map").SetAsync("key", "value");
+        await using (var client = await members.ConnectAsync(old))
+            await client.GetMap<string, string>("map").SetAsync("key", "value");
         Assert.Equal(0, Command.Run("backup", file, "--servers", old.ZooKeeper).Code);
         using var verified = JsonDocument.Parse(Command.Run("backup", "verify", file, "--json").Out);
         Assert.Equal(1, verified.RootElement.GetProperty("groups")[0].GetProperty("entries").GetInt32());

@@ -16,10 +16,20 @@ internal static class SampleData
     private static readonly Dictionary<string, QuorateGroupOptions> s_groups = new()
     {
         ["disk"] = new() { Partitions = 1, Protocol = "zab" },
-        ["mapped"] = new() { Partitions = 1, Storage = "mapped", Protocol = "multi-paxos" },
+        ["mapped"] = new()
+        {
+            Partitions = 1,
+            Storage = "mapped",
+            Protocol = "multi-paxos",
+        },
         ["memory"] = new() { Partitions = 1, Storage = "memory" },
         ["primary"] = new() { Partitions = 1, Protocol = "primary-backup" },
-        ["cache"] = new() { Partitions = 1, Protocol = "primary-backup", Storage = "memory" },
+        ["cache"] = new()
+        {
+            Partitions = 1,
+            Protocol = "primary-backup",
+            Storage = "memory",
+        },
         ["keyed"] = new() { Partitions = 2, PartitionBy = QuoratePartitionBy.Key },
     };
 
@@ -31,7 +41,8 @@ internal static class SampleData
     /// <summary>Takes a backup while a lock and a lease are held, and two transactions are prepared, of which one is decided.</summary>
     public static async Task WriteAndBackUpAsync(QuorateClient client, string server, Stream backup)
     {
-        foreach (var (name, options) in s_groups) await client.Groups.CreateAsync(name, options);
+        foreach (var (name, options) in s_groups)
+            await client.Groups.CreateAsync(name, options);
         await client.Groups.CreateAsync("gossip", new QuorateGroupOptions { Protocol = "gossip" });
         foreach (var group in GroupsOf(client))
         {
@@ -80,7 +91,8 @@ internal static class SampleData
             foreach (object field in fields)
             {
                 w.Int32Big(field is string sized ? sized.Length : (int)field);
-                if (field is string text) w.Bytes(System.Text.Encoding.ASCII.GetBytes(text));
+                if (field is string text)
+                    w.Bytes(System.Text.Encoding.ASCII.GetBytes(text));
             }
             w.PatchInt32Big(0, w.Length - sizeof(int));
             reader.BaseStream.Write(w.Written);
@@ -102,8 +114,15 @@ internal static class SampleData
         {
             var change = new ByteWriter();
             default(FenceMark).Write(change);
-            new DataRows(partition, PrimitiveKind.Map, map)
-                .WriteChange(new DataChange { Action = DataAction.Set, Key = "key"u8, Value = "1"u8 }, change);
+            new DataRows(partition, PrimitiveKind.Map, map).WriteChange(
+                new DataChange
+                {
+                    Action = DataAction.Set,
+                    Key = "key"u8,
+                    Value = "1"u8,
+                },
+                change
+            );
             await SendAsync(partition, TransactionOperation.Prepare, w =>
             {
                 id.Write(w);
@@ -111,12 +130,15 @@ internal static class SampleData
                 w.Int32(1);
                 new TransactionPart
                 {
-                    Kind = PrimitiveKind.Map, Name = System.Text.Encoding.UTF8.GetBytes(map), Operation = (byte)DataOperation.Change,
+                    Kind = PrimitiveKind.Map,
+                    Name = System.Text.Encoding.UTF8.GetBytes(map),
+                    Operation = (byte)DataOperation.Change,
                     Arguments = change.Written,
                 }.Write(w);
             });
         }
-        if (map != "decided") return;
+        if (map != "decided")
+            return;
         await SendAsync(root, TransactionOperation.Decide, w =>
         {
             id.Write(w);

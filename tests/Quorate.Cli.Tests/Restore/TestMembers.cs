@@ -18,11 +18,17 @@ internal sealed class TestMembers : ILogger, IAsyncDisposable
 
     public static string ListOf(params int[] ids) => string.Join(',', ids.Select(static id => $"{id}=127.0.0.1:{PortClaims.Claim(1)}"));
 
-    public QuorateOptions Options(string data, int id = 1, string members = "") => new()
-    {
-        Id = id, Members = members, Data = PathOf(data), ZooKeeper = "127.0.0.1:0", MinSessionTimeout = 2_000, MaxSessionTimeout = 2_000,
-        SegmentBytes = 32 * 1024 * 1024,
-    };
+    public QuorateOptions Options(string data, int id = 1, string members = "") =>
+        new()
+        {
+            Id = id,
+            Members = members,
+            Data = PathOf(data),
+            ZooKeeper = "127.0.0.1:0",
+            MinSessionTimeout = 2_000,
+            MaxSessionTimeout = 2_000,
+            SegmentBytes = 32 * 1024 * 1024,
+        };
 
     public QuorateMember Start(QuorateOptions options)
     {
@@ -44,7 +50,8 @@ internal sealed class TestMembers : ILogger, IAsyncDisposable
     public async Task UntilAsync(Func<Task<bool>> condition)
     {
         for (var clock = System.Diagnostics.Stopwatch.StartNew(); !await condition(); await Task.Delay(50))
-            if (clock.Elapsed > s_timeout) Assert.Fail("Timed out. The log ends:\n" + string.Join('\n', Lines.TakeLast(30)));
+            if (clock.Elapsed > s_timeout)
+                Assert.Fail("Timed out. The log ends:\n" + string.Join('\n', Lines.TakeLast(30)));
     }
 
     public async ValueTask DisposeAsync()
@@ -57,8 +64,13 @@ internal sealed class TestMembers : ILogger, IAsyncDisposable
 
     bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => Lines.Enqueue(formatter(state, exception));
+    void ILogger.Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    ) => Lines.Enqueue(formatter(state, exception));
 
     /// <summary>Answers true only to the first request for a key.</summary>
     private sealed class Once : CustomPrimitive<string, bool>

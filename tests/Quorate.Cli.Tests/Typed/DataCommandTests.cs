@@ -71,11 +71,18 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
         }
         Is($"{ids[0]}\tready\t1\tada\tline 1·line 2\n{ids[1]}\tready\t1\tbob\tdown\n", "queue", "dead", "list", "mails");
         Is($"{{\"id\":\"{ids[1]}\",\"retried\":true}}\n", "queue", "dead", "retry", "mails", ids[1], "--json");
-        Assert.Equal((3, "", $"quorate: dead letter {ids[1]} of queue mails does not exist\n"),
-            member.Run("queue", "dead", "remove", "mails", ids[1], ids[0]));
+        Assert.Equal(
+            (3, "", $"quorate: dead letter {ids[1]} of queue mails does not exist\n"),
+            member.Run("queue", "dead", "remove", "mails", ids[1], ids[0])
+        );
         Assert.Equal(0, await queue.DeadLetters.CountAsync());
-        Is($"{{\"id\":\"{ids[1]}\",\"state\":\"ready\",\"attempts\":0,\"value\":\"bob\",\"error\":\"down\"}}\n",
-            "queue", "list", "mails", "--json");
+        Is(
+            $"{{\"id\":\"{ids[1]}\",\"state\":\"ready\",\"attempts\":0,\"value\":\"bob\",\"error\":\"down\"}}\n",
+            "queue",
+            "list",
+            "mails",
+            "--json"
+        );
     }
 
     [Fact]

@@ -16,12 +16,18 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     public void Dispose() => _http.Dispose();
 
     private async Task<(int Code, string Body, string Tag)> AskAsync(
-        HttpMethod method, string path, string? body = null, params (string Name, string Value)[] headers)
+        HttpMethod method,
+        string path,
+        string? body = null,
+        params (string Name, string Value)[] headers
+    )
     {
         using var request = new HttpRequestMessage(method, path);
-        if (body is not null) request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes(body));
+        if (body is not null)
+            request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes(body));
         foreach (var (name, value) in headers)
-            if (!request.Headers.TryAddWithoutValidation(name, value)) request.Content!.Headers.TryAddWithoutValidation(name, value);
+            if (!request.Headers.TryAddWithoutValidation(name, value))
+                request.Content!.Headers.TryAddWithoutValidation(name, value);
         using var answer = await _http.SendAsync(request);
         return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync(), answer.Headers.ETag?.Tag ?? "");
     }
@@ -85,14 +91,16 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     {
         var made = await AskAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=1h", "1", ("If-None-Match", "*"));
         Assert.Equal(200, (await AskAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=10ms", "2", ("If-Match", made.Tag))).Code);
-        while ((await AskAsync(HttpMethod.Get, "/api/maps/lives/a")).Code != 404) await Task.Delay(10);
+        while ((await AskAsync(HttpMethod.Get, "/api/maps/lives/a")).Code != 404)
+            await Task.Delay(10);
     }
 
     [Fact]
     public async Task Pages_have_everything_once_and_are_bounded()
     {
         string large = "\"" + new string('x', 300_000) + "\"";
-        for (int i = 0; i < 7; i++) Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"/api/maps/pages/{i}", large)).Code);
+        for (int i = 0; i < 7; i++)
+            Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"/api/maps/pages/{i}", large)).Code);
         var keys = new List<string?>();
         int pages = 0;
         for (string? next = "0"; next is not null; pages++)
@@ -139,8 +147,10 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
         string name = "";
         while (heard.Count < count && await lines.ReadLineAsync() is { } line)
         {
-            if (line.StartsWith("event: ", StringComparison.Ordinal)) name = line[7..];
-            if (!line.StartsWith("data: ", StringComparison.Ordinal)) continue;
+            if (line.StartsWith("event: ", StringComparison.Ordinal))
+                name = line[7..];
+            if (!line.StartsWith("data: ", StringComparison.Ordinal))
+                continue;
             var data = JsonDocument.Parse(line[6..]).RootElement;
             string key = data.TryGetProperty("key", out var k) ? " " + k.GetString() : "";
             heard.Add(name + key + (data.TryGetProperty("value", out var value) ? " " + value.GetRawText() : ""));
@@ -170,7 +180,8 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [Fact]
     public async Task The_longest_name_and_key_work_when_every_byte_is_percent_encoded()
     {
-        string map = "/api/maps/" + Uri.EscapeDataString(new string('ä', 256)), key = Uri.EscapeDataString(new string('ä', 2048));
+        string map = "/api/maps/" + Uri.EscapeDataString(new string('ä', 256)),
+            key = Uri.EscapeDataString(new string('ä', 2048));
         Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"{map}/{key}", "5")).Code);
         Assert.Equal("5", (await AskAsync(HttpMethod.Get, $"{map}/{key}")).Body);
         var page = await AskAsync(HttpMethod.Get, $"{map}?prefix={key}&from={key}");
@@ -248,17 +259,25 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
         Assert.Equal(200, (await AskAsync(HttpMethod.Post, "/api/locks/nuts?group=web")).Code);
         Assert.Equal(404, (await AskAsync(HttpMethod.Get, "/api/locks/nuts")).Code);
         var listed = JsonDocument.Parse((await AskAsync(HttpMethod.Get, "/api/groups")).Body).RootElement.GetProperty("groups")[0];
-        Assert.Equal(("web", "serving", 2),
-            (listed.GetProperty("name").GetString(), listed.GetProperty("state").GetString(), listed.GetProperty("partitions").GetInt32()));
+        Assert.Equal(
+            ("web", "serving", 2),
+            (listed.GetProperty("name").GetString(), listed.GetProperty("state").GetString(), listed.GetProperty("partitions").GetInt32())
+        );
     }
 
     /// <summary>Each route with its methods, in the description and at the member; the page for people is no part of it.</summary>
     [Fact]
     public async Task The_description_names_exactly_the_routes_that_are_there()
     {
-        var described = JsonDocument.Parse((await AskAsync(HttpMethod.Get, "/api/openapi.json")).Body).RootElement.GetProperty("paths")
-            .EnumerateObject().SelectMany(path => path.Value.EnumerateObject().Where(o => o.Name != "parameters")
-                .Select(o => (Path: path.Name, Method: o.Name.ToUpperInvariant())))
+        var described = JsonDocument
+            .Parse((await AskAsync(HttpMethod.Get, "/api/openapi.json")).Body)
+            .RootElement.GetProperty("paths")
+            .EnumerateObject()
+            .SelectMany(path =>
+                path.Value.EnumerateObject()
+                    .Where(o => o.Name != "parameters")
+                    .Select(o => (Path: path.Name, Method: o.Name.ToUpperInvariant()))
+            )
             .ToArray();
         await using var members = new MembersInProcess(1);
         var routes = MemberHttp.RoutesOf(members.All[0]).Where(r => r.Path != "/" && r.Folder != "/console/").ToArray();
@@ -266,7 +285,9 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
             route.Folder is { } folder ? path.StartsWith(folder, StringComparison.Ordinal) : route.Path == path;
         Assert.All(described, one => Assert.Contains(routes, r => Is(r, one.Path) && r.Methods.Contains(one.Method)));
         foreach (var route in routes)
-            Assert.Equal(route.Methods.Where(m => m != "HEAD").Order(),
-                described.Where(d => Is(route, d.Path)).Select(d => d.Method).Distinct().Order());
+            Assert.Equal(
+                route.Methods.Where(m => m != "HEAD").Order(),
+                described.Where(d => Is(route, d.Path)).Select(d => d.Method).Distinct().Order()
+            );
     }
 }

@@ -13,45 +13,68 @@ public sealed class GroupsTests : IDisposable
 
     public GroupsTests()
     {
-        for (int i = 0; i < _members.Length; i++) Serve(i);
-        foreach (var member in _members) member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
+        for (int i = 0; i < _members.Length; i++)
+            Serve(i);
+        foreach (var member in _members)
+            member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
     }
 
     private string Servers => string.Join(',', Enumerable.Range(0, 3).Select(i => LocalCluster.Loopback(_ports.ZooKeeper + i)));
 
     public void Dispose()
     {
-        foreach (var member in _members) member.Dispose();
+        foreach (var member in _members)
+            member.Dispose();
         _directory.Dispose();
     }
 
     private void Serve(int i)
     {
         string peers = string.Join(',', Enumerable.Range(0, 3).Select(p => $"{p + 1}={LocalCluster.Loopback(_ports.Peer + p)}"));
-        _members[i] = Command.Start("serve", "--id", (i + 1).ToString(CultureInfo.InvariantCulture), "--members", peers,
-            "--data", Path.Combine(_directory.Path, "d" + i), "--zookeeper", LocalCluster.Loopback(_ports.ZooKeeper + i), "--http", "none",
-            "--set", "minSessionTimeout=500", "--set", "maxSessionTimeout=5000", "--set", "segmentBytes=33554432");
+        _members[i] = Command.Start(
+            "serve",
+            "--id",
+            (i + 1).ToString(CultureInfo.InvariantCulture),
+            "--members",
+            peers,
+            "--data",
+            Path.Combine(_directory.Path, "d" + i),
+            "--zookeeper",
+            LocalCluster.Loopback(_ports.ZooKeeper + i),
+            "--http",
+            "none",
+            "--set",
+            "minSessionTimeout=500",
+            "--set",
+            "maxSessionTimeout=5000",
+            "--set",
+            "segmentBytes=33554432"
+        );
     }
 
     private (int Code, string Out, string Error) Run(params string[] arguments) => Command.Run([.. arguments, "--servers", Servers]);
 
     /// <summary>Between two partitions of a group, counted in the client's own. Some have an id.</summary>
-    private static Task<string> PayAsync(QuorateClient client, int i) => client.TransactAsync(async (transaction, cancellationToken) =>
-    {
-        var (from, to) = (client.GetGroup("orders").GetCounter($"account-{i % 8}"),
-            client.GetGroup("orders").GetCounter($"account-{(i + 1) % 8}"));
-        long left = await transaction.GetAsync(from, cancellationToken);
-        transaction.Add(from, -1 - Math.Abs(left % 2));
-        transaction.Add(to, 1 + Math.Abs(left % 2));
-        transaction.Add(client.GetCounter("payments"), 1);
-        return i % 10 == 0 ? await transaction.GetIdAsync(cancellationToken) : "";
-    });
+    private static Task<string> PayAsync(QuorateClient client, int i) =>
+        client.TransactAsync(
+            async (transaction, cancellationToken) =>
+            {
+                var (from, to) = (
+                    client.GetGroup("orders").GetCounter($"account-{i % 8}"),
+                    client.GetGroup("orders").GetCounter($"account-{(i + 1) % 8}")
+                );
+                long left = await transaction.GetAsync(from, cancellationToken);
+                transaction.Add(from, -1 - Math.Abs(left % 2));
+                transaction.Add(to, 1 + Math.Abs(left % 2));
+                transaction.Add(client.GetCounter("payments"), 1);
+                return i % 10 == 0 ? await transaction.GetIdAsync(cancellationToken) : "";
+            }
+        );
 
     [Fact]
     public async Task A_group_goes_on_without_a_member_and_its_name_is_used_again()
     {
-        var made = Run("groups", "create", " orders ", "--protocol", "Raft", "--storage",
-            "DISK"); // on a slow machine it also says what it waits for
+        var made = Run("groups", "create", " orders ", "--protocol", "Raft", "--storage", "DISK"); // on a slow machine it also says what it waits for
         Assert.Equal((0, "created group orders\n"), (made.Code, made.Out));
         var options = new QuorateClientOptions { ConnectionString = Servers };
         await using var one = QuorateClient.Create(options);
@@ -66,7 +89,8 @@ public sealed class GroupsTests : IDisposable
             {
                 await mine.GetMap<int, int>($"map-{i % 16}").SetAsync(i, i);
                 Assert.Equal(i, await others.GetMap<int, int>($"map-{i % 16}").GetValueOrDefaultAsync(i));
-                if (i % 5 == 0) named.AddRange(await Task.WhenAll(PayAsync(one, i), PayAsync(two, i + 3)));
+                if (i % 5 == 0)
+                    named.AddRange(await Task.WhenAll(PayAsync(one, i), PayAsync(two, i + 3)));
                 await Task.WhenAll(mine.GetCounter($"sold-{i % 8}").IncrementAsync(), others.GetCounter($"sold-{i % 8}").IncrementAsync());
             }
         }
@@ -106,13 +130,15 @@ public sealed class GroupsTests : IDisposable
         WaitForAt(2, "Ada\n", "gossip", "get", "rooms", "kitchen");
         Assert.Equal((0, "Ada\n", ""), Run("gossip", "get", "rooms", "kitchen", "--group", " Presence "));
         await using var client = QuorateClient.Create(
-            new QuorateClientOptions { ConnectionString = Servers, SessionTimeout = TimeSpan.FromSeconds(3) });
+            new QuorateClientOptions { ConnectionString = Servers, SessionTimeout = TimeSpan.FromSeconds(3) }
+        );
         using var end = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await using var rooms = client.GetGossip("presence").GetMap<string, string>("rooms").WatchAsync(end.Token).GetAsyncEnumerator();
         Assert.True(await rooms.MoveNextAsync());
         Assert.Equal(("kitchen", "Ada"), (rooms.Current.Key, rooms.Current.Value!.Newest));
         await FollowAsync(client.GetGossip("presence"), end.Token);
-        foreach (var member in _members[..2]) member.Signal(Signals.Stop);
+        foreach (var member in _members[..2])
+            member.Signal(Signals.Stop);
 
         // Two of three addresses take connections and never answer.
         Assert.Equal((0, "", ""), Run("gossip", "put", "rooms", "hall", "Grace", "--group", "presence"));
@@ -122,7 +148,8 @@ public sealed class GroupsTests : IDisposable
         Assert.True(await rooms.MoveNextAsync()); // whichever member it was told by before
         Assert.Equal(("hall", "Grace"), (rooms.Current.Key, rooms.Current.Value!.Newest));
 
-        foreach (var member in _members[..2]) member.Signal(Signals.Continue);
+        foreach (var member in _members[..2])
+            member.Signal(Signals.Continue);
         for (int i = 0; i < 2; i++)
         {
             WaitForAt(i, "Grace\n", "gossip", "get", "rooms", "hall");
@@ -145,8 +172,21 @@ public sealed class GroupsTests : IDisposable
         Assert.Equal(0, await NextAsync(sums));
         foreach (var (member, sum) in new[] { (0, 7), (1, 14) })
         {
-            Assert.Equal(0, Command.Run("gossip", "count", "calls", "7", "--group", "presence", "--servers",
-                LocalCluster.Loopback(_ports.ZooKeeper + member)).Code);
+            Assert.Equal(
+                0,
+                Command
+                    .Run(
+                        "gossip",
+                        "count",
+                        "calls",
+                        "7",
+                        "--group",
+                        "presence",
+                        "--servers",
+                        LocalCluster.Loopback(_ports.ZooKeeper + member)
+                    )
+                    .Code
+            );
             Assert.Equal(sum, await NextAsync(sums));
         }
         var flag = presence.GetFlag("open");
@@ -169,7 +209,8 @@ public sealed class GroupsTests : IDisposable
         for (var end = DateTime.UtcNow.AddSeconds(30); ; Thread.Sleep(100))
         {
             var (code, said, error) = Command.Run([.. words, "--group", "presence", "--servers", server]);
-            if ((code, said) == (0, expected)) return;
+            if ((code, said) == (0, expected))
+                return;
             Assert.True(DateTime.UtcNow < end, $"member {member + 1}: exit code {code}, {said}{error}");
         }
     }

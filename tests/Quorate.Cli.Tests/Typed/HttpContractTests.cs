@@ -116,17 +116,26 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
         var context = new DefaultHttpContext { Response = { Body = body } };
         await new MapWatch(null!, new DataRequestRunner(0)).HandleAsync(context);
         Assert.Equal((200, MapWatch.ContentType), (context.Response.StatusCode, context.Response.ContentType));
-        Assert.StartsWith("retry: 1000\nevent: unavailable\ndata: {\"error\":", Encoding.UTF8.GetString(body.ToArray()),
-            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "retry: 1000\nevent: unavailable\ndata: {\"error\":",
+            Encoding.UTF8.GetString(body.ToArray()),
+            StringComparison.Ordinal
+        );
     }
 
     private async Task<(int Code, string Body, string Tag)> AskAsync(
-        string method, string path, string? body = null, (string Name, string Value)? header = null)
+        string method,
+        string path,
+        string? body = null,
+        (string Name, string Value)? header = null
+    )
     {
         var asWritten = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri($"http://{member.Http}{path}", asWritten));
-        if (body is not null) request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
-        if (header is var (name, value)) request.Headers.TryAddWithoutValidation(name, value);
+        if (body is not null)
+            request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
+        if (header is var (name, value))
+            request.Headers.TryAddWithoutValidation(name, value);
         using var answer = await _http.SendAsync(request);
         byte[] bytes = await answer.Content.ReadAsByteArrayAsync();
         return ((int)answer.StatusCode, Encoding.UTF8.GetString(bytes), answer.Headers.ETag?.Tag ?? "");

@@ -50,7 +50,9 @@ public partial class HttpPageTests
         bool lasts = script.StartsWith("curl -N", StringComparison.Ordinal);
         var start = new ProcessStartInfo("sh", ["-c", Function + (lasts ? "exec " : "") + script])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true, StandardOutputEncoding = Encoding.UTF8,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8,
         };
         (start.Environment["COMMAND"], start.Environment["SERVERS"]) = (Command.Program, member.Servers);
         using var process = Process.Start(start)!;
@@ -59,10 +61,12 @@ public partial class HttpPageTests
         var said = new StringBuilder();
         for (int i = 0; !lasts || i < lines; i++)
         {
-            if (process.StandardOutput.ReadLine() is not { } line) break;
+            if (process.StandardOutput.ReadLine() is not { } line)
+                break;
             said.AppendLine(line);
         }
-        if (lasts) process.Kill();
+        if (lasts)
+            process.Kill();
         process.WaitForExit();
         return said.ToString();
     }
@@ -70,7 +74,8 @@ public partial class HttpPageTests
     private static string Page()
     {
         string at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quorate.slnx"))) at = Path.GetDirectoryName(at)!;
+        while (!File.Exists(Path.Combine(at, "Quorate.slnx")))
+            at = Path.GetDirectoryName(at)!;
         return Path.Combine(at, "docs", "http.md");
     }
 }

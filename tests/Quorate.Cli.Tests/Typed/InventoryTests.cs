@@ -66,7 +66,8 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
         await using var leader = await group.GetElection("e").CampaignAsync();
         var waiting = Task.WhenAll(group.GetLock("l").AcquireAsync(end.Token), group.GetLock("l").AcquireAsync(end.Token));
         int partition = (await group.ListLockRequestsAsync(QuoratePrimitiveKind.Lock, "l").FirstAsync()).Partition;
-        string labels = $$"""{id="1",group="g",partition="{{partition}}"}""", metrics = "";
+        string labels = $$"""{id="1",group="g",partition="{{partition}}"}""",
+            metrics = "";
         while (!metrics.Contains($"quorate_lock_waiters{labels} 2\n", StringComparison.Ordinal))
         {
             await Task.Delay(100, end.Token);
@@ -82,7 +83,8 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
     public async Task Dead_letters_are_counted_listed_retried_and_removed()
     {
         var dead = _client.GetWorkQueue<int>("q").DeadLetters;
-        for (int i = 0; i < 4; i++) await dead.AddAsync(i);
+        for (int i = 0; i < 4; i++)
+            await dead.AddAsync(i);
         var page = await AskAsync("GET", "queues/q/dead?limit=1");
         Assert.Equal(3, (await AskAsync("GET", $"queues/q/dead?from={page["next"]}"))["items"]!.AsArray().Count);
         await AskAsync("POST", $"queues/q/dead/{page["items"]![0]!["id"]}/retry", 204);

@@ -28,8 +28,10 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
         var holder = JsonDocument.Parse(member.Run("holder", "lock", "turns", "--json").Out).RootElement;
         Assert.Equal(token, holder.GetProperty("token").GetString());
         Assert.Contains($"process {first.Pid}", holder.GetProperty("name").GetString(), StringComparison.Ordinal);
-        Assert.Equal((124, "", "quorate: lock turns is held by another client (see: quorate holder lock turns)\n"),
-            member.Run("lock", "turns", "--wait", "0", "--", "echo", "ran"));
+        Assert.Equal(
+            (124, "", "quorate: lock turns is held by another client (see: quorate holder lock turns)\n"),
+            member.Run("lock", "turns", "--wait", "0", "--", "echo", "ran")
+        );
 
         using var second = Command.Start(member.Asking(["lock", "turns", "--", "sh", "-c", "echo $QUORATE_FENCE"]));
         // It is told to end, tells its command and what that has started, and gives the lock back at once.
@@ -87,7 +89,8 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
         for (int i = 0; i < 500 && Signals.Send(process, 0); i++)
         {
             string status = $"/proc/{process}/stat";
-            if (File.Exists(status) && File.ReadAllText(status).Contains(") Z ", StringComparison.Ordinal)) return true;
+            if (File.Exists(status) && File.ReadAllText(status).Contains(") Z ", StringComparison.Ordinal))
+                return true;
             Thread.Sleep(10);
         }
         return !Signals.Send(process, 0);

@@ -9,13 +9,25 @@ public sealed partial class ServedMember : IDisposable
     private readonly TemporaryDirectory _directory = new();
     private readonly Command _command;
 
-    public ServedMember() : this([]) { }
+    public ServedMember()
+        : this([]) { }
 
     internal ServedMember(params string[] settings)
     {
-        _command = Command.Start(["serve", "--data", Path.Combine(_directory.Path, "data"),
-            "--zookeeper", "127.0.0.1:0", "--http", "127.0.0.1:0",
-            "--storage", "memory", "--set", "minSessionTimeout=500", .. settings]);
+        _command = Command.Start([
+            "serve",
+            "--data",
+            Path.Combine(_directory.Path, "data"),
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--http",
+            "127.0.0.1:0",
+            "--storage",
+            "memory",
+            "--set",
+            "minSessionTimeout=500",
+            .. settings,
+        ]);
         _command.WaitFor(said => Ready().IsMatch(said));
         var ready = Ready().Match(_command.Out);
         (Servers, Http) = (ready.Groups[1].Value, ready.Groups[2].Value);

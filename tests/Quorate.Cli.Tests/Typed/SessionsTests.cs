@@ -24,29 +24,47 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         await using var admin = cluster.Connect(configure: o => o.SessionTimeout = TimeSpan.FromSeconds(20));
         await using var app = cluster.Connect(configure: o => (o.ClientName, o.SessionTimeout) = ("app", TimeSpan.FromSeconds(4)));
         string[] groups = ["default", "raft", "zab", "multi-paxos", "primary-backup"];
-        await Task.WhenAll(groups.Skip(1).Select(protocol => admin.Groups.CreateAsync(protocol, new()
-        {
-            Protocol = protocol, Partitions = 2, Replicas = protocol == "zab" ? 1 : 3,
-            PartitionBy = protocol == "raft" ? QuoratePartitionBy.Key : QuoratePartitionBy.Name,
-        }, Limit)));
-        await Task.WhenAll(groups.Select(async group =>
-        {
-            await using var grant = await app.GetGroup(group).GetLock("job").AcquireAsync(Limit);
-            long token = grant.Fence.Token;
-            var session = await admin.Sessions.ListAsync(group, Limit).SingleAsync(s => s.Resources.Count > 0);
-            // A session has no name while its client changes members (docs/clients.md).
-            while (session.ClientName.Length == 0) session = (await admin.Sessions.GetAsync(session.Id, group, Limit))!;
-            Assert.Equal((group, "app", new("lock", "job", "", false, token)), (session.Group, session.ClientName, session.Resources[0]));
-            var revocation = await admin.Sessions.BreakAsync(QuoratePrimitiveKind.Lock, "job", token, group, cancellationToken: Limit);
-            Assert.Equal(session.Id, revocation!.SessionId);
-            await using var next = await admin.GetGroup(group).GetLock("job").AcquireAsync(Limit);
-            Assert.False(grant.IsHeld);
-            Assert.Null(await admin.Sessions.GetAsync(session.Id));
-            Assert.Null(await admin.Sessions.BreakAsync(QuoratePrimitiveKind.Lock, "job", token, group));
-            Assert.Equal(next.Fence.Token, (await app.GetGroup(group).GetLock("job").GetHolderAsync(Limit))!.Token);
-            var own = await app.Sessions.ListAsync(group, Limit).FirstAsync(s => s.IsOwn);
-            Assert.NotNull(await app.Sessions.EndAsync(own.Id, Limit));
-        }));
+        await Task.WhenAll(
+            groups
+                .Skip(1)
+                .Select(protocol =>
+                    admin.Groups.CreateAsync(
+                        protocol,
+                        new()
+                        {
+                            Protocol = protocol,
+                            Partitions = 2,
+                            Replicas = protocol == "zab" ? 1 : 3,
+                            PartitionBy = protocol == "raft" ? QuoratePartitionBy.Key : QuoratePartitionBy.Name,
+                        },
+                        Limit
+                    )
+                )
+        );
+        await Task.WhenAll(
+            groups.Select(async group =>
+            {
+                await using var grant = await app.GetGroup(group).GetLock("job").AcquireAsync(Limit);
+                long token = grant.Fence.Token;
+                var session = await admin.Sessions.ListAsync(group, Limit).SingleAsync(s => s.Resources.Count > 0);
+                // A session has no name while its client changes members (docs/clients.md).
+                while (session.ClientName.Length == 0)
+                    session = (await admin.Sessions.GetAsync(session.Id, group, Limit))!;
+                Assert.Equal(
+                    (group, "app", new("lock", "job", "", false, token)),
+                    (session.Group, session.ClientName, session.Resources[0])
+                );
+                var revocation = await admin.Sessions.BreakAsync(QuoratePrimitiveKind.Lock, "job", token, group, cancellationToken: Limit);
+                Assert.Equal(session.Id, revocation!.SessionId);
+                await using var next = await admin.GetGroup(group).GetLock("job").AcquireAsync(Limit);
+                Assert.False(grant.IsHeld);
+                Assert.Null(await admin.Sessions.GetAsync(session.Id));
+                Assert.Null(await admin.Sessions.BreakAsync(QuoratePrimitiveKind.Lock, "job", token, group));
+                Assert.Equal(next.Fence.Token, (await app.GetGroup(group).GetLock("job").GetHolderAsync(Limit))!.Token);
+                var own = await app.Sessions.ListAsync(group, Limit).FirstAsync(s => s.IsOwn);
+                Assert.NotNull(await app.Sessions.EndAsync(own.Id, Limit));
+            })
+        );
     }
 
     [Theory]
@@ -55,10 +73,12 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
     public async Task A_revoked_session_receives_no_further_work_items(int delayMillis)
     {
         string name = $"worker{delayMillis}";
-        await using QuorateClient admin = Connect("admin", seconds: 20), worker = Connect(name, seconds: 20);
+        await using QuorateClient admin = Connect("admin", seconds: 20),
+            worker = Connect(name, seconds: 20);
         var taking = worker.GetWorkQueue<int>(name).TakeAsync(Limit);
         var waiting = admin.Sessions.ListAsync("default").Where(s => s.ClientName == name && s.Resources.Count > 0);
-        while (!await waiting.AnyAsync(Limit)) await Task.Delay(10, Limit);
+        while (!await waiting.AnyAsync(Limit))
+            await Task.Delay(10, Limit);
         await admin.Sessions.EndAsync((await waiting.SingleAsync(Limit)).Id, Limit);
 
         await admin.GetWorkQueue<int>(name).AddAsync(7, TimeSpan.FromMilliseconds(delayMillis), Limit);
@@ -84,7 +104,9 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
     [Fact]
     public async Task Readers_that_share_a_token_are_broken_by_their_session()
     {
-        await using QuorateClient admin = Connect("admin"), one = Connect("one"), two = Connect("two");
+        await using QuorateClient admin = Connect("admin"),
+            one = Connect("one"),
+            two = Connect("two");
         var writer = await admin.GetReaderWriterLock("rw").AcquireWriteLockAsync(Limit);
         var reading = Task.WhenAll(new[] { one, two }.Select(client => client.GetReaderWriterLock("rw").AcquireReadLockAsync(Limit)));
         while (await admin.Sessions.ListAsync("default").CountAsync(s => s.Resources is [{ Name: "rw", IsWaiting: true }]) < 2)
@@ -92,8 +114,9 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         await writer.DisposeAsync();
         var readers = await reading;
         var session = await admin.Sessions.ListAsync("default").SingleAsync(s => s.ClientName == "two");
-        await Assert.ThrowsAsync<InvalidOperationException>(
-            () => admin.Sessions.BreakAsync(QuoratePrimitiveKind.ReaderWriterLock, "rw", session.Resources[0].Token));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            admin.Sessions.BreakAsync(QuoratePrimitiveKind.ReaderWriterLock, "rw", session.Resources[0].Token)
+        );
         Assert.Contains("several holders", member.Run("break", "reader-writer-lock", "rw", "--yes").Error);
         var broken = member.Run("break", "reader-writer-lock", "rw", "--session", session.Id, "--yes", "--json");
         Assert.True((bool)JsonNode.Parse(broken.Out)!["released"]!, broken.Error);
@@ -122,13 +145,15 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         Assert.Contains("released after", member.Run("sessions", "end", id, "--yes").Out);
         Assert.False(item.IsHeld);
         await AskAsync("DELETE", "/api/sessions/" + id, 404);
-        while (await map.CountAsync(Limit) < registered.Length) await Task.Delay(10, Limit);
+        while (await map.CountAsync(Limit) < registered.Length)
+            await Task.Delay(10, Limit);
     }
 
     [Fact]
     public async Task A_leader_and_the_holder_of_a_semaphore_are_broken_by_their_tokens()
     {
-        await using QuorateClient leader = Connect("leader", seconds: 20), worker = Connect("limited", seconds: 20);
+        await using QuorateClient leader = Connect("leader", seconds: 20),
+            worker = Connect("limited", seconds: 20);
         await using var leadership = await leader.GetElection("boss").CampaignAsync(Limit);
         await using var permit = await worker.GetSemaphore("boss", 2).AcquireAsync(Limit);
         foreach (string kind in new[] { "election", "semaphore" })
@@ -138,7 +163,8 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             var broken = member.Run("break", kind, "boss", "--token", (string)holder["token"]!, "--yes", "--no-wait");
             Assert.Contains($"session {holder["session"]} is revoked; what it holds is released in about 21.2 s", broken.Out);
         }
-        while (leadership.IsHeld || permit.IsHeld) await Task.Delay(10, Limit);
+        while (leadership.IsHeld || permit.IsHeld)
+            await Task.Delay(10, Limit);
     }
 
     [Fact]
@@ -148,7 +174,8 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         await AskAsync("POST", "/api/break/lock/long", 400);
         await AskAsync("POST", "/api/break/map/long?token=1", 400);
         await AskAsync("POST", "/api/break/lock/long?token=1", 404);
-        for (int i = 0; i < 2; i++) Assert.Null((await AskAsync("POST", $"/api/break/lock/long?token={token}", 202))["session"]);
+        for (int i = 0; i < 2; i++)
+            Assert.Null((await AskAsync("POST", $"/api/break/lock/long?token={token}", 202))["session"]);
         await AskAsync("PUT", $"/api/locks/long?fence={token}", 404);
         await AskAsync("POST", "/api/locks/long", 409);
         Assert.Single((await AskAsync("GET", "/api/break/lock/long", 200))["holders"]!.AsArray());
@@ -165,7 +192,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         await app.ConnectAsync();
         var token = (await AskAsync("POST", "/api/locks/kept?lease=1h", 200))["fence"];
         var sessions = new List<JsonNode>();
-        for (string? after = ""; after is not null;)
+        for (string? after = ""; after is not null; )
         {
             var page = await AskAsync("GET", "/api/sessions?limit=1&after=" + after, 200);
             sessions.AddRange(page["sessions"]!.AsArray()!);
@@ -180,8 +207,15 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         await AskAsync("PUT", $"/api/locks/kept?fence={token}", 200);
     }
 
-    private QuorateClient Connect(string name, int seconds = 4) => QuorateClient.Create(
-        new QuorateClientOptions { ConnectionString = member.Servers, ClientName = name, SessionTimeout = TimeSpan.FromSeconds(seconds) });
+    private QuorateClient Connect(string name, int seconds = 4) =>
+        QuorateClient.Create(
+            new QuorateClientOptions
+            {
+                ConnectionString = member.Servers,
+                ClientName = name,
+                SessionTimeout = TimeSpan.FromSeconds(seconds),
+            }
+        );
 
     private async Task<JsonNode> AskAsync(string method, string path, int code)
     {

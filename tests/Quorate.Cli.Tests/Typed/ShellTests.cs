@@ -27,7 +27,8 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
     public void Lines_from_a_pipe_are_commands()
     {
         using var shell = Command.Start(["shell", "--servers", member.Servers]);
-        shell.Type("""
+        shell.Type(
+            """
             # a remark
 
             map put piped 'a key' "it's blue"
@@ -40,7 +41,8 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
             export - --map piped
             map get 'piped
             counter add piped 3 --json
-            """);
+            """
+        );
         shell.WaitFor(said => said.EndsWith("}\n", StringComparison.Ordinal));
         shell.Type("map get piped none");
         shell.Type("exit");
@@ -52,8 +54,11 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
                 "quorate: key none does not exist in map piped",
                 "quorate: unknown command got; did you mean get? (see: quorate map --help)",
                 "quorate: export is not available in the shell. Exit the shell and run `quorate export`",
-                "quorate: unterminated quote: map get 'piped", "quorate: key none does not exist in map piped",
-            ], shell.Error.TrimEnd().Split('\n'));
+                "quorate: unterminated quote: map get 'piped",
+                "quorate: key none does not exist in map piped",
+            ],
+            shell.Error.TrimEnd().Split('\n')
+        );
     }
 
     [Theory]
@@ -92,11 +97,13 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
 
     private static void Type(LineEdit edit, string text)
     {
-        foreach (char c in text) Assert.Equal(LineEnd.None, edit.Press(new(c, default, false, false, false)));
+        foreach (char c in text)
+            Assert.Equal(LineEnd.None, edit.Press(new(c, default, false, false, false)));
     }
 
     private static void Press(LineEdit edit, params ConsoleKey[] keys)
     {
-        foreach (var key in keys) Assert.Equal(LineEnd.None, edit.Press(new('\0', key, false, false, false)));
+        foreach (var key in keys)
+            Assert.Equal(LineEnd.None, edit.Press(new('\0', key, false, false, false)));
     }
 }

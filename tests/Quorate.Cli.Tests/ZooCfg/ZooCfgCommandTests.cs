@@ -9,8 +9,12 @@ public class ZooCfgCommandTests : ZooCfgFixture
     {
         Sample("09");
         Write("java.env", "JVMFLAGS='-Djava.security.auth.login.config=~/09.jaas -Dtoken=hunter'");
-        string path = Write("zoo.cfg", Basic + "secureClientPort=2281\nssl.keyStore.location=~/missing.p12\nssl.keyStore.password=hunter\n"
-            + "ssl.keyStore.pasword=hunter\nDigestAuthenticationProvider.superDigest=a:hunter\nssl.ocsp=true\naudit.enable=true");
+        string path = Write(
+            "zoo.cfg",
+            Basic
+                + "secureClientPort=2281\nssl.keyStore.location=~/missing.p12\nssl.keyStore.password=hunter\n"
+                + "ssl.keyStore.pasword=hunter\nDigestAuthenticationProvider.superDigest=a:hunter\nssl.ocsp=true\naudit.enable=true"
+        );
         var text = Command.Run("settings", "--zoo-cfg", path);
         var json = Command.Run("settings", "--zoo-cfg", path, "--json");
         var serve = Command.Run("serve", "--zoo-cfg", path);
@@ -33,8 +37,10 @@ public class ZooCfgCommandTests : ZooCfgFixture
     [Fact]
     public void A_member_starts_from_the_file_and_status_finds_it()
     {
-        string path = Write("zoo.cfg",
-            "dataDir=~/d\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\naudit.enable=true\ninitLimit=5");
+        string path = Write(
+            "zoo.cfg",
+            "dataDir=~/d\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\naudit.enable=true\ninitLimit=5"
+        );
         Assert.Equal(0, Command.Run("settings", "--zoo-cfg", path).Code);
         using var member = Command.Start("serve", "--zoo-cfg", path);
         member.WaitFor(static output => output.Contains("ready: id=", StringComparison.Ordinal));

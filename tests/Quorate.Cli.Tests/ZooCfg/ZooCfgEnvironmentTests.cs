@@ -11,8 +11,10 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
     {
         Variables["SERVER_JVMFLAGS"] = "-Xmx1g -Djute.maxbuffer=2000 -Dzookeeper.enforceQuota=true -Dzookeeper.tickTime=5 -DskipACL=yes";
         Variables["JVMFLAGS"] = "\"-Djute.maxbuffer=0x200000 -Dzookeeper.superUser=option\"";
-        AssertSettings("jute.maxbuffer=2097152 enforceQuota=true tickTime=3000 saslSuperUsers=file checkAcls=true",
-            Load(Basic + "superUser=file\njute.maxbuffer=3000").Valid());
+        AssertSettings(
+            "jute.maxbuffer=2097152 enforceQuota=true tickTime=3000 saslSuperUsers=file checkAcls=true",
+            Load(Basic + "superUser=file\njute.maxbuffer=3000").Valid()
+        );
         Write("environment", "JAVA_OPTS=-Dzookeeper.extendedTypesEnabled=true");
         Write("zookeeper-env.sh", "JVMFLAGS=-Djute.maxbuffer=5000");
         Write("java.env", "JVMFLAGS=\"$JVMFLAGS -Djute.maxbuffer=010000\"");
@@ -79,7 +81,8 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
     public void The_container_image_accepts_the_variables_of_the_official_one()
     {
         string[] image = [.. File.ReadLines(InRepository("deploy/Dockerfile")).Where(static l => l is ['E', 'N', 'V', ..])];
-        foreach (string[] pair in image.Select(static line => line[4..].Split('='))) Variables[pair[0]] = pair[1];
+        foreach (string[] pair in image.Select(static line => line[4..].Split('=')))
+            Variables[pair[0]] = pair[1];
         Assert.All(ImageVariables.OwnDefaults, line => Assert.Contains("ENV " + line, image));
         (Variables["ZOO_CONF_DIR"], Variables["ZOO_LOG_DIR"]) = ("~", "/logs");
         AssertSettings("data=/var/lib/quorate/data http=0.0.0.0:8080", LoadFile(null).Valid());

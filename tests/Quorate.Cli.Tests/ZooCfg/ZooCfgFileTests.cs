@@ -10,8 +10,12 @@ public class ZooCfgFileTests : ZooCfgFixture
     private const string QuorumTls = "sslQuorum=true\nssl.quorum.keyStore.location=/qk\nssl.quorum.trustStore.location=/qt\n";
 
     [Theory]
-    [InlineData("01", "", "zookeeper=127.0.0.1:17181 tickTime=2000 members= data=~/01/quorate adminServer=0.0.0.0:8080 maxClientCnxns=60 "
-        + "4lw.commands.whitelist=srvr extendedTypesEnabled=false http=127.0.0.1:0 httpChanges=operator")]
+    [InlineData(
+        "01",
+        "",
+        "zookeeper=127.0.0.1:17181 tickTime=2000 members= data=~/01/quorate adminServer=0.0.0.0:8080 maxClientCnxns=60 "
+            + "4lw.commands.whitelist=srvr extendedTypesEnabled=false http=127.0.0.1:0 httpChanges=operator"
+    )]
     [InlineData("02", "", "zookeeper=0.0.0.0:17181 tickTime=3000 maxClientCnxns=0 adminServer=")]
     [InlineData("03", "", "zookeeper=0.0.0.0:17181 members= data=~/03/datalog/quorate")]
     [InlineData("05", "serverRequireSasl", "prometheus=0.0.0.0:17141 adminServer=0.0.0.0:17080 requiredAuthSchemes= saslAcls=true")]
@@ -27,8 +31,10 @@ public class ZooCfgFileTests : ZooCfgFixture
     public void Real_configurations_keep_their_meaning(string sample, string problem, string settings)
     {
         var loaded = LoadFile(Sample(sample));
-        if (problem.Length == 0) loaded.Valid();
-        else AssertRefused(problem, loaded);
+        if (problem.Length == 0)
+            loaded.Valid();
+        else
+            AssertRefused(problem, loaded);
         AssertSettings(settings, loaded.Options);
         Assert.DoesNotContain(loaded.Zoo!.Entries, static e => e.Status == ZooStatus.Unknown);
     }
@@ -106,8 +112,10 @@ public class ZooCfgFileTests : ZooCfgFixture
     [InlineData("server.1=[::1]:1:2;2181\nserver.2=[::1]:3:4", "zookeeper=[::]:2181")]
     [InlineData("clientPortAddress=::1\nclientPort=65535", "zookeeper=[::1]:65535")]
     [InlineData(Three + "group.1=1:2:3\nquorumListenOnAllIPs=true", "quorums=majority protocol=raft peer=0.0.0.0:2888")]
-    [InlineData(Three + "server.4=d:1:2:observer\ngroup.1=1:2\ngroup.2=3\nweight.1=2550\nweight.2=10",
-        "quorums=zones:1=g1*255,2=g1*1,3=g2*1")]
+    [InlineData(
+        Three + "server.4=d:1:2:observer\ngroup.1=1:2\ngroup.2=3\nweight.1=2550\nweight.2=10",
+        "quorums=zones:1=g1*255,2=g1*1,3=g2*1"
+    )]
     public void Lines_reach_their_settings(string lines, string settings)
     {
         Write("d/myid", "\uFEFF1\r\n");
@@ -168,7 +176,8 @@ public class ZooCfgFileTests : ZooCfgFixture
             Assert.Single(ZooKeys.All, row => row.Matches(key));
             if (ZooKeeperSettings.FindCounterpart(key) is { } own)
                 AssertWarns($"is ignored: set {Settings.Find(own)!.Name},", LoadFile(null, key + "=true"));
-            if (ZooKeys.Find(key)!.Kind != ZooKeyKind.Honored) continue;
+            if (ZooKeys.Find(key)!.Kind != ZooKeyKind.Honored)
+                continue;
             foreach (string value in new[] { "", "-1", @"\u0000" })
                 Assert.All(Load($"{Basic}{Tls}{QuorumTls}{key}={value}").Zoo!.Entries, static e => Assert.NotEmpty(e.Meaning));
         }
@@ -177,12 +186,16 @@ public class ZooCfgFileTests : ZooCfgFixture
     [Fact]
     public void The_documentation_has_the_table_of_keys()
     {
-        string path = InRepository("docs/zoo-cfg.md"), page = File.ReadAllText(path);
+        string path = InRepository("docs/zoo-cfg.md"),
+            page = File.ReadAllText(path);
         string expected = page[..page.IndexOf("| key | class |", StringComparison.Ordinal)] + ZooKeys.Markdown();
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(path, expected);
-        else Assert.True(page == expected, "docs/zoo-cfg.md differs from ZooKeys.cs; run this test with QUORATE_REWRITE=1");
-        Assert.All(JvmOptions.Variables.Concat(ImageVariables.Keys.Select(static k => k.Variable)),
-            name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(path, expected);
+        else
+            Assert.True(page == expected, "docs/zoo-cfg.md differs from ZooKeys.cs; run this test with QUORATE_REWRITE=1");
+        Assert.All(JvmOptions.Variables.Concat(ImageVariables.Keys.Select(static k => k.Variable)), name =>
+            Assert.Contains($"`{name}`", page, StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -226,16 +239,19 @@ public class ZooCfgFileTests : ZooCfgFixture
     public void The_check_warns_of_a_quorum_certificate_for_another_address(string host, string verifies, bool warns)
     {
         Write("d/myid", "1");
-        var loaded = Load(Basic + $"""
-            server.1={host}:2888:3888
-            server.2=127.0.0.3:2888:3888
-            sslQuorum=true
-            ssl.quorum.keyStore.location={InRepository("tests/KeyStores/chain.jks")}
-            ssl.quorum.keyStore.password=secret
-            ssl.quorum.trustStore.location={InRepository("tests/KeyStores/root.jks")}
-            ssl.quorum.allowReverseDnsLookup=false
-            ssl.quorum.hostnameVerification={verifies}
-            """);
+        var loaded = Load(
+            Basic
+                + $"""
+                server.1={host}:2888:3888
+                server.2=127.0.0.3:2888:3888
+                sslQuorum=true
+                ssl.quorum.keyStore.location={InRepository("tests/KeyStores/chain.jks")}
+                ssl.quorum.keyStore.password=secret
+                ssl.quorum.trustStore.location={InRepository("tests/KeyStores/root.jks")}
+                ssl.quorum.allowReverseDnsLookup=false
+                ssl.quorum.hostnameVerification={verifies}
+                """
+        );
         var warnings = Quorate.Cli.Serve.SettingFiles.Check(loaded.Valid());
         Assert.Equal(warns, warnings.Any(static warning => warning.Contains("will not form", StringComparison.Ordinal)));
     }

@@ -21,7 +21,8 @@ public abstract partial class ZooCfgFixture : IDisposable
     private protected static string InRepository(string path)
     {
         string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Join(root, "Quorate.slnx"))) root = Path.GetDirectoryName(root)!;
+        while (!File.Exists(Path.Join(root, "Quorate.slnx")))
+            root = Path.GetDirectoryName(root)!;
         return Path.Join(root, path);
     }
 
@@ -32,8 +33,10 @@ public abstract partial class ZooCfgFixture : IDisposable
         Assert.Single(loaded.Valid().Notices, n => n.Level == 2 && n.Text.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Checks settings that are written as NAME=VALUE, with spaces between them.</summary>
-    private protected void AssertSettings(string expected, QuorateOptions options) => Assert.All(expected.Split(' '), pair =>
-        Assert.Equal(Expand(pair), $"{pair.Split('=')[0]}={Settings.Find(pair.Split('=')[0])!.Get(options)}"));
+    private protected void AssertSettings(string expected, QuorateOptions options) =>
+        Assert.All(expected.Split(' '), pair =>
+            Assert.Equal(Expand(pair), $"{pair.Split('=')[0]}={Settings.Find(pair.Split('=')[0])!.Get(options)}")
+        );
 
     private protected string Expand(string text) => text.Replace("~", _directory.Path, StringComparison.Ordinal);
 

@@ -68,8 +68,10 @@ public sealed class DryRunTests
         using var files = new ServerFiles();
         string[] acls = ["sasl:alice", "sasl:bob", "x509:CN=carol", "token:secret", "digest:dave:hash"];
         files.WriteLog([OpenSession(1, timeout: 1), .. acls.Select((acl, i) => Create(i + 2, $"/n{i}", acl: acl))]);
-        File.WriteAllText(files.PathOf("jaas"),
-            "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice=\"a\"; };");
+        File.WriteAllText(
+            files.PathOf("jaas"),
+            "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_alice=\"a\"; };"
+        );
         var report = Run(files, sets: "jaasFile=" + files.PathOf("jaas"));
         string warnings = string.Join('\n', report.Warnings);
         Assert.Empty(report.Problems);
@@ -90,6 +92,10 @@ public sealed class DryRunTests
     }
 
     private static (string, DateTime)[] Listing(ServerFiles files) =>
-        [.. Directory.GetFileSystemEntries(files.Root, "*", SearchOption.AllDirectories).Order()
-            .Select(f => (f, File.GetLastWriteTime(f)))];
+        [
+            .. Directory
+                .GetFileSystemEntries(files.Root, "*", SearchOption.AllDirectories)
+                .Order()
+                .Select(f => (f, File.GetLastWriteTime(f))),
+        ];
 }

@@ -20,7 +20,8 @@ public sealed class FixtureTests
             Assert.Empty(image.Warnings);
             Assert.Equal(hasDigest, image.DigestVerified);
             Assert.Equal(image.Position, ZooKeeperPosition.Read(files.Root, files.Root));
-            if (files.Snapshots is not [.., var newest]) break;
+            if (files.Snapshots is not [.., var newest])
+                break;
             File.Delete(newest.Path);
         }
     }
@@ -30,9 +31,11 @@ public sealed class FixtureTests
     [InlineData("3.9.4")]
     public void A_fuzzy_snapshot_with_shortened_logs_is_refused_or_exact(string fixture)
     {
-        using ServerFiles source = new(fixture), plain = new();
+        using ServerFiles source = new(fixture),
+            plain = new();
         var transactions = new List<byte[]>();
-        foreach (var log in source.Logs) LogReader.Read(log.Path, (record, _) => transactions.Add(record.ToArray()), null, default);
+        foreach (var log in source.Logs)
+            LogReader.Read(log.Path, (record, _) => transactions.Add(record.ToArray()), null, default);
         int refused = 0;
         foreach (var snapshot in source.Snapshots.Where(file => file.Zxid > 0))
         {
@@ -47,7 +50,8 @@ public sealed class FixtureTests
                 File.Copy(plain.WriteLog([.. transactions[..(end + 1)]]), files.PathOf("log.1"), overwrite: true);
             }
             Assert.Equal(Dump(plain.Read()), Dump(files.Read()));
-            if (end == snapshot.Zxid) continue;
+            if (end == snapshot.Zxid)
+                continue;
             files.WriteLog([.. transactions[..(end - 1)]]);
             Assert.Contains("the logs do not reach", files.Refused().Message);
             refused++;
@@ -60,18 +64,22 @@ public sealed class FixtureTests
     {
         using var files = new ServerFiles("3.9.4");
         var incomplete = files.Snapshots[^3..];
-        foreach (var file in incomplete) File.WriteAllBytes(file.Path, File.ReadAllBytes(file.Path)[..300]);
+        foreach (var file in incomplete)
+            File.WriteAllBytes(file.Path, File.ReadAllBytes(file.Path)[..300]);
         Assert.Equal(files.Expected, Dump(files.Read()));
         Assert.Equal(3, files.Read().Warnings.Count);
-        foreach (var log in files.Logs[^2..]) File.Delete(log.Path);
+        foreach (var log in files.Logs[^2..])
+            File.Delete(log.Path);
         Assert.Contains(files.Refused().File, incomplete.Select(file => file.Path));
     }
 
     [Fact]
     public void Logs_are_found_in_both_directories()
     {
-        using ServerFiles files = new("3.8.0"), logs = new();
-        foreach (var snapshot in files.Snapshots[^2..]) File.Delete(snapshot.Path);
+        using ServerFiles files = new("3.8.0"),
+            logs = new();
+        foreach (var snapshot in files.Snapshots[^2..])
+            File.Delete(snapshot.Path);
         File.Move(files.Logs[^1].Path, logs.PathOf(Path.GetFileName(files.Logs[^1].Path)));
         var image = ZooKeeperImage.Read(files.Root, logs.Root);
         Assert.Equal(files.Expected, Dump(image));
@@ -83,12 +91,15 @@ public sealed class FixtureTests
     {
         using var files = new ServerFiles("3.9.4");
         var newer = files.Snapshots[^4..];
-        foreach (var file in newer) File.Move(file.Path, file.Path + ".tmp");
+        foreach (var file in newer)
+            File.Move(file.Path, file.Path + ".tmp");
         var image = ZooKeeperImage.Read(files.Root, files.Root, _ =>
         {
-            if (File.Exists(newer[^1].Path)) return;
+            if (File.Exists(newer[^1].Path))
+                return;
             File.Move(newer[^1].Path + ".tmp", newer[^1].Path);
-            foreach (var file in files.Logs[..^2].Concat(files.Snapshots[..^1])) File.Delete(file.Path);
+            foreach (var file in files.Logs[..^2].Concat(files.Snapshots[..^1]))
+                File.Delete(file.Path);
         });
         Assert.Equal(files.Expected, Dump(image));
     }

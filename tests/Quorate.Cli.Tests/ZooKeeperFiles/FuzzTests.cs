@@ -17,7 +17,8 @@ public sealed class FuzzTests
     {
         using var files = new ServerFiles("3.9.4");
         var snapshot = files.Snapshots[^fromEnd];
-        foreach (var other in files.Snapshots.Except([snapshot]).Append(files.Logs[0])) File.Delete(other.Path);
+        foreach (var other in files.Snapshots.Except([snapshot]).Append(files.Logs[0]))
+            File.Delete(other.Path);
         byte[] original = File.ReadAllBytes(snapshot.Path);
         Fuzz(files, random => File.WriteAllBytes(snapshot.Path, Mutate(original, random)), files.Expected);
     }
@@ -39,13 +40,16 @@ public sealed class FuzzTests
     public void A_damaged_log_is_read_or_refused(bool repairChecksums)
     {
         using var files = new ServerFiles("3.8.0-old-format");
-        foreach (var snapshot in files.Snapshots[^2..]) File.Delete(snapshot.Path);
+        foreach (var snapshot in files.Snapshots[^2..])
+            File.Delete(snapshot.Path);
         string log = files.Logs[^2].Path;
         var transactions = new List<byte[]>();
         LogReader.Read(log, (record, _) => transactions.Add(record.ToArray()), null, default);
         byte[] original = File.ReadAllBytes(files.WriteLog([.. transactions]));
-        if (!repairChecksums) Fuzz(files, random => File.WriteAllBytes(log, Mutate(original, random)), files.Expected);
-        else Fuzz(files, r => files.WriteLog([.. transactions.Select((t, i) => i > 0 && r.Next(40) == 0 ? Mutate(t, r) : t)]));
+        if (!repairChecksums)
+            Fuzz(files, random => File.WriteAllBytes(log, Mutate(original, random)), files.Expected);
+        else
+            Fuzz(files, r => files.WriteLog([.. transactions.Select((t, i) => i > 0 && r.Next(40) == 0 ? Mutate(t, r) : t)]));
     }
 
     private static void Fuzz(ServerFiles files, Action<Random> damage, string[]? expected = null)
@@ -69,12 +73,23 @@ public sealed class FuzzTests
         var some = bytes.AsSpan(at, Math.Min(bytes.Length - at, random.Next(1, 16)));
         switch (random.Next(6))
         {
-            case 0: return bytes[..at];
-            case 1: random.NextBytes(some); break;
-            case 2: some.Clear(); break;
-            case 3: bytes[at] = (byte)'/'; break;
-            case 4: Jute(s_numbers[random.Next(s_numbers.Length)]).CopyTo(bytes, Math.Min(at, bytes.Length - 4)); break;
-            default: bytes[at] ^= (byte)(1 << random.Next(8)); break;
+            case 0:
+                return bytes[..at];
+            case 1:
+                random.NextBytes(some);
+                break;
+            case 2:
+                some.Clear();
+                break;
+            case 3:
+                bytes[at] = (byte)'/';
+                break;
+            case 4:
+                Jute(s_numbers[random.Next(s_numbers.Length)]).CopyTo(bytes, Math.Min(at, bytes.Length - 4));
+                break;
+            default:
+                bytes[at] ^= (byte)(1 << random.Next(8));
+                break;
         }
         return bytes;
     }

@@ -65,8 +65,10 @@ public sealed class ReplayTests : IDisposable
     {
         _files.WriteSnapshot(snapshot);
         string log = _files.WriteLog(Create(3, "/old"), Create(next, "/a"), Create(next, "/a"));
-        if (accepted) Assert.Equal((next, 1), (_files.Read().Position.LastZxid, _files.Read()[0].Stat.Cversion));
-        else Assert.Equal(log, _files.Refused().File);
+        if (accepted)
+            Assert.Equal((next, 1), (_files.Read().Position.LastZxid, _files.Read()[0].Stat.Cversion));
+        else
+            Assert.Equal(log, _files.Refused().File);
     }
 
     [Theory]
@@ -77,8 +79,10 @@ public sealed class ReplayTests : IDisposable
     public void Logs_without_a_snapshot_must_start_at_the_beginning(long first, bool accepted)
     {
         _files.WriteLog(Create(first, "/a"));
-        if (accepted) Assert.Equal(5, _files.Read().NodeCount);
-        else Assert.Contains("there is no snapshot", _files.Refused().Message);
+        if (accepted)
+            Assert.Equal(5, _files.Read().NodeCount);
+        else
+            Assert.Contains("there is no snapshot", _files.Refused().Message);
     }
 
     [Fact]
@@ -137,7 +141,8 @@ public sealed class ReplayTests : IDisposable
         int node = image.Find("/a"u8);
         Assert.Equal(kind, node < 0 ? null : image[node].Kind.ToString());
         Assert.Equal(kind is null ? (1, 2L) : (0, 0L), (image.Warnings.Count, image[0].Stat.Pzxid));
-        if (kind == "Ttl") Assert.Equal((500, PersistedStat.TtlOwner | 500), (image[node].Ttl, image[node].Stat.EphemeralOwner));
+        if (kind == "Ttl")
+            Assert.Equal((500, PersistedStat.TtlOwner | 500), (image[node].Ttl, image[node].Stat.EphemeralOwner));
     }
 
     [Fact]
@@ -167,7 +172,8 @@ public sealed class ReplayTests : IDisposable
     [Fact]
     public void The_digest_is_verified_in_a_legacy_character_set()
     {
-        long digest = ZooKeeperDigest.Of([], [], new PersistedStat { Cversion = 1, Pzxid = 1 })
+        long digest =
+            ZooKeeperDigest.Of([], [], new PersistedStat { Cversion = 1, Pzxid = 1 })
             + ZooKeeperDigest.Of("/zookeeper"u8, [], default)
             + ZooKeeperDigest.Of([(byte)'/', 0xd6, 0xd0], [], new PersistedStat(1, 1, 1000, 1000, 0, 0, 0, 0, 1)); // GBK
         _files.WriteLog(Jute(Create(1, "/中"), 2, digest));

@@ -14,7 +14,8 @@ internal sealed class ServerFiles : IDisposable
     public ServerFiles(string? fixture = null)
     {
         Directory.CreateDirectory(PathOf(""));
-        if (fixture is null) return;
+        if (fixture is null)
+            return;
         string archive = Path.Combine(AppContext.BaseDirectory, "ZooKeeperFiles", "Fixtures", fixture + ".tgz");
         using var tar = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
         TarFile.ExtractToDirectory(tar, Root, overwriteFiles: true);
@@ -37,21 +38,28 @@ internal sealed class ServerFiles : IDisposable
             var node = image[i];
             var s = node.Stat;
             Assert.InRange(node.Parent, -1, i - 1);
-            lines.Add($"{image.PathOf(i)} {(node.DataIsNull ? "null" : Convert.ToHexStringLower(node.Data))} {s.Czxid} {s.Mzxid} {s.Ctime} "
-                + $"{s.Mtime} {s.Version} {s.Cversion} {s.Aversion} {s.EphemeralOwner} {s.Pzxid} {node.Children}"
-                + string.Concat(image.Acls[node.Acl].Select(entry => $" {entry.Permissions}:{entry.Scheme}:{entry.Id}")));
+            lines.Add(
+                $"{image.PathOf(i)} {(node.DataIsNull ? "null" : Convert.ToHexStringLower(node.Data))} {s.Czxid} {s.Mzxid} {s.Ctime} "
+                    + $"{s.Mtime} {s.Version} {s.Cversion} {s.Aversion} {s.EphemeralOwner} {s.Pzxid} {node.Children}"
+                    + string.Concat(image.Acls[node.Acl].Select(entry => $" {entry.Permissions}:{entry.Scheme}:{entry.Id}"))
+            );
         }
         return [.. lines.Order(StringComparer.Ordinal)];
     }
 
-    public static byte[] Jute(params object[] values) => [.. values.SelectMany(value => value switch
-    {
-        int number => Convert.FromHexString($"{number:x8}"),
-        long number => Convert.FromHexString($"{number:x16}"),
-        bool flag => [Convert.ToByte(flag)],
-        string text => Jute(Encoding.UTF8.GetByteCount(text), Encoding.UTF8.GetBytes(text)),
-        _ => (byte[])value,
-    })];
+    public static byte[] Jute(params object[] values) =>
+        [
+            .. values.SelectMany(value =>
+                value switch
+                {
+                    int number => Convert.FromHexString($"{number:x8}"),
+                    long number => Convert.FromHexString($"{number:x16}"),
+                    bool flag => [Convert.ToByte(flag)],
+                    string text => Jute(Encoding.UTF8.GetByteCount(text), Encoding.UTF8.GetBytes(text)),
+                    _ => (byte[])value,
+                }
+            ),
+        ];
 
     public static byte[] Transaction(long zxid, int type, byte[] body, long session = 7) => Jute(session, 0, zxid, 1000L, type, body);
 
@@ -84,7 +92,8 @@ internal sealed class ServerFiles : IDisposable
         foreach (var (name, s, acl) in nodes)
         {
             content.AddRange(
-                Jute(name, "", acl, s.Czxid, s.Mzxid, s.Ctime, s.Mtime, s.Version, s.Cversion, s.Aversion, s.EphemeralOwner, s.Pzxid));
+                Jute(name, "", acl, s.Czxid, s.Mzxid, s.Ctime, s.Mtime, s.Version, s.Cversion, s.Aversion, s.EphemeralOwner, s.Pzxid)
+            );
         }
         string path = PathOf(SnapshotWriter.FileName(zxid));
         File.WriteAllBytes(path, Seal([.. content, .. Jute("/")]));

@@ -21,7 +21,8 @@ public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, 
         using var logger = new HookedLog(() =>
         {
             called.TrySetResult();
-            if (throws) throw new InvalidOperationException("The test's output is closed.");
+            if (throws)
+                throw new InvalidOperationException("The test's output is closed.");
             released.Task.Wait();
         });
         await using var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = wire.Address, LoggerFactory = logger });
@@ -45,7 +46,8 @@ public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, 
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
             ActivityStopped = span =>
             {
-                if (span.GetTagItem("db.collection.name") is "listened") throw new InvalidOperationException("The exporter has failed.");
+                if (span.GetTagItem("db.collection.name") is "listened")
+                    throw new InvalidOperationException("The exporter has failed.");
             },
         };
         ActivitySource.AddActivityListener(listener);
@@ -75,12 +77,18 @@ public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, 
     {
         await using var client = member.Connect();
         int terms = 0;
-        await client.GetElection("quiet").RunAsync(async (_, token) =>
-        {
-            if (++terms == 2) return;
-            await QuorateInMemory.ExpireSessionAsync(client, Stop);
-            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }, Stop);
+        await client
+            .GetElection("quiet")
+            .RunAsync(
+                async (_, token) =>
+                {
+                    if (++terms == 2)
+                        return;
+                    await QuorateInMemory.ExpireSessionAsync(client, Stop);
+                    await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                },
+                Stop
+            );
         Assert.Equal(2, terms);
     }
 
@@ -110,12 +118,18 @@ public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, 
 
         public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
         public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => onLog();
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => onLog();
 
         public void Dispose() { }
     }

@@ -34,8 +34,8 @@ public class ConnectionStringTests
     [InlineData("a;password=x;hunter=2")]
     [InlineData("a;tls=true,password=hunter")]
     [InlineData("a;user=u password=hunter")]
-    public void An_error_does_not_show_a_password(string text) => Assert.DoesNotContain("hunter",
-        Assert.Throws<QuorateConfigurationException>(() => Apply(text)).Message, StringComparison.Ordinal);
+    public void An_error_does_not_show_a_password(string text) =>
+        Assert.DoesNotContain("hunter", Assert.Throws<QuorateConfigurationException>(() => Apply(text)).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("a;tlsKey=k.pem", "tlsKey is set without tlsCertificate")]

@@ -36,8 +36,10 @@ internal sealed class CutWire : IAsyncDisposable
     {
         lock (_open)
         {
-            if (_open.Count > 0) Cuts++;
-            foreach (var socket in _open) socket.Close(0);
+            if (_open.Count > 0)
+                Cuts++;
+            foreach (var socket in _open)
+                socket.Close(0);
             _open.Clear();
         }
     }
@@ -45,10 +47,11 @@ internal sealed class CutWire : IAsyncDisposable
     /// <summary>Cuts when somebody is connected again: no cut meets an empty wire.</summary>
     public async Task CutAgainAsync()
     {
-        for (int before = Cuts; ;)
+        for (int before = Cuts; ; )
         {
             Cut();
-            if (Cuts > before) return;
+            if (Cuts > before)
+                return;
             await Task.Delay(1);
         }
     }
@@ -81,7 +84,8 @@ internal sealed class CutWire : IAsyncDisposable
             var member = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             client.NoDelay = true;
             await member.ConnectAsync(_member);
-            lock (_open) _open.AddRange([client, member]);
+            lock (_open)
+                _open.AddRange([client, member]);
             _ = Task.WhenAll(PassAsync(client, member, isAnswer: false), PassAsync(member, client, isAnswer: true));
         }
     }
@@ -92,7 +96,7 @@ internal sealed class CutWire : IAsyncDisposable
         try
         {
             while (await from.ReceiveAsync(buffer) is > 0 and var count)
-                for (int sent = 0; sent < count && !(isAnswer && DropsAnswers);)
+                for (int sent = 0; sent < count && !(isAnswer && DropsAnswers); )
                     sent += await to.SendAsync(buffer.AsMemory(sent, count - sent));
         }
         catch (Exception cut) when (cut is SocketException or ObjectDisposedException)

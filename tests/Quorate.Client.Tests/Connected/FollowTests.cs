@@ -57,7 +57,8 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
         for (int value = 1; value <= 12; value++)
         {
             changes.Current.Entry!.Value[0] = -1;
-            if (value % 3 == 0) await wire.CutAgainAsync();
+            if (value % 3 == 0)
+                await wire.CutAgainAsync();
             await map.SetAsync(1, [value]);
             var change = await Next(changes);
             Assert.Equal((value - 1, version, value), (change.Previous!.Value[0], change.Previous.Version, change.Entry!.Value[0]));
@@ -102,7 +103,8 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
             await map.SetAsync(i % 7, value);
         }
         var told = new List<byte> { (await first).Entry!.Value[0] };
-        while (told.Count < Writes) told.Add((await Next(changes)).Entry!.Value[0]);
+        while (told.Count < Writes)
+            told.Add((await Next(changes)).Entry!.Value[0]);
         Assert.Equal(Enumerable.Range(0, Writes).Select(i => (byte)i), told);
     }
 
@@ -145,10 +147,12 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
             for (int i = 1; i < Writes; i++)
             {
                 await map.SetAsync(i % 5, i);
-                if (i % 20 == 0) await wire.CutAgainAsync();
+                if (i % 20 == 0)
+                    await wire.CutAgainAsync();
             }
         });
-        while (told.Count < Writes) told.Add((await Next(changes)).Entry!.Value);
+        while (told.Count < Writes)
+            told.Add((await Next(changes)).Entry!.Value);
         await writing;
         Assert.Equal(Enumerable.Range(0, Writes), told);
         Assert.Equal((Writes / 20) - 1, wire.Cuts);

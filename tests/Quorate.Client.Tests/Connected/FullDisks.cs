@@ -49,11 +49,14 @@ internal sealed class FullDisks : IAsyncDisposable
                 await member.ConnectAsync(_member);
                 var (near, far) = (client.GetStream(), member.GetStream());
                 _ = Task.WhenAny(PassAsync(near, far, TypedFrames.Magic.Length, near), PassAsync(far, near, 0, null))
-                    .ContinueWith(_ =>
-                    {
-                        client.Dispose();
-                        member.Dispose();
-                    }, TaskScheduler.Default);
+                    .ContinueWith(
+                        _ =>
+                        {
+                            client.Dispose();
+                            member.Dispose();
+                        },
+                        TaskScheduler.Default
+                    );
             }
         }
         catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
@@ -79,15 +82,18 @@ internal sealed class FullDisks : IAsyncDisposable
             await from.ReadExactlyAsync(frame);
             byte[]? refusal = refused is not null && AreFull ? RefusalOf(frame) : null;
             var target = refusal is null ? to : refused!;
-            lock (target) target.Write(refusal ?? [.. length, .. frame]);
+            lock (target)
+                target.Write(refusal ?? [.. length, .. frame]);
         }
     }
 
     private byte[]? RefusalOf(byte[] frame)
     {
-        if ((ClientFrame)frame[0] != ClientFrame.Command) return null;
+        if ((ClientFrame)frame[0] != ClientFrame.Command)
+            return null;
         var sent = new Core.Sent(ClientFrame.Command, frame[1..]);
-        if ((byte)sent.Operation != Operation) return null;
+        if ((byte)sent.Operation != Operation)
+            return null;
         Interlocked.Increment(ref _refusals);
         var w = new ByteWriter();
         int start = TypedFrames.Begin(w, (byte)MemberFrame.Refused);

@@ -18,11 +18,15 @@ public class FullDisksTests(OneMember member) : IClassFixture<OneMember>
         var queue = client.GetWorkQueue<int>("full");
         await queue.AddAsync(7);
         var done = new TaskCompletionSource<int>();
-        var working = queue.RunAsync(1, (item, _) =>
-        {
-            done.SetResult(item.Value);
-            return Task.CompletedTask;
-        }, stopping.Token);
+        var working = queue.RunAsync(
+            1,
+            (item, _) =>
+            {
+                done.SetResult(item.Value);
+                return Task.CompletedTask;
+            },
+            stopping.Token
+        );
         Assert.True(SpinWait.SpinUntil(() => disks.Refusals >= 4, s_long));
         Assert.False(leading.IsCompleted || working.IsCompleted);
         disks.AreFull = false;

@@ -49,7 +49,8 @@ public class LinesTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         var three = client.GetSemaphore("three", 3);
         var held = new List<Grant>();
-        for (int i = 0; i < 3; i++) held.Add(await three.AcquireAsync());
+        for (int i = 0; i < 3; i++)
+            held.Add(await three.AcquireAsync());
         Assert.Equal(0, await three.GetAvailableAsync());
         Assert.Null(await three.TryAcquireAsync(TimeSpan.Zero));
         await held[1].DisposeAsync();
@@ -60,7 +61,8 @@ public class LinesTests(OneMember member) : IClassFixture<OneMember>
         var fourth = client.GetSemaphore("three", 4).AcquireAsync(); // a deployment raised the number, and the next in the line is let in
         await (await waits.WaitAsync(s_long)).DisposeAsync();
         await (await fourth.WaitAsync(s_long)).DisposeAsync();
-        foreach (var grant in held) await grant.DisposeAsync();
+        foreach (var grant in held)
+            await grant.DisposeAsync();
     }
 
     [Fact]
@@ -69,12 +71,15 @@ public class LinesTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         var election = client.GetElection("billing", "10.0.0.7:80");
         var terms = new List<long>();
-        await election.RunAsync(async (leadership, token) =>
-        {
-            terms.Add(leadership.Term);
-            Assert.Equal("10.0.0.7:80", (await election.GetLeaderAsync(token))?.Name);
-            if (terms.Count == 1) throw new InvalidOperationException("it fails once");
-        });
+        await election.RunAsync(
+            async (leadership, token) =>
+            {
+                terms.Add(leadership.Term);
+                Assert.Equal("10.0.0.7:80", (await election.GetLeaderAsync(token))?.Name);
+                if (terms.Count == 1)
+                    throw new InvalidOperationException("it fails once");
+            }
+        );
         Assert.Equal(2, terms.Count);
         Assert.True(terms[0] < terms[1]);
         Assert.Null(await election.GetLeaderAsync());

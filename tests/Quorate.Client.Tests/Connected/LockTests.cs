@@ -52,12 +52,14 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         await using var one = member.Connect();
         await using var two = member.Connect();
         var random = new Random(1);
-        int granted = 0, cancelled = 0;
+        int granted = 0,
+            cancelled = 0;
         async Task Try(QuorateClient client, int micros)
         {
             using var mine = new CancellationTokenSource();
             var acquiring = client.GetLock("race").AcquireAsync(mine.Token);
-            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began).TotalMicroseconds < micros;) await Task.Yield();
+            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began).TotalMicroseconds < micros; )
+                await Task.Yield();
             await mine.CancelAsync();
             try
             {
@@ -69,7 +71,8 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
                 cancelled++;
             }
         }
-        for (int i = 0; i < 400; i++) await Try(i % 2 == 0 ? one : two, random.Next(1500));
+        for (int i = 0; i < 400; i++)
+            await Try(i % 2 == 0 ? one : two, random.Next(1500));
         Assert.True(granted > 0 && cancelled > 0, $"{granted} were granted and {cancelled} cancelled: nothing crossed");
         // Whatever crossed was given back: the line is empty.
         await using var free = await one.GetLock("race").TryAcquireAsync(s_long);
@@ -139,7 +142,8 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
     internal static void Starve(ManualResetEventSlim over)
     {
         ThreadPool.GetMinThreads(out int workers, out _);
-        for (int i = 0; i < workers * 40; i++) ThreadPool.UnsafeQueueUserWorkItem(_ => over.Wait(), null);
+        for (int i = 0; i < workers * 40; i++)
+            ThreadPool.UnsafeQueueUserWorkItem(_ => over.Wait(), null);
     }
 
     [Fact]
@@ -148,8 +152,7 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         await using var held = await client.GetLock("counted").AcquireAsync();
         var waits = client.GetLock("counted").AcquireAsync();
-        Assert.True(SpinWait.SpinUntil(
-            () => member.Figures is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 }, s_long));
+        Assert.True(SpinWait.SpinUntil(() => member.Figures is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 }, s_long));
         await held.DisposeAsync();
         await (await waits).DisposeAsync();
     }
@@ -162,7 +165,11 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         {
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = span => { lock (spans) spans.Add(span); },
+            ActivityStopped = span =>
+            {
+                lock (spans)
+                    spans.Add(span);
+            },
         };
         ActivitySource.AddActivityListener(listener);
         var measured = new List<string>();
@@ -171,23 +178,30 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         {
             InstrumentPublished = (instrument, self) =>
             {
-                if (instrument.Meter.Name != QuorateClient.TelemetryName) return;
+                if (instrument.Meter.Name != QuorateClient.TelemetryName)
+                    return;
                 self.EnableMeasurementEvents(instrument);
                 buckets ??= (instrument as Histogram<double>)?.Advice?.HistogramBucketBoundaries;
             },
         };
-        meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
-        {
-            foreach (var tag in tags) lock (measured) measured.Add($"{instrument.Name} {tag.Key}={tag.Value}");
-        });
+        meters.SetMeasurementEventCallback<double>(
+            (instrument, _, tags, _) =>
+            {
+                foreach (var tag in tags)
+                    lock (measured)
+                        measured.Add($"{instrument.Name} {tag.Key}={tag.Value}");
+            }
+        );
         meters.Start();
         await using var client = member.Connect();
         await (await client.GetLock("traced").AcquireAsync()).DisposeAsync();
         Activity? span;
-        lock (spans) span = spans.Find(s => s.DisplayName == "lock.acquire" && s.GetTagItem("db.collection.name") is "traced");
+        lock (spans)
+            span = spans.Find(s => s.DisplayName == "lock.acquire" && s.GetTagItem("db.collection.name") is "traced");
         Assert.Equal("quorate", span?.GetTagItem("db.system.name"));
         foreach (string tag in new[] { "db.operation.name=lock.acquire", "db.namespace=default", "server.address=127.0.0.1" })
-            lock (measured) Assert.Contains($"db.client.operation.duration {tag}", measured);
+            lock (measured)
+                Assert.Contains($"db.client.operation.duration {tag}", measured);
         Assert.Equal((0.001, 10), (buckets![0], buckets[^1]));
     }
 }

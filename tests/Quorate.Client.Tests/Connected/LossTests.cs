@@ -11,12 +11,16 @@ public class LossTests
         await using var client = member.Connect(seconds: 0.6);
         var grant = await client.GetLock("a").AcquireAsync();
         var working = new TaskCompletionSource();
-        var work = client.GetLock("b").RunAsync(async (mine, token) =>
-        {
-            Assert.True(mine.IsHeld);
-            working.SetResult();
-            await Task.Delay(Timeout.Infinite, token);
-        });
+        var work = client
+            .GetLock("b")
+            .RunAsync(
+                async (mine, token) =>
+                {
+                    Assert.True(mine.IsHeld);
+                    working.SetResult();
+                    await Task.Delay(Timeout.Infinite, token);
+                }
+            );
         await working.Task;
         await member.StopAsync();
         var over = new ManualResetEventSlim(); // not disposed: some of the waiters are late

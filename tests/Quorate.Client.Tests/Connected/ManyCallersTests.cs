@@ -19,7 +19,8 @@ public class ManyCallersTests(OneMember member) : IClassFixture<OneMember>
         async Task CallAsync(int caller)
         {
             await map.GetAsync(0).ConfigureAwait(false);
-            if (Interlocked.Increment(ref arrived) == Callers) all.SetResult();
+            if (Interlocked.Increment(ref arrived) == Callers)
+                all.SetResult();
             all.Task.Wait(); // each waits for all others
             map.SetAsync(caller, caller).Wait();
         }
@@ -35,7 +36,8 @@ public class ManyCallersTests(OneMember member) : IClassFixture<OneMember>
         var clients = Enumerable.Range(0, 40).Select(_ => member.Connect()).ToList();
         var added = await Task.WhenAll(clients.Select(client => client.GetCounter("forty").AddAsync(1)));
         Assert.Equal(Enumerable.Range(1, 40).Select(i => (long)i), added.Order());
-        for (int i = 0; i < clients.Count; i += 2) await clients[i].DisposeAsync();
+        for (int i = 0; i < clients.Count; i += 2)
+            await clients[i].DisposeAsync();
         for (int i = 1; i < clients.Count; i += 2)
         {
             Assert.Equal(40 + (i + 1) / 2, await clients[i].GetCounter("forty").AddAsync(1));

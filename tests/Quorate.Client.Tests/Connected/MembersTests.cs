@@ -47,11 +47,14 @@ public class MembersTests(OneMember member) : IClassFixture<OneMember>
         static PeerRecord Line(ulong id, byte state = PeerRecord.Alive, byte load = 0) => new(id, state, true, load, id, "", "", "", "");
         var known = new SortedDictionary<ulong, PeerRecord>();
         Assert.Equal([Line(1), Line(2)], ConnectedMembers.Differences(known, new PeerUpdate(7, 1, true, [Line(1), Line(2)])));
-        Assert.Equal([Line(1, PeerRecord.Dead), Line(2, load: 9), Line(3)],
-            ConnectedMembers.Differences(known, new PeerUpdate(8, 1, true, [Line(2, load: 9), Line(3)])));
-        Assert.Equal([Line(2, PeerRecord.Left)],
-            ConnectedMembers.Differences(known,
-                new PeerUpdate(8, 2, false, [Line(1, PeerRecord.Dead), Line(2, PeerRecord.Left), Line(3)])));
+        Assert.Equal(
+            [Line(1, PeerRecord.Dead), Line(2, load: 9), Line(3)],
+            ConnectedMembers.Differences(known, new PeerUpdate(8, 1, true, [Line(2, load: 9), Line(3)]))
+        );
+        Assert.Equal(
+            [Line(2, PeerRecord.Left)],
+            ConnectedMembers.Differences(known, new PeerUpdate(8, 2, false, [Line(1, PeerRecord.Dead), Line(2, PeerRecord.Left), Line(3)]))
+        );
         Assert.Equal([3UL], known.Keys);
     }
 
@@ -60,7 +63,8 @@ public class MembersTests(OneMember member) : IClassFixture<OneMember>
     private static async Task<QuoratePeer> NextAsync(IAsyncEnumerator<QuoratePeer> watched, Func<QuoratePeer, bool> wanted)
     {
         while (await watched.MoveNextAsync())
-            if (wanted(watched.Current)) return watched.Current;
+            if (wanted(watched.Current))
+                return watched.Current;
         throw new InvalidOperationException("it ended");
     }
 }

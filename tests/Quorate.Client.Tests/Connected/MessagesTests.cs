@@ -8,13 +8,15 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task Subscribers_hear_what_is_published_from_then_on_and_a_quick_topic_is_the_same()
     {
-        await using QuorateClient one = member.Connect(), two = member.Connect();
+        await using QuorateClient one = member.Connect(),
+            two = member.Connect();
         using var stop = new CancellationTokenSource(s_long);
         await one.Messages.PublishAsync("news", "too early", stop.Token);
         await using var heard = (await one.Messages.SubscribeAsync<string>("news", stop.Token)).GetAsyncEnumerator(stop.Token);
         var topic = two.GetTopic<string>("news", TopicKind.Quick);
         await using var quick = (await topic.SubscribeAsync(stop.Token)).GetAsyncEnumerator(stop.Token);
-        for (int i = 1; i <= 3; i++) await topic.PublishAsync($"{i}", stop.Token);
+        for (int i = 1; i <= 3; i++)
+            await topic.PublishAsync($"{i}", stop.Token);
         foreach (var listener in new[] { heard, quick })
             for (int i = 1; i <= 3; i++)
             {
@@ -26,16 +28,24 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task A_question_is_answered_or_the_asker_hears_why_not()
     {
-        await using QuorateClient asker = member.Connect(), one = member.Connect();
-        using CancellationTokenSource stop = new(s_long), answering = new();
+        await using QuorateClient asker = member.Connect(),
+            one = member.Connect();
+        using CancellationTokenSource stop = new(s_long),
+            answering = new();
         var nobody = await Assert.ThrowsAsync<QuorateUnavailableException>(() => asker.Messages.AskAsync<int, int>("half", 4));
         Assert.Contains("The topic \"half\" has no handler", nobody.Message, StringComparison.Ordinal);
-        var work = one.Messages.AnswerAsync<int, int>("half", async (number, cancelled) =>
-        {
-            if (number < 0) await Task.Delay(Timeout.Infinite, cancelled);
-            return number % 2 == 0 ? number / 2 : throw new InvalidOperationException($"{number} is odd");
-        }, answering.Token);
-        while (await AskAsync(asker, 4) != 2) await Task.Delay(10, stop.Token); // it has begun
+        var work = one.Messages.AnswerAsync<int, int>(
+            "half",
+            async (number, cancelled) =>
+            {
+                if (number < 0)
+                    await Task.Delay(Timeout.Infinite, cancelled);
+                return number % 2 == 0 ? number / 2 : throw new InvalidOperationException($"{number} is odd");
+            },
+            answering.Token
+        );
+        while (await AskAsync(asker, 4) != 2)
+            await Task.Delay(10, stop.Token); // it has begun
         var odd = await Assert.ThrowsAsync<QuorateException>(() => asker.Messages.AskAsync<int, int>("half", 5));
         Assert.EndsWith("failed: 5 is odd", odd.Message, StringComparison.Ordinal);
         var late = asker.Messages.AskAsync<int, int>("half", -1, patience: TimeSpan.FromMilliseconds(20));
@@ -51,12 +61,16 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         using var stop = new CancellationTokenSource(s_long);
         var messages = await client.Messages.SubscribeAsync<int>("burst", stop.Token);
-        await Task.WhenAll(Enumerable.Range(1, Count).Select(i =>
-            i % 10 == 0 ? client.Messages.PublishAsync("burst", i) : client.Messages.SendAsync("burst", i)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(1, Count)
+                .Select(i => i % 10 == 0 ? client.Messages.PublishAsync("burst", i) : client.Messages.SendAsync("burst", i))
+        );
         await foreach (var message in messages)
         {
             Assert.Equal(message.Position, message.Value);
-            if (message.Value == Count) break;
+            if (message.Value == Count)
+                break;
         }
     }
 
@@ -65,8 +79,17 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         using var stop = new CancellationTokenSource(s_long);
-        var handlers = Task.WhenAll(Enumerable.Range(0, 30).Select(_ => client.Messages.AnswerAsync<byte[], int>(
-            "stuck", static (_, token) => new TaskCompletionSource<int>().Task.WaitAsync(token), stop.Token)));
+        var handlers = Task.WhenAll(
+            Enumerable
+                .Range(0, 30)
+                .Select(_ =>
+                    client.Messages.AnswerAsync<byte[], int>(
+                        "stuck",
+                        static (_, token) => new TaskCompletionSource<int>().Task.WaitAsync(token),
+                        stop.Token
+                    )
+                )
+        );
         for (int i = 0; i < 40; i++)
         {
             using var cancel = new CancellationTokenSource();

@@ -8,7 +8,8 @@ namespace Quorate.Client.Tests.Connected;
 /// </summary>
 public class OfferedTests
 {
-    private const byte NewObject = 0x73, Throw = 0x7A;
+    private const byte NewObject = 0x73,
+        Throw = 0x7A;
 
     [Fact]
     public void The_client_has_everything_that_it_offers()
@@ -22,7 +23,8 @@ public class OfferedTests
     private static bool Offers(Type type)
     {
         for (var above = type.BaseType; above is not null; above = above.BaseType)
-            if (above is { IsPublic: true, Namespace: nameof(Quorate) }) return true;
+            if (above is { IsPublic: true, Namespace: nameof(Quorate) })
+                return true;
         return false;
     }
 

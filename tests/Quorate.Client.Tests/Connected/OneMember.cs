@@ -8,7 +8,15 @@ namespace Quorate.Client.Tests.Connected;
 public sealed class OneMember : IAsyncLifetime
 {
     private readonly QuorateMember _member = new(
-        new() { Storage = "memory", ZooKeeper = "127.0.0.1:0", TickTime = 1000, MinSessionTimeout = 500 }, NullLogger.Instance);
+        new()
+        {
+            Storage = "memory",
+            ZooKeeper = "127.0.0.1:0",
+            TickTime = 1000,
+            MinSessionTimeout = 500,
+        },
+        NullLogger.Instance
+    );
 
     public string Address => _member.ZooKeeper;
 

@@ -60,7 +60,8 @@ public class WithoutMembersTests
         var asks = client.GetLock("build").GetHolderAsync();
         await client.DisposeAsync();
         await client.DisposeAsync();
-        foreach (var call in new[] { waits, connects, asks }) await Assert.ThrowsAsync<ObjectDisposedException>(() => call);
+        foreach (var call in new[] { waits, connects, asks })
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => call);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.GetLock("build").AcquireAsync());
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ConnectAsync());
     }
@@ -79,8 +80,10 @@ public class WithoutMembersTests
     public async Task A_host_finds_its_client_in_the_connection_strings()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Configuration.AddInMemoryCollection(
-            [new("ConnectionStrings:quorate", "127.0.0.1:1"), new("ConnectionStrings:other", "127.0.0.1:2")]);
+        builder.Configuration.AddInMemoryCollection([
+            new("ConnectionStrings:quorate", "127.0.0.1:1"),
+            new("ConnectionStrings:other", "127.0.0.1:2"),
+        ]);
         builder.Services.AddQuorateClient(o => o.ClientName = "billing").AddKeyedQuorateClient("other");
         using var host = builder.Build();
         await host.StartAsync(); // nobody is there, and the host starts

@@ -32,7 +32,8 @@ public class DisplacementTests
             _stage.Run(Stage.Second);
             var sent = _stage.Read();
             Assert.Equal(second == 9, sent.Exists(frame => frame is { Kind: ClientFrame.Command, Operation: WaitQueueOperation.Leave }));
-            foreach (var ping in sent.Where(frame => frame.Kind == ClientFrame.Ping)) _stage.Pong(ping.Id);
+            foreach (var ping in sent.Where(frame => frame.Kind == ClientFrame.Ping))
+                _stage.Pong(ping.Id);
         }
     }
 

@@ -8,11 +8,11 @@ namespace Quorate.Client.Tests.Core;
 public class FollowCoreTests
 {
     private static void Following(Stage stage, long id, long version, bool goesOn) => stage.Tell(MemberFrame.Following, w =>
-    {
-        w.Int64(id);
-        w.Int64(version);
-        w.Bool(goesOn);
-    });
+        {
+            w.Int64(id);
+            w.Int64(version);
+            w.Bool(goesOn);
+        });
 
     private static void Event(Stage stage, long id, long version, string key, string? value, bool isLast = true) =>
         stage.Tell(MemberFrame.Event, w =>
@@ -146,7 +146,8 @@ public class FollowCoreTests
         stage.Core.Follows.Begin(follow);
         stage.Pump();
         Following(stage, stage.Expect(ClientFrame.Follow).Id, 110, goesOn: false);
-        if (isListed) Page(stage, stage.Expect(ClientFrame.Ask).Id, 110, hasMore: false);
+        if (isListed)
+            Page(stage, stage.Expect(ClientFrame.Ask).Id, 110, hasMore: false);
         stage.Break();
         stage.Run(60 * Stage.Second);
         Assert.Equal(["whole 110"], follow.Heard);

@@ -12,7 +12,8 @@ public class FollowMergeTests
         {
             var random = new Prng(seed);
             var sent = new List<Event>[1 + random.Below(6)];
-            for (int partition = 0; partition < sent.Length; partition++) sent[partition] = Draw(partition, ref random);
+            for (int partition = 0; partition < sent.Length; partition++)
+                sent[partition] = Draw(partition, ref random);
 
             var merged = Merge(sent, ref random);
 
@@ -81,10 +82,16 @@ public class FollowMergeTests
     {
         var w = new ByteWriter();
         foreach (var e in batch)
-            new RowEvent { Kind = e.Kind, IsExisting = e.IsExisting, Version = e.Position, Key = new[] { (byte)e.Partition } }.Write(w);
+            new RowEvent
+            {
+                Kind = e.Kind,
+                IsExisting = e.IsExisting,
+                Version = e.Position,
+                Key = new[] { (byte)e.Partition },
+            }.Write(w);
         merge.Add(batch[0].Partition, w.Written);
         List<Event> output = [];
-        for (var r = new ByteReader(merge.Output.Written); !r.AtEnd;)
+        for (var r = new ByteReader(merge.Output.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
             output.Add(new(one.Key[0], one.Version, one.Kind, one.IsExisting));

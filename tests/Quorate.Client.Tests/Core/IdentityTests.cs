@@ -6,7 +6,8 @@ namespace Quorate.Client.Tests.Core;
 public sealed class IdentityTests
 {
     private const string Members = "a:1,b:2,c:3";
-    private const long Wiped = 5, Recovered = 131_072L << 32;
+    private const long Wiped = 5,
+        Recovered = 131_072L << 32;
 
     [Theory]
     [InlineData(Members, "c:3", Wiped, false)]
@@ -55,7 +56,8 @@ public sealed class IdentityTests
     {
         var stage = new Stage(given.Split(',')) { Cluster = 1 };
         stage.Pump();
-        while (stage.Network.Last.Address == "x:9") stage.Run(Stage.Second);
+        while (stage.Network.Last.Address == "x:9")
+            stage.Run(Stage.Second);
         stage.Accept();
         stage.Expect(ClientFrame.Hello);
         stage.Welcome(others: Members);
@@ -69,13 +71,17 @@ public sealed class IdentityTests
         for (int step = 0; step < 2_000; step++)
         {
             stage.Run(Stage.Second / 10);
-            if (stage.Network.Last == handled || !answering.Split(',').Contains((handled = stage.Network.Last).Address)) continue;
+            if (stage.Network.Last == handled || !answering.Split(',').Contains((handled = stage.Network.Last).Address))
+                continue;
             stage.Accept();
             var hello = stage.Expect(ClientFrame.Hello).Fields();
             hello.UInt16();
-            if (hello.Int64() != 0) stage.Refuse(HandshakeResult.UnknownSession);
-            else stage.Welcome(others: listed ?? answering);
-            if (stage.Core.IsServed) return true;
+            if (hello.Int64() != 0)
+                stage.Refuse(HandshakeResult.UnknownSession);
+            else
+                stage.Welcome(others: listed ?? answering);
+            if (stage.Core.IsServed)
+                return true;
         }
         return false;
     }

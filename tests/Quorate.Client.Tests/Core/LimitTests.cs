@@ -13,10 +13,11 @@ public class LimitTests
     /// <summary>The session lives on: its pings are answered.</summary>
     private static void Live(Stage stage, long micros)
     {
-        for (long until = stage.Now + micros; stage.Now < until;)
+        for (long until = stage.Now + micros; stage.Now < until; )
         {
             stage.Run(Math.Min(Stage.Second, until - stage.Now));
-            foreach (var ping in stage.Read().Where(s => s.Kind == ClientFrame.Ping)) stage.Pong(ping.Id);
+            foreach (var ping in stage.Read().Where(s => s.Kind == ClientFrame.Ping))
+                stage.Pong(ping.Id);
         }
     }
 

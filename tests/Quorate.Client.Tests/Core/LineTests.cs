@@ -204,7 +204,8 @@ public class LineTests
         while (stage.Now < began + 9 * Stage.Second - 1)
         {
             stage.RunTo(Math.Min(stage.Now + Stage.Second / 10, began + 9 * Stage.Second - 1));
-            if (!stage.Network.Last.IsAborted && stage.Core.LastError.Length > 0) stage.Break("connection refused");
+            if (!stage.Network.Last.IsAborted && stage.Core.LastError.Length > 0)
+                stage.Break("connection refused");
         }
         Assert.Empty(place.Heard);
         stage.Run(1);
@@ -237,11 +238,13 @@ public class LineTests
     {
         var stage = new Stage();
         stage.Serve();
-        for (int i = 0; i < 1500; i++) stage.Core.Waiters.Enter(new HeardPlace($"{i}"));
+        for (int i = 0; i < 1500; i++)
+            stage.Core.Waiters.Enter(new HeardPlace($"{i}"));
         stage.Pump();
         var sent = stage.Read();
         Assert.Equal(ClientLimits.MaxOpenCommands, sent.Count);
-        foreach (var join in sent.Skip(1)) stage.Answer(join.Id, Stage.Joined(join.Id));
+        foreach (var join in sent.Skip(1))
+            stage.Answer(join.Id, Stage.Joined(join.Id));
         stage.ExpectNothing(); // the first one is open, and nothing behind it can be confirmed
         stage.Answer(sent[0].Id, Stage.Joined(1));
         var rest = stage.Read();

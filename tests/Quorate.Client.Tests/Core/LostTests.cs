@@ -5,7 +5,8 @@ namespace Quorate.Client.Tests.Core;
 /// <summary>When what is held counts as lost: by the client's own clock, before anybody else can get it (primitives.md §5).</summary>
 public class LostTests
 {
-    private const long Second = Stage.Second, Timeout = 9 * Second;
+    private const long Second = Stage.Second,
+        Timeout = 9 * Second;
 
     private static HeardPlace Hold(Stage stage)
     {

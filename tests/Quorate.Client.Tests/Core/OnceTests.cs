@@ -11,7 +11,9 @@ public class OnceTests
     {
         var stage = new Stage();
         stage.Serve();
-        Said once = new(isOnce: true), other = new(isOnce: false), unsent = new(isOnce: true);
+        Said once = new(isOnce: true),
+            other = new(isOnce: false),
+            unsent = new(isOnce: true);
         stage.Core.Queries.Submit(once);
         stage.Core.Queries.Submit(other);
         stage.Pump();

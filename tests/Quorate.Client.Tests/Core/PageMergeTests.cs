@@ -6,7 +6,8 @@ namespace Quorate.Client.Tests.Core;
 /// <summary>Merges the pages of partitions that answer as <see cref="Wire.DataOperation.Read"/> describes (keys.md §5).</summary>
 public class PageMergeTests
 {
-    private const int LargeValueBytes = 2_000, LargestPageBytes = LargeValueBytes + 32;
+    private const int LargeValueBytes = 2_000,
+        LargestPageBytes = LargeValueBytes + 32;
 
     [Theory, InlineData(false), InlineData(true)]
     public void Every_row_of_the_range_is_returned_once_in_order_within_the_budget(bool isBackwards)
@@ -15,10 +16,15 @@ public class PageMergeTests
         {
             var random = new Prng(seed);
             var group = Partitions.Draw(ref random);
-            var range = (random.Chance(0.5) ? KeyRange.All : KeyRange.All.From(Key(random.Below(400))).Until(Key(random.Below(1_000))))
-                with { IsBackwards = isBackwards };
+            var range = (random.Chance(0.5) ? KeyRange.All : KeyRange.All.From(Key(random.Below(400))).Until(Key(random.Below(1_000)))) with
+            {
+                IsBackwards = isBackwards,
+            };
             bool withValues = random.Chance(0.8);
-            var expected = group.Rows.SelectMany(static rows => rows).Where(row => range.Contains(Key(row.Key))).OrderBy(row => row.Key)
+            var expected = group
+                .Rows.SelectMany(static rows => rows)
+                .Where(row => range.Contains(Key(row.Key)))
+                .OrderBy(row => row.Key)
                 .Select(row => (row.Key, Bytes: withValues ? row.Value : 0));
 
             var listed = List(group, range, withValues, group.Rows.Length * (16 << (int)random.Below(12)));
@@ -38,10 +44,13 @@ public class PageMergeTests
             group.BeforePage = (partition, _) =>
             {
                 var rows = group.Rows[partition];
-                long key = random.Chance(0.5) && rows.Count > 0 ? rows.Keys[(int)random.Below(rows.Count)]
-                    : (random.Below(100) * group.Rows.Length) + partition;
+                long key =
+                    random.Chance(0.5) && rows.Count > 0
+                        ? rows.Keys[(int)random.Below(rows.Count)]
+                        : (random.Below(100) * group.Rows.Length) + partition;
                 untouched.Remove(key);
-                if (!rows.Remove(key)) rows.Add(key, LargeValueBytes);
+                if (!rows.Remove(key))
+                    rows.Add(key, LargeValueBytes);
             };
 
             var keys = List(group, KeyRange.All with { IsBackwards = isBackwards }, true, group.Rows.Length * 64)
@@ -56,10 +65,12 @@ public class PageMergeTests
     public void A_large_row_that_is_deleted_before_it_is_read_does_not_leave_its_successor_in_memory()
     {
         var group = new Partitions(8);
-        for (int key = 0; key < 16; key++) group.Rows[key % 8].Add(key, LargeValueBytes);
+        for (int key = 0; key < 16; key++)
+            group.Rows[key % 8].Add(key, LargeValueBytes);
         group.BeforePage = (partition, page) =>
         {
-            if (page.MaxBytes is null) group.Rows[partition].Remove(partition);
+            if (page.MaxBytes is null)
+                group.Rows[partition].Remove(partition);
         };
 
         var listed = List(group, KeyRange.All, true, 8 * 64);
@@ -88,7 +99,8 @@ public class PageMergeTests
     public void Partitions_that_run_low_together_are_refilled_in_one_round_trip()
     {
         var group = new Partitions(16);
-        for (int key = 0; key < 16 * 100; key++) group.Rows[key % 16].Add(key, 10);
+        for (int key = 0; key < 16 * 100; key++)
+            group.Rows[key % 16].Add(key, 10);
         var merge = new PageMerge(16, KeyRange.All, withValues: true);
         List<int> rounds = [];
         long next = 0;
@@ -96,8 +108,10 @@ public class PageMergeTests
         while (merge.TakeRequests() is { Length: > 0 } requests)
         {
             rounds.Add(requests.Length);
-            foreach (var (partition, page) in requests) Assert.True(merge.TryReceive(partition, group.Answer(partition, page)));
-            while (merge.TryNext(Read, out var row)) Assert.Equal(next++, row.Key);
+            foreach (var (partition, page) in requests)
+                Assert.True(merge.TryReceive(partition, group.Answer(partition, page)));
+            while (merge.TryNext(Read, out var row))
+                Assert.Equal(next++, row.Key);
         }
 
         Assert.Equal([16, 16], rounds);
@@ -135,7 +149,8 @@ public class PageMergeTests
                 Assert.True(merge.TryReceive(partition, answer));
                 Assert.InRange(merge.HeldBytes, 1, budget + LargestPageBytes);
             }
-            while (merge.TryNext(Read, out var row)) listed.Add(row);
+            while (merge.TryNext(Read, out var row))
+                listed.Add(row);
         }
         return listed;
     }
@@ -162,14 +177,16 @@ public class PageMergeTests
         {
             BeforePage?.Invoke(partition, page);
             var rows = Rows[partition].Where(row => page.Range.Contains(Key(row.Key))).ToList();
-            if (page.Range.IsBackwards) rows.Reverse();
+            if (page.Range.IsBackwards)
+                rows.Reverse();
             var w = new ByteWriter();
             w.Int32(0);
             int sent = 0;
             foreach (var (key, bytes) in rows.Take(page.MaxRows))
             {
                 byte[] value = new byte[page.WithValues ? bytes : 0];
-                if (w.Length + 20 + value.Length >= page.MaxBytes) break;
+                if (w.Length + 20 + value.Length >= page.MaxBytes)
+                    break;
                 w.Sized(Key(key));
                 w.Int64(key);
                 w.Sized(value);
@@ -177,7 +194,8 @@ public class PageMergeTests
             }
             w.PatchInt32(0, sent);
             w.Bool(sent < rows.Count);
-            if (sent == 0 && rows.Count > 0) w.Sized(Key(rows[0].Key));
+            if (sent == 0 && rows.Count > 0)
+                w.Sized(Key(rows[0].Key));
             return w.Written.ToArray();
         }
     }

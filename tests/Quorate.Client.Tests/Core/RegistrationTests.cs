@@ -155,11 +155,17 @@ public class RegistrationTests
         public List<string> Heard { get; } = [];
 
         protected internal override void WriteCreate(ByteWriter into) => into.Int64(-1);
+
         protected internal override void WriteRemove(ByteWriter into, long version) => into.Int64(version);
+
         protected internal override void OnCreated() => Heard.Add("made");
+
         protected internal override void OnDelayed(string reason) => Heard.Add("delayed: " + reason);
+
         protected internal override void OnRefused(AnswerCode code, string reason) => Heard.Add($"{code}: {reason}");
+
         protected internal override void OnEnded() => Heard.Add("gone");
+
         protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable: " + reason);
     }
 }

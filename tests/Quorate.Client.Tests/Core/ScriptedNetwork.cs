@@ -24,8 +24,12 @@ internal sealed class ScriptedConnection(string address) : Connection
     public string Address { get; } = address;
     public bool IsAborted { get; private set; }
     public override bool Reading { get; set; } = true;
+
     public override void Flush() { }
+
     public override void Again() { }
+
     public override void Close() => IsAborted = true;
+
     public override void Abort() => IsAborted = true;
 }

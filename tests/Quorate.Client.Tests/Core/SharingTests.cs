@@ -6,7 +6,8 @@ namespace Quorate.Client.Tests.Core;
 public class SharingTests
 {
     private readonly Stage _stage = new();
-    private readonly HeardPlace _writer = new(), _reader = new();
+    private readonly HeardPlace _writer = new(),
+        _reader = new();
     private readonly long _join;
 
     public SharingTests()

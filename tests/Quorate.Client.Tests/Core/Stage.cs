@@ -13,7 +13,17 @@ internal sealed class Stage : IEventLog
     public Stage(params string[] servers)
     {
         string[] all = servers.Length > 0 ? servers : ["a:1", "b:2", "c:3"];
-        Core = new ClientCore(Network, new ClientSettings { Servers = all, Name = "me", SessionTimeoutMillis = 9_000, Seed = 1 }, this);
+        Core = new ClientCore(
+            Network,
+            new ClientSettings
+            {
+                Servers = all,
+                Name = "me",
+                SessionTimeoutMillis = 9_000,
+                Seed = 1,
+            },
+            this
+        );
     }
 
     public ScriptedNetwork Network { get; } = new();
@@ -77,32 +87,34 @@ internal sealed class Stage : IEventLog
     public const long AnswerVersion = 77;
 
     public void Welcome(long last = 0, (long Number, byte[] Answer)[]? answers = null, string others = "") => Tell(MemberFrame.Welcome, w =>
-    {
-        w.Byte((byte)HandshakeResult.Welcome);
-        w.Text("");
-        w.Int64(Session);
-        w.UInt64(11);
-        w.UInt64(22);
-        w.Int32(9_000);
-        w.Int64(MemberZxid ?? Math.Max(100, Core.Zxid));
-        w.Int64(last);
-        w.Int32(answers?.Length ?? 0);
-        foreach (var (number, answer) in answers ?? [])
         {
-            w.Int64(number);
-            w.Int64(AnswerVersion);
-            w.Sized(answer);
-        }
-        w.Text(others);
-        if (Cluster != 0) ClusterIds.Write(w, Cluster);
-    });
+            w.Byte((byte)HandshakeResult.Welcome);
+            w.Text("");
+            w.Int64(Session);
+            w.UInt64(11);
+            w.UInt64(22);
+            w.Int32(9_000);
+            w.Int64(MemberZxid ?? Math.Max(100, Core.Zxid));
+            w.Int64(last);
+            w.Int32(answers?.Length ?? 0);
+            foreach (var (number, answer) in answers ?? [])
+            {
+                w.Int64(number);
+                w.Int64(AnswerVersion);
+                w.Sized(answer);
+            }
+            w.Text(others);
+            if (Cluster != 0)
+                ClusterIds.Write(w, Cluster);
+        });
 
     public void Refuse(HandshakeResult verdict, string reason = "") => Tell(MemberFrame.Welcome, w =>
-    {
-        w.Byte((byte)verdict);
-        w.Text(reason);
-        if (Cluster != 0) ClusterIds.Write(w, Cluster);
-    });
+        {
+            w.Byte((byte)verdict);
+            w.Text(reason);
+            if (Cluster != 0)
+                ClusterIds.Write(w, Cluster);
+        });
 
     /// <summary>The answer of a Join: a token of 0 waits.</summary>
     public static byte[] Joined(long token)
@@ -115,34 +127,42 @@ internal sealed class Stage : IEventLog
     }
 
     public void Answer(long number, byte[] answer) => Tell(MemberFrame.Answer, w =>
-    {
-        w.Int64(number);
-        w.Int64(101);
-        w.Bytes(answer);
-    });
+        {
+            w.Int64(number);
+            w.Int64(101);
+            w.Bytes(answer);
+        });
 
     public void Answer(long number, AnswerCode code) => Answer(number, [(byte)code]);
 
     public void RefuseFrame(ClientFrame frame, long id, AnswerCode code, string reason) => Tell(MemberFrame.Refused, w =>
-    {
-        w.Byte((byte)frame);
-        w.Int64(id);
-        w.Byte((byte)code);
-        w.Text(reason);
-    });
+        {
+            w.Byte((byte)frame);
+            w.Int64(id);
+            w.Byte((byte)code);
+            w.Text(reason);
+        });
 
     /// <summary>The row of a waiting entry; a token of -1: there is none.</summary>
     public void Change(long watch, long token, EntryFlags flags = default) => Tell(MemberFrame.Change, w =>
-    {
-        w.Int64(watch);
-        w.Int64(102);
-        w.Bool(token >= 0);
-        w.Int64(102);
-        var row = new ByteWriter();
-        if (token >= 0) new WaiterEntry { Token = token, Permits = 1, Session = Session, Number = 1 }.Write(row);
-        if (flags != default) row.Byte((byte)flags);
-        w.Sized(row.Written);
-    });
+        {
+            w.Int64(watch);
+            w.Int64(102);
+            w.Bool(token >= 0);
+            w.Int64(102);
+            var row = new ByteWriter();
+            if (token >= 0)
+                new WaiterEntry
+                {
+                    Token = token,
+                    Permits = 1,
+                    Session = Session,
+                    Number = 1,
+                }.Write(row);
+            if (flags != default)
+                row.Byte((byte)flags);
+            w.Sized(row.Written);
+        });
 
     public void Pong(long id) => Tell(MemberFrame.Pong, w => w.Int64(id));
 
@@ -236,9 +256,13 @@ internal sealed class HeardPlace(string name = "build", PrimitiveKind kind = Pri
     public List<string> Heard { get; } = [];
 
     protected internal override void OnGranted() => Heard.Add($"granted {Token}");
+
     protected internal override void OnEnded(WaitFailure end, string reason) =>
         Heard.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
+
     protected internal override void OnLost() => Heard.Add("lost");
+
     protected internal override void OnLeft() => Heard.Add("left");
+
     protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable: " + reason);
 }

@@ -140,8 +140,11 @@ public class WriteTests
         public List<string> Heard { get; } = [];
 
         internal override bool IsWanted => Heard.Count == 0;
+
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => Heard.Add($"{code} {Version}");
+
         protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable: " + reason);
+
         protected internal override void OnOutcomeUnknown(string reason) => Heard.Add("unknown: " + reason);
     }
 }

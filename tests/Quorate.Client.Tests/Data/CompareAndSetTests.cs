@@ -10,11 +10,13 @@ public sealed class CompareAndSetTests(OneMember member) : IClassFixture<OneMemb
     {
         await using var client = member.Connect();
         var (counter, variable) = (client.GetCounter("model"), client.GetVariable<long>("model"));
-        long? count = null, value = null;
+        long? count = null,
+            value = null;
         var prng = new Prng(1);
         for (int i = 0; i < 200; i++)
         {
-            long expected = prng.Below(3), next = prng.Below(3);
+            long expected = prng.Below(3),
+                next = prng.Below(3);
             switch (prng.Below(5))
             {
                 case 0:

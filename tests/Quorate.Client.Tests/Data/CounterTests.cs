@@ -61,7 +61,8 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
         async Task<long[]> Take(QuorateClient client)
         {
             long[] ids = new long[5000];
-            for (int i = 0; i < ids.Length; i++) ids[i] = await client.GetIdGenerator("orders").NextAsync();
+            for (int i = 0; i < ids.Length; i++)
+                ids[i] = await client.GetIdGenerator("orders").NextAsync();
             return ids;
         }
         long[][] taken = await Task.WhenAll(Take(one), Take(two), Take(one), Take(two));
@@ -77,7 +78,8 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var numbers = client.GetSet<int>("numbers");
-        foreach (int i in new[] { 300, -1, 20 }) Assert.True(await numbers.AddAsync(i));
+        foreach (int i in new[] { 300, -1, 20 })
+            Assert.True(await numbers.AddAsync(i));
         Assert.False(await numbers.AddAsync(20));
         Assert.Equal([-1, 20, 300], await numbers.ReadAllAsync().ToListAsync());
         Assert.True(await numbers.RemoveAsync(20));
@@ -101,8 +103,10 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
             Assert.True(await roles.AddAsync(who, role));
         Assert.False(await roles.AddAsync("ann", "admin"));
         Assert.Equal(["admin", "writer"], await roles.GetAsync("ann"));
-        Assert.Equal([new("an", "reader"), new("ann", "admin"), new("ann", "writer"), new("ann\0", "x")],
-            await roles.ReadAllAsync().ToListAsync());
+        Assert.Equal(
+            [new("an", "reader"), new("ann", "admin"), new("ann", "writer"), new("ann\0", "x")],
+            await roles.ReadAllAsync().ToListAsync()
+        );
         Assert.True(await roles.RemoveAsync("ann", "admin"));
         Assert.False(await roles.RemoveAsync("ann", "admin"));
         Assert.True(await roles.RemoveAllAsync("ann"));
@@ -115,8 +119,10 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var tree = client.GetTree<int>("places");
-        foreach (string path in new[] { "/", "/eu-x", "/eu/berlin/mitte", "/eu", "/us/ny" }) await tree.SetAsync(path, path.Length);
-        for (int i = 0; i < 200; i++) await tree.SetAsync($"/eu/paris/{i}", i);
+        foreach (string path in new[] { "/", "/eu-x", "/eu/berlin/mitte", "/eu", "/us/ny" })
+            await tree.SetAsync(path, path.Length);
+        for (int i = 0; i < 200; i++)
+            await tree.SetAsync($"/eu/paris/{i}", i);
         async Task<List<(string, int)>> Children(string path) =>
             await tree.ReadChildrenAsync(path).Select(e => (e.Key, e.Version == 0 ? -1 : e.Value)).ToListAsync();
         Assert.Equal([("/eu", 3), ("/eu-x", 5), ("/us", -1)], await Children("/"));

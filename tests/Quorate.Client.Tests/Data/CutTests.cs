@@ -25,7 +25,8 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
             for (int i = 0; i < each; i++)
             {
                 Interlocked.Increment(ref answers[await counter.IncrementAsync() - 1]);
-                if (Interlocked.Increment(ref added) % 2503 == 0) wire.Cut();
+                if (Interlocked.Increment(ref added) % 2503 == 0)
+                    wire.Cut();
             }
         }
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(Add)));
@@ -48,7 +49,8 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
             {
                 version = await map.TryUpdateAsync(key, i, version!.Value);
                 Assert.NotNull(version); // nobody else writes this key: another version was never there
-                if (Interlocked.Increment(ref written) % 251 == 0) wire.Cut();
+                if (Interlocked.Increment(ref written) % 251 == 0)
+                    wire.Cut();
             }
             Assert.Equal(new Entry<int, int>(key, 300, version!.Value), await map.GetAsync(key));
         }
@@ -68,7 +70,8 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
             for (int i = 0; i < 100; i++)
             {
                 await client.GetVariable<int>("sum").UpdateAsync(old => (old?.Value ?? 0) + 1);
-                if (Interlocked.Increment(ref changed) % 23 == 0) wire.Cut();
+                if (Interlocked.Increment(ref changed) % 23 == 0)
+                    wire.Cut();
             }
         }
         await Task.WhenAll(Change(one), Change(two), Change(one), Change(two));
@@ -89,6 +92,7 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
         wire.Cut();
         Assert.True(held.Lost.WaitHandle.WaitOne(TimeSpan.FromSeconds(30)));
         wire.IsOpen = true;
-        while (await map.GetAsync("a") is not { } again || again.Version == first) await Task.Delay(10);
+        while (await map.GetAsync("a") is not { } again || again.Version == first)
+            await Task.Delay(10);
     }
 }

@@ -22,8 +22,11 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(2, await next.GetValueOrDefaultAsync("a"));
 
         var refused = await Assert.ThrowsAsync<QuorateLostException>(() => late.SetAsync("a", 3));
-        Assert.Contains("Cannot use the Map \"reports\": it is fenced by a grant of the Lock \"report\"", refused.Message,
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "Cannot use the Map \"reports\": it is fenced by a grant of the Lock \"report\"",
+            refused.Message,
+            StringComparison.Ordinal
+        );
         await Assert.ThrowsAsync<QuorateLostException>(() => late.GetAsync("a"));
         await Assert.ThrowsAsync<QuorateLostException>(() => late.CountAsync());
         await Assert.ThrowsAsync<QuorateLostException>(() => late.RegisterAsync("b", 1));
@@ -52,12 +55,16 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         await Assert.ThrowsAsync<QuorateLostException>(() => late.SetAsync("k", 2));
         await Assert.ThrowsAsync<QuorateLostException>(async () => await late.From("k").Until("a").ReadAllAsync().ToListAsync());
         await Assert.ThrowsAsync<QuorateLostException>(() => late.Until("").DeleteAsync());
-        await Assert.ThrowsAsync<QuorateLostException>(() => client.TransactAsync(async (transaction, token) =>
-        {
-            await Assert.ThrowsAsync<QuorateLostException>(() => transaction.GetAsync(late, "k", token));
-            transaction.Set(map, "k", 3);
-            return true;
-        }));
+        await Assert.ThrowsAsync<QuorateLostException>(() =>
+            client.TransactAsync(
+                async (transaction, token) =>
+                {
+                    await Assert.ThrowsAsync<QuorateLostException>(() => transaction.GetAsync(late, "k", token));
+                    transaction.Set(map, "k", 3);
+                    return true;
+                }
+            )
+        );
         await nothing.DeleteAsync();
         await map.Until("").DeleteAsync();
         Assert.Empty(await nothing.ReadAllAsync().ToListAsync());
@@ -112,8 +119,8 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         {
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = span => Interlocked.Add(
-                ref told, span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "told once" ? 1 : 0),
+            ActivityStopped = span =>
+                Interlocked.Add(ref told, span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "told once" ? 1 : 0),
         };
         ActivitySource.AddActivityListener(listener);
         await using var client = member.Connect();

@@ -55,11 +55,17 @@ public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>
         await queue.AddAsync(1, Limit);
         var grant = await client.GetLock("workers").AcquireAsync(Limit);
         var working = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var run = queue.FencedBy(grant).RunAsync(1, (_, token) =>
-        {
-            working.SetResult();
-            return Task.Delay(Timeout.Infinite, token);
-        }, Limit);
+        var run = queue
+            .FencedBy(grant)
+            .RunAsync(
+                1,
+                (_, token) =>
+                {
+                    working.SetResult();
+                    return Task.Delay(Timeout.Infinite, token);
+                },
+                Limit
+            );
         await working.Task.WaitAsync(Limit);
         await grant.DisposeAsync();
         await Assert.ThrowsAsync<QuorateLostException>(() => run);
@@ -80,9 +86,11 @@ public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>
             var fenced = client.GetQueue<int>("race", capacity: 1).FencedBy(grant);
             await fenced.CountAsync(Limit);
             var adding = fenced.EnqueueAsync(1, Limit);
-            if (round % 4 > 0) await fenced.CountAsync(Limit);
+            if (round % 4 > 0)
+                await fenced.CountAsync(Limit);
             var clearing = queue.DequeueAsync(Limit);
-            for (int i = 0; i < round % 5; i++) await fenced.CountAsync(Limit);
+            for (int i = 0; i < round % 5; i++)
+                await fenced.CountAsync(Limit);
             await grant.DisposeAsync();
             var failure = await Record.ExceptionAsync(() => adding);
             await clearing;
@@ -118,15 +126,20 @@ public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(1, await counter.IncrementAsync(Limit));
         wire.IsOpen = false;
         wire.Cut();
-        while (client.Root.Core.IsServed) await Task.Delay(10, Limit);
-        var committing = client.TransactAsync((transaction, _) =>
-        {
-            transaction.Add(counter, 1);
-            return Task.FromResult(true);
-        }, Limit);
+        while (client.Root.Core.IsServed)
+            await Task.Delay(10, Limit);
+        var committing = client.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Add(counter, 1);
+                return Task.FromResult(true);
+            },
+            Limit
+        );
         var waits = new Dictionary<string, Task>
         {
-            ["write"] = counter.IncrementAsync(Limit), ["read"] = counter.GetAsync(Limit),
+            ["write"] = counter.IncrementAsync(Limit),
+            ["read"] = counter.GetAsync(Limit),
             ["enqueue"] = client.GetQueue<int>("outage", capacity: 1).FencedBy(grant).EnqueueAsync(1, Limit),
         };
         await grant.DisposeAsync();

@@ -12,20 +12,46 @@ public sealed class InventoryTests : IDisposable
     [Theory, InlineData(null), InlineData(QuoratePartitionBy.Name), InlineData(QuoratePartitionBy.Key)]
     public async Task Every_kind_of_data_is_counted_in_entries_and_can_be_deleted(QuoratePartitionBy? by)
     {
-        if (by is { } mode) await _client.Groups.CreateAsync(
-            "g", new QuorateGroupOptions { Partitions = 4, Storage = "memory", PartitionBy = mode });
+        if (by is { } mode)
+            await _client.Groups.CreateAsync(
+                "g",
+                new QuorateGroupOptions
+                {
+                    Partitions = 4,
+                    Storage = "memory",
+                    PartitionBy = mode,
+                }
+            );
         var group = _client.GetGroup(by is null ? "default" : "G");
-        await Task.WhenAll(Enumerable.Range(0, 100).SelectMany(i => new[]
-        {
-            group.GetMap<int, int>("x").SetAsync(i, i), group.GetVariable<int>("x").SetAsync(i), group.GetCounter("x").AddAsync(1),
-            group.GetSet<int>("x").AddAsync(i), group.GetMultimap<int, int>("x").AddAsync(i / 2, i), group.GetList<int>("x").AddAsync(i),
-            group.GetTree<int>("x").SetAsync($"/a/{i}", i), group.GetCountdown("x", 500).SignalAsync(),
-            group.GetWorkQueue<int>("x").AddAsync(i), group.GetWorkQueue<int>("x").DeadLetters.AddAsync(i),
-            group.GetQueue<int>("x", 100).EnqueueAsync(i), group.GetTopic<int>("x").PublishAsync(i), group.GetLog<int>("x").AppendAsync(i),
-            group.GetCounterMap<int>("x").IncrementAsync(i), group.GetCustom("fill", "x").AskAsync<int, int>(i),
-        }));
-        Assert.Equal("Map 100, Variable 1, Counter 1, Set 100, Multimap 100, Tree 100, Countdown 1, WorkQueue 100, Queue 100, Topic 1, "
-            + "Log 100, Custom 6000, CounterMap 100, List 100", await DescribeAsync(group.ListPrimitivesAsync()));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 100)
+                .SelectMany(i =>
+                    new[]
+                    {
+                        group.GetMap<int, int>("x").SetAsync(i, i),
+                        group.GetVariable<int>("x").SetAsync(i),
+                        group.GetCounter("x").AddAsync(1),
+                        group.GetSet<int>("x").AddAsync(i),
+                        group.GetMultimap<int, int>("x").AddAsync(i / 2, i),
+                        group.GetList<int>("x").AddAsync(i),
+                        group.GetTree<int>("x").SetAsync($"/a/{i}", i),
+                        group.GetCountdown("x", 500).SignalAsync(),
+                        group.GetWorkQueue<int>("x").AddAsync(i),
+                        group.GetWorkQueue<int>("x").DeadLetters.AddAsync(i),
+                        group.GetQueue<int>("x", 100).EnqueueAsync(i),
+                        group.GetTopic<int>("x").PublishAsync(i),
+                        group.GetLog<int>("x").AppendAsync(i),
+                        group.GetCounterMap<int>("x").IncrementAsync(i),
+                        group.GetCustom("fill", "x").AskAsync<int, int>(i),
+                    }
+                )
+        );
+        Assert.Equal(
+            "Map 100, Variable 1, Counter 1, Set 100, Multimap 100, Tree 100, Countdown 1, WorkQueue 100, Queue 100, Topic 1, "
+                + "Log 100, Custom 6000, CounterMap 100, List 100",
+            await DescribeAsync(group.ListPrimitivesAsync())
+        );
         await foreach (var one in group.ListPrimitivesAsync())
         {
             Assert.True(await group.DeletePrimitiveAsync(one.Kind, one.Name));
@@ -39,13 +65,25 @@ public sealed class InventoryTests : IDisposable
     public async Task Pages_of_the_longest_names_are_merged_in_order_and_summed()
     {
         await _client.Groups.CreateAsync(
-            "g", new QuorateGroupOptions { Partitions = 2, Storage = "memory", PartitionBy = QuoratePartitionBy.Key });
+            "g",
+            new QuorateGroupOptions
+            {
+                Partitions = 2,
+                Storage = "memory",
+                PartitionBy = QuoratePartitionBy.Key,
+            }
+        );
         var group = _client.GetGroup("g");
         string[] names = [.. Enumerable.Range(0, 1_000).Select(static i => $"{i:D3}".PadRight(512, 'n'))];
-        await Task.WhenAll(names.SelectMany((name, i) =>
-            Enumerable.Range(i, 2).Select(key => group.GetMap<string, byte[]>(name).SetAsync($"{key:D4}", new byte[10]))));
-        Assert.Equal(names.Select(static name => new PrimitiveInfo(Kind.Map, name, 2, 2 * (514 + 4 + 10))),
-            await group.ListPrimitivesAsync().ToListAsync());
+        await Task.WhenAll(
+            names.SelectMany(
+                (name, i) => Enumerable.Range(i, 2).Select(key => group.GetMap<string, byte[]>(name).SetAsync($"{key:D4}", new byte[10]))
+            )
+        );
+        Assert.Equal(
+            names.Select(static name => new PrimitiveInfo(Kind.Map, name, 2, 2 * (514 + 4 + 10))),
+            await group.ListPrimitivesAsync().ToListAsync()
+        );
         Assert.Equal(100, await group.ListPrimitivesAsync("7", Kind.Map).CountAsync());
         Assert.Equal("", await DescribeAsync(group.ListPrimitivesAsync("7", Kind.Set)));
         Assert.Equal("Map 2", await DescribeAsync(group.ListPrimitivesAsync(names[5])));
@@ -60,7 +98,16 @@ public sealed class InventoryTests : IDisposable
         var client = cluster.Connect();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await client.Groups.CreateAsync(
-            "g", new QuorateGroupOptions { Partitions = 4, Replicas = 3, Storage = "memory", Protocol = protocol }, timeout.Token);
+            "g",
+            new QuorateGroupOptions
+            {
+                Partitions = 4,
+                Replicas = 3,
+                Storage = "memory",
+                Protocol = protocol,
+            },
+            timeout.Token
+        );
         await Task.WhenAll(Enumerable.Range(0, 20).Select(i => client.GetGroup("g").GetCounter($"c{i}").AddAsync(1, timeout.Token)));
         Assert.True(await client.GetGroup("g").DeletePrimitiveAsync(Kind.Counter, "c1", timeout.Token));
         Assert.Equal(19, await cluster.Connect().GetGroup("g").ListPrimitivesAsync().CountAsync(timeout.Token));
@@ -72,8 +119,12 @@ public sealed class InventoryTests : IDisposable
         await _client.Groups.CreateAsync("g", new QuorateGroupOptions { Protocol = "gossip" });
         var gossip = _client.GetGossip("g");
         await Task.WhenAll(Enumerable.Range(0, 1_024).Select(i => gossip.GetMap<int, int>("x").PutAsync(i, i)));
-        await Task.WhenAll(gossip.GetRegister<int>("x").PutAsync(1), gossip.GetCounter("x").AddAsync(5),
-            gossip.GetSet<int>("x").AddAsync(1), gossip.GetFlag("x").RaiseAsync());
+        await Task.WhenAll(
+            gossip.GetRegister<int>("x").PutAsync(1),
+            gossip.GetCounter("x").AddAsync(5),
+            gossip.GetSet<int>("x").AddAsync(1),
+            gossip.GetFlag("x").RaiseAsync()
+        );
         Assert.Equal("Map 1024, Register 1, Counter 1, Set 1, Flag 1", await DescribeAsync(gossip.ListPrimitivesAsync()));
         Assert.Equal("Flag 1", await DescribeAsync(_client.GetGroup("g").ListPrimitivesAsync(kind: Kind.Flag)));
         Assert.False(await gossip.DeletePrimitiveAsync(Kind.Variable, "x"));
@@ -94,8 +145,10 @@ public sealed class InventoryTests : IDisposable
         await _client.GetIdGenerator("x").NextAsync();
         await foreach (var one in _client.ListPrimitivesAsync())
             await Assert.ThrowsAsync<PrimitiveInUseException>(() => _client.DeletePrimitiveAsync(one.Kind, "x"));
-        Assert.Equal("Lock 1, ReaderWriterLock 1, Semaphore 1, Election 1, IdGenerator 1, Barrier 1",
-            await DescribeAsync(_client.ListPrimitivesAsync()));
+        Assert.Equal(
+            "Lock 1, ReaderWriterLock 1, Semaphore 1, Election 1, IdGenerator 1, Barrier 1",
+            await DescribeAsync(_client.ListPrimitivesAsync())
+        );
         Assert.True((await _client.ListLockRequestsAsync(Kind.ReaderWriterLock, "x").SingleAsync()).IsShared);
         Assert.Equal("ada", (await _client.ListLockRequestsAsync(Kind.Election, "x").SingleAsync()).Name);
         Assert.False(await _client.DeletePrimitiveAsync(Kind.Lock, "free"));
@@ -122,8 +175,10 @@ public sealed class InventoryTests : IDisposable
     {
         var map = _client.GetMap<int, int>("m");
         Fence stale;
-        await using (var first = await _client.GetLock("l").AcquireAsync()) stale = new Fence(first.Fence.Name, first.Fence.Token);
-        await using (var second = await _client.GetLock("l").AcquireAsync()) await map.FencedBy(second.Fence).SetAsync(1, 1);
+        await using (var first = await _client.GetLock("l").AcquireAsync())
+            stale = new Fence(first.Fence.Name, first.Fence.Token);
+        await using (var second = await _client.GetLock("l").AcquireAsync())
+            await map.FencedBy(second.Fence).SetAsync(1, 1);
         await using var changes = map.WatchAsync().GetAsyncEnumerator();
         Assert.True(await changes.MoveNextAsync());
         await _client.DeletePrimitiveAsync(Kind.Map, "m");
@@ -150,7 +205,8 @@ public sealed class InventoryTests : IDisposable
     {
         public override int Answer(int request, CustomRows rows)
         {
-            for (int i = 0; i < 60; i++) rows.Set($"{request}/{i}", i);
+            for (int i = 0; i < 60; i++)
+                rows.Set($"{request}/{i}", i);
             return request;
         }
     }

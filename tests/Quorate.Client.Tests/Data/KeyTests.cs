@@ -19,17 +19,19 @@ public class KeyTests
     {
         order ??= Comparer<T>.Default.Compare;
         var all = keys.Select(k => (Key: k, Bytes: Bytes(k))).ToArray();
-        foreach (var (key, bytes) in all) Assert.Equal(key, KeyFormats.Of<T>().Read(bytes));
+        foreach (var (key, bytes) in all)
+            Assert.Equal(key, KeyFormats.Of<T>().Read(bytes));
         var first = all.Select(a =>
-        {
-            var w = new ByteWriter();
-            KeyFormats.Of<T>().WriteFirst(a.Key, w);
-            int length = w.Length;
-            w.Byte(255); // whatever follows
-            Assert.Equal(a.Key, KeyFormats.Of<T>().ReadFirst(w.Written, out int end));
-            Assert.Equal(length, end);
-            return (a.Key, w.Written.ToArray());
-        }).ToArray();
+            {
+                var w = new ByteWriter();
+                KeyFormats.Of<T>().WriteFirst(a.Key, w);
+                int length = w.Length;
+                w.Byte(255); // whatever follows
+                Assert.Equal(a.Key, KeyFormats.Of<T>().ReadFirst(w.Written, out int end));
+                Assert.Equal(length, end);
+                return (a.Key, w.Written.ToArray());
+            })
+            .ToArray();
         CheckOrder(all, order);
         CheckOrder(first, order);
     }
@@ -37,8 +39,8 @@ public class KeyTests
     private static void CheckOrder<T>((T Key, byte[] Bytes)[] all, Comparison<T> order)
     {
         foreach (var a in all)
-            foreach (var b in all)
-                Assert.Equal(Math.Sign(order(a.Key, b.Key)), Math.Sign(a.Bytes.AsSpan().SequenceCompareTo(b.Bytes)));
+        foreach (var b in all)
+            Assert.Equal(Math.Sign(order(a.Key, b.Key)), Math.Sign(a.Bytes.AsSpan().SequenceCompareTo(b.Bytes)));
     }
 
     private static IEnumerable<long> Longs()
@@ -47,7 +49,8 @@ public class KeyTests
         for (int shift = 0; shift < 64; shift++)
             foreach (long near in new[] { -1L, 0, 1 })
                 yield return (1L << shift) + near;
-        for (int i = 0; i < 300; i++) yield return random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(64);
+        for (int i = 0; i < 300; i++)
+            yield return random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(64);
         yield return long.MinValue;
         yield return long.MaxValue;
     }
@@ -65,15 +68,32 @@ public class KeyTests
         Check(Enumerable.Range(0, 256).Select(i => (sbyte)i));
         var random = new Random(2);
         byte[] guid = new byte[16];
-        Check(Enumerable.Range(0, 300).Select(_ =>
-        {
-            random.NextBytes(guid);
-            return new Guid(guid);
-        }).Append(Guid.Empty).Append(Guid.AllBitsSet));
-        Check(Enumerable.Range(0, 300).Select(_ => DateOnly.FromDayNumber(random.Next(DateOnly.MaxValue.DayNumber)))
-            .Append(DateOnly.MinValue).Append(DateOnly.MaxValue));
-        Check(Enumerable.Range(0, 300).Select(_ => new DateTimeOffset(random.NextInt64(DateTimeOffset.MaxValue.Ticks), TimeSpan.Zero))
-            .Append(DateTimeOffset.MinValue).Append(DateTimeOffset.MaxValue).Append(DateTimeOffset.UnixEpoch));
+        Check(
+            Enumerable
+                .Range(0, 300)
+                .Select(_ =>
+                {
+                    random.NextBytes(guid);
+                    return new Guid(guid);
+                })
+                .Append(Guid.Empty)
+                .Append(Guid.AllBitsSet)
+        );
+        Check(
+            Enumerable
+                .Range(0, 300)
+                .Select(_ => DateOnly.FromDayNumber(random.Next(DateOnly.MaxValue.DayNumber)))
+                .Append(DateOnly.MinValue)
+                .Append(DateOnly.MaxValue)
+        );
+        Check(
+            Enumerable
+                .Range(0, 300)
+                .Select(_ => new DateTimeOffset(random.NextInt64(DateTimeOffset.MaxValue.Ticks), TimeSpan.Zero))
+                .Append(DateTimeOffset.MinValue)
+                .Append(DateTimeOffset.MaxValue)
+                .Append(DateTimeOffset.UnixEpoch)
+        );
     }
 
     [Fact]
@@ -85,7 +105,8 @@ public class KeyTests
 
         static int ComparePoints(string a, string b)
         {
-            int[] x = [.. a.EnumerateRunes().Select(r => r.Value)], y = [.. b.EnumerateRunes().Select(r => r.Value)];
+            int[] x = [.. a.EnumerateRunes().Select(r => r.Value)],
+                y = [.. b.EnumerateRunes().Select(r => r.Value)];
             return x.AsSpan().SequenceCompareTo(y);
         }
     }

@@ -72,7 +72,10 @@ public sealed class ListTests(OneMember member) : IClassFixture<OneMember>
         var list = writer.GetList<int>($"pages {appends} {changes}");
         await Task.WhenAll(Enumerable.Range(0, 1_025).Select(i => list.AddAsync(i)));
         var serializer = new InterruptingSerializer(() =>
-            changes-- <= 0 ? Task.CompletedTask : appends ? list.AddAsync(-1) : list.InsertAsync(1, -1));
+            changes-- <= 0 ? Task.CompletedTask
+            : appends ? list.AddAsync(-1)
+            : list.InsertAsync(1, -1)
+        );
         var options = new QuorateClientOptions { ConnectionString = member.Address, Serializer = serializer };
         await using var reader = QuorateClient.Create(options);
         var reading = reader.GetList<int>(list.Name).GetAllAsync();
@@ -92,7 +95,8 @@ public sealed class ListTests(OneMember member) : IClassFixture<OneMember>
         public override T Deserialize<T>(in ReadOnlySequence<byte> source)
         {
             ReadOnlySpan<byte> bytes = source.ToArray();
-            if (bytes.SequenceEqual("0"u8)) interrupt().GetAwaiter().GetResult();
+            if (bytes.SequenceEqual("0"u8))
+                interrupt().GetAwaiter().GetResult();
             return JsonSerializer.Deserialize<T>(bytes)!;
         }
     }

@@ -73,12 +73,15 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("names");
         string[] names = ["", "a", "a/", "a/1", "a/\uffff", "a/😀", "a0", "a\ud7ff", "a\ud7ffb", "a\ue000", "\U0010ffff", "\U0010ffffz"];
-        for (int i = 0; i < names.Length; i++) Assert.NotNull(await map.TryAddAsync(names[i], i));
+        for (int i = 0; i < names.Length; i++)
+            Assert.NotNull(await map.TryAddAsync(names[i], i));
         foreach (string prefix in names.Append("b"))
         {
             var found = await map.StartingWith(prefix).ReadAllAsync().Select(e => e.Key).ToListAsync();
-            Assert.Equal(names.Where(n => n.StartsWith(prefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal),
-                found.Order(StringComparer.Ordinal));
+            Assert.Equal(
+                names.Where(n => n.StartsWith(prefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal),
+                found.Order(StringComparer.Ordinal)
+            );
         }
     }
 
@@ -117,11 +120,13 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         {
             for (int i = 0; i < 50; i++)
             {
-                await client.GetMap<string, int>("contended").UpdateAsync("sum", old =>
-                {
-                    Interlocked.Increment(ref runs);
-                    return (old?.Value ?? 0) + 1;
-                });
+                await client
+                    .GetMap<string, int>("contended")
+                    .UpdateAsync("sum", old =>
+                    {
+                        Interlocked.Increment(ref runs);
+                        return (old?.Value ?? 0) + 1;
+                    });
             }
         }
         await Task.WhenAll(Enumerable.Range(0, 8).Select(i => Add(i % 2 == 0 ? one : two)));
@@ -191,7 +196,8 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         Assert.True(await map.ExpireAfterAsync("long", hour));
         await map.SetAsync("kept", 1, hour);
         await map.SetAsync("kept", 2);
-        while (await map.GetAsync("short") is not null) await Task.Delay(10);
+        while (await map.GetAsync("short") is not null)
+            await Task.Delay(10);
         Assert.Equal((1, 2), (await map.GetValueOrDefaultAsync("long"), await map.GetValueOrDefaultAsync("kept")));
         Assert.False(await map.ExpireAfterAsync("short", hour));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => map.SetAsync("never", 1, TimeSpan.Zero));

@@ -26,7 +26,13 @@ public sealed class GossipClientTests
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
         await using var client = cluster.Connect(10);
-        var options = new QuorateGroupOptions { Protocol = "gossip", Labels = "zone=a", Replicas = 2, Partitions = 5 };
+        var options = new QuorateGroupOptions
+        {
+            Protocol = "gossip",
+            Labels = "zone=a",
+            Replicas = 2,
+            Partitions = 5,
+        };
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync("presence", options));
         Assert.Contains("with labels", refused.Message, StringComparison.Ordinal);
 
@@ -66,23 +72,32 @@ public sealed class GossipClientTests
     public async Task A_gossip_connection_uses_the_callers_TLS_options()
     {
         using var authority = new Authority();
-        await using var member = new QuorateMember(new QuorateOptions
-        {
-            Data = Path.Join(authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", SecureClientPort = "0",
-            TlsCertificate = authority.Give("member"), TlsAuthority = authority.File,
-        }, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
+        await using var member = new QuorateMember(
+            new QuorateOptions
+            {
+                Data = Path.Join(authority.Directory, "data"),
+                Storage = "memory",
+                ZooKeeper = "127.0.0.1:0",
+                SecureClientPort = "0",
+                TlsCertificate = authority.Give("member"),
+                TlsAuthority = authority.File,
+            },
+            Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance
+        );
         member.Start();
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
         using var own = X509CertificateLoader.LoadPkcs12FromFile(authority.AsPkcs12(authority.Give("client"), "s3"), "s3");
-        await using var client = QuorateClient.Create(new QuorateClientOptions
-        {
-            ConnectionString = member.SecureClients,
-            Tls = new()
+        await using var client = QuorateClient.Create(
+            new QuorateClientOptions
             {
-                RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.Issuer == own.Issuer,
-                LocalCertificateSelectionCallback = (_, _, _, _, _) => own, // the member refuses a client without a certificate
-            },
-        });
+                ConnectionString = member.SecureClients,
+                Tls = new()
+                {
+                    RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.Issuer == own.Issuer,
+                    LocalCertificateSelectionCallback = (_, _, _, _, _) => own, // the member refuses a client without a certificate
+                },
+            }
+        );
         await client.Groups.CreateAsync("presence", new QuorateGroupOptions { Protocol = "gossip" });
         var counter = client.GetGossip("presence").GetCounter("visits");
         Assert.Equal(1, await counter.AddAsync(1));

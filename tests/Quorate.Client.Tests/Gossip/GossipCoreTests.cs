@@ -7,7 +7,8 @@ namespace Quorate.Client.Tests.Gossip;
 /// <summary>Tests what a gossip client sends when its member stalls or refuses a request.</summary>
 public sealed class GossipCoreTests
 {
-    private const long Second = Stage.Second, MemberTime = 500 * Second;
+    private const long Second = Stage.Second,
+        MemberTime = 500 * Second;
     private readonly ScriptedNetwork _network = new();
     private readonly GossipCore _core;
     private long _now;
@@ -88,11 +89,12 @@ public sealed class GossipCoreTests
     }
 
     private void Serve(bool hasClock = true) => Answer((byte)GossipFrame.Hello, 0, AnswerCode.Done, w =>
-    {
-        w.Text("");
-        ClusterIds.Write(w, 1);
-        if (hasClock) w.Int64(MemberTime);
-    });
+        {
+            w.Text("");
+            ClusterIds.Write(w, 1);
+            if (hasClock)
+                w.Int64(MemberTime);
+        });
 
     private void Answer(byte kind, long id, AnswerCode code, Action<ByteWriter> fields)
     {
@@ -109,7 +111,8 @@ public sealed class GossipCoreTests
     private List<byte[]> TakeFrames()
     {
         var frames = new List<byte[]>();
-        for (var r = new ByteReader(_network.Last.Output.Written); !r.AtEnd;) frames.Add(r.Sized().ToArray());
+        for (var r = new ByteReader(_network.Last.Output.Written); !r.AtEnd; )
+            frames.Add(r.Sized().ToArray());
         _network.Last.Output.Clear();
         return frames;
     }

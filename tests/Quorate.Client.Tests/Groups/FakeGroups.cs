@@ -18,7 +18,8 @@ internal sealed class FakeGroups : IAsyncDisposable
     private readonly Task _accepting;
     private volatile IReadOnlyList<GroupRow> _groups = [];
     private volatile string _clusterId = "";
-    private int _questions, _droppedAnswers;
+    private int _questions,
+        _droppedAnswers;
 
     public FakeGroups(string member)
     {
@@ -49,10 +50,9 @@ internal sealed class FakeGroups : IAsyncDisposable
     public bool IsSilent { get; set; }
 
     public QuorateClient Connect(double seconds = 10, string more = "") =>
-        QuorateClient.Create(new QuorateClientOptions
-        {
-            ConnectionString = Address + more, SessionTimeout = TimeSpan.FromSeconds(seconds),
-        });
+        QuorateClient.Create(
+            new QuorateClientOptions { ConnectionString = Address + more, SessionTimeout = TimeSpan.FromSeconds(seconds) }
+        );
 
     /// <summary>The only group from now on. With no partition it is still being made.</summary>
     public void Put(string name, params int[] partitions)
@@ -62,26 +62,37 @@ internal sealed class FakeGroups : IAsyncDisposable
         [
             new GroupRow
             {
-                Name = name, State = partitions.Length > 0 ? GroupState.Listed : GroupState.Wanted, Protocol = "raft", Epoch = 1,
+                Name = name,
+                State = partitions.Length > 0 ? GroupState.Listed : GroupState.Wanted,
+                Protocol = "raft",
+                Epoch = 1,
                 Storage = Storage,
-                PartitionCount = Math.Max(partitions.Length, 1), Replicas = 1, Trouble = partitions.Length > 0 ? "" : "a member is away",
+                PartitionCount = Math.Max(partitions.Length, 1),
+                Replicas = 1,
+                Trouble = partitions.Length > 0 ? "" : "a member is away",
                 Partitions = [.. partitions.Select(p => new GroupPartition(p, formed, [1]))],
             },
         ];
     }
 
     /// <summary>The only group, which is in memory, has lost this partition: it will begin anew under another number.</summary>
-    public void Lose(int partition) => _groups = [.. _groups.Select(g => g with
-    {
-        Storage = GroupRow.Memory,
-        Partitions = [.. g.Partitions.Select(p => p.Number == partition ? p with { State = GroupState.Leaving } : p)],
-    })];
+    public void Lose(int partition) =>
+        _groups = [
+            .. _groups.Select(g =>
+                g with
+                {
+                    Storage = GroupRow.Memory,
+                    Partitions = [.. g.Partitions.Select(p => p.Number == partition ? p with { State = GroupState.Leaving } : p)],
+                }
+            ),
+        ];
 
     public void Refuse(int partition, HandshakeResult verdict)
     {
         _refused[partition] = verdict;
         foreach (var (socket, at) in _open)
-            if (at == partition) socket.Close(0);
+            if (at == partition)
+                socket.Close(0);
     }
 
     /// <summary>Its partitions are over, and there is no group any more.</summary>
@@ -89,13 +100,15 @@ internal sealed class FakeGroups : IAsyncDisposable
     {
         var over = _groups.SelectMany(g => g.Partitions).ToArray();
         _groups = [];
-        foreach (var partition in over) Refuse(partition.Number, HandshakeResult.Deleted);
+        foreach (var partition in over)
+            Refuse(partition.Number, HandshakeResult.Deleted);
     }
 
     public async ValueTask DisposeAsync()
     {
         _listener.Stop();
-        foreach (var socket in _open.Keys) socket.Close(0);
+        foreach (var socket in _open.Keys)
+            socket.Close(0);
         await _accepting;
     }
 
@@ -123,19 +136,21 @@ internal sealed class FakeGroups : IAsyncDisposable
         try
         {
             byte[] word = await ReadAsync(client, 4);
-            if (word.AsSpan().SequenceEqual(TypedFrames.MultiplexMagic)) return;
+            if (word.AsSpan().SequenceEqual(TypedFrames.MultiplexMagic))
+                return;
             int partition = word.AsSpan().SequenceEqual(TypedFrames.PartitionMagic) ? BitConverter.ToInt32(await ReadAsync(client, 4)) : 0;
             _open[client] = partition;
-            if (partition > 0) Asked.Enqueue(partition);
+            if (partition > 0)
+                Asked.Enqueue(partition);
             if (_refused.TryGetValue(partition, out var verdict))
             {
                 await ReadFrameAsync(client); // Hello
                 await client.SendAsync(Frame(MemberFrame.Welcome, w =>
-                {
-                    w.Byte((byte)verdict);
-                    w.Text("");
-                    w.Text(_clusterId); // the client does not accept a refusal from a member of an unknown cluster
-                }));
+                    {
+                        w.Byte((byte)verdict);
+                        w.Text("");
+                        w.Text(_clusterId); // the client does not accept a refusal from a member of an unknown cluster
+                    }));
                 return;
             }
             await member.ConnectAsync(_member);
@@ -159,24 +174,28 @@ internal sealed class FakeGroups : IAsyncDisposable
         while (true)
         {
             byte[] frame = await ReadFrameAsync(client);
-            if (IsAboutGroups(frame, out long id, out string group)) await TellAsync(client, turn, id, group);
-            else await member.SendAsync(frame);
+            if (IsAboutGroups(frame, out long id, out string group))
+                await TellAsync(client, turn, id, group);
+            else
+                await member.SendAsync(frame);
         }
     }
 
     private async Task TellAsync(Socket client, SemaphoreSlim turn, long id, string group)
     {
         Interlocked.Increment(ref _questions);
-        if (IsSilent) return;
+        if (IsSilent)
+            return;
         GroupRow[] found = [.. _groups.Where(g => group.Length == 0 || g.Name.Equals(group, StringComparison.OrdinalIgnoreCase))];
         await SendAsync(client, turn, Frame(MemberFrame.Reply, w =>
-        {
-            w.Int64(id);
-            w.Int64(0);
-            w.Byte((byte)AnswerCode.Done);
-            w.Int32(found.Length);
-            foreach (var one in found) w.Sized(one.Encode());
-        }));
+            {
+                w.Int64(id);
+                w.Int64(0);
+                w.Byte((byte)AnswerCode.Done);
+                w.Int32(found.Length);
+                foreach (var one in found)
+                    w.Sized(one.Encode());
+            }));
     }
 
     private async Task AnswerAsync(Socket client, Socket member, SemaphoreSlim turn, int partition)
@@ -186,16 +205,20 @@ internal sealed class FakeGroups : IAsyncDisposable
             byte[] frame = await ReadFrameAsync(member);
             if ((MemberFrame)frame[4] == MemberFrame.Welcome && frame[5] == 0) // without the member id, the client does not multiplex
                 frame = [.. BitConverter.GetBytes(frame.Length - 5), .. frame[4..^1]];
-            if ((MemberFrame)frame[4] == MemberFrame.Welcome) _clusterId = System.Text.Encoding.ASCII.GetString(frame[^16..]);
-            if (partition == 0 || !DropsAnswers) await SendAsync(client, turn, frame);
-            else if ((MemberFrame)frame[4] == MemberFrame.Answer) Interlocked.Increment(ref _droppedAnswers);
+            if ((MemberFrame)frame[4] == MemberFrame.Welcome)
+                _clusterId = System.Text.Encoding.ASCII.GetString(frame[^16..]);
+            if (partition == 0 || !DropsAnswers)
+                await SendAsync(client, turn, frame);
+            else if ((MemberFrame)frame[4] == MemberFrame.Answer)
+                Interlocked.Increment(ref _droppedAnswers);
         }
     }
 
     private static async Task SendAsync(Socket client, SemaphoreSlim turn, byte[] frame)
     {
         await turn.WaitAsync();
-        for (int sent = 0; sent < frame.Length;) sent += await client.SendAsync(frame.AsMemory(sent));
+        for (int sent = 0; sent < frame.Length; )
+            sent += await client.SendAsync(frame.AsMemory(sent));
         turn.Release();
     }
 
@@ -231,10 +254,11 @@ internal sealed class FakeGroups : IAsyncDisposable
     private static async Task<byte[]> ReadAsync(Socket from, int count)
     {
         byte[] bytes = new byte[count];
-        for (int read = 0; read < count;)
+        for (int read = 0; read < count; )
         {
             int more = await from.ReceiveAsync(bytes.AsMemory(read));
-            if (more == 0) throw new EndOfStreamException();
+            if (more == 0)
+                throw new EndOfStreamException();
             read += more;
         }
         return bytes;

@@ -20,7 +20,8 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => group.GetMap<int, int>($"spread-{i}").SetAsync(i, i)));
         Assert.Equal([7, 8], cluster.Asked.Order());
         Assert.Equal(1, cluster.Questions);
-        for (int i = 0; i < 100; i++) Assert.Equal(i, await group.GetMap<int, int>($"spread-{i}").GetValueOrDefaultAsync(i));
+        for (int i = 0; i < 100; i++)
+            Assert.Equal(i, await group.GetMap<int, int>($"spread-{i}").GetValueOrDefaultAsync(i));
     }
 
     [Fact]
@@ -38,7 +39,8 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var map = group.GetMap<string, int>("followed");
         await using (await map.RegisterAsync("here", 1))
             await foreach (var all in map.FollowAsync())
-                if (all.ContainsKey("here")) break;
+                if (all.ContainsKey("here"))
+                    break;
         var mails = group.GetWorkQueue<string>("mails");
         await mails.AddAsync("hello");
         await using (var item = await mails.TakeAsync())
@@ -72,20 +74,26 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var group = client.GetGroup("shop");
         var bolts = group.GetCounter("trade:bolts");
         var orders = group.GetMap<int, string>("trade:orders");
-        await group.TransactAsync((transaction, _) =>
-        {
-            transaction.Add(bolts, -1);
-            transaction.Set(orders, 1, "bolt");
-            return Task.FromResult(true);
-        });
+        await group.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Add(bolts, -1);
+                transaction.Set(orders, 1, "bolt");
+                return Task.FromResult(true);
+            }
+        );
         Assert.Equal((-1, "bolt"), (await bolts.GetAsync(), await orders.GetValueOrDefaultAsync(1)));
 
         await using var other = cluster.Connect();
-        await Assert.ThrowsAsync<ArgumentException>(() => group.TransactAsync((transaction, _) =>
-        {
-            transaction.Add(other.GetCounter("trade:bolts"), -1);
-            return Task.FromResult(true);
-        }));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            group.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Add(other.GetCounter("trade:bolts"), -1);
+                    return Task.FromResult(true);
+                }
+            )
+        );
         Assert.Equal(-1, await bolts.GetAsync());
     }
 
@@ -98,12 +106,18 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         cluster.Put("shop", 7);
         await using var client = cluster.Connect();
         var map = client.GetGroup("shop").GetMap<int, byte[]>("too-large");
-        var large = await Assert.ThrowsAsync<ArgumentException>(() => client.TransactAsync((transaction, _) =>
-        {
-            for (int i = 0; i < 10; i++) transaction.Set(map, i, new byte[Limits.LargestRequestBytes / 9]);
-            if (spansGroups) transaction.Add(client.GetCounter("too-large"), 1);
-            return Task.FromResult(true);
-        }));
+        var large = await Assert.ThrowsAsync<ArgumentException>(() =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    for (int i = 0; i < 10; i++)
+                        transaction.Set(map, i, new byte[Limits.LargestRequestBytes / 9]);
+                    if (spansGroups)
+                        transaction.Add(client.GetCounter("too-large"), 1);
+                    return Task.FromResult(true);
+                }
+            )
+        );
         Assert.StartsWith("The transaction has ", large.Message, StringComparison.Ordinal);
     }
 
@@ -114,12 +128,16 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         cluster.Put("cache", 7, 8);
         cluster.Lose(8);
         await using var client = cluster.Connect();
-        var maps = Enumerable.Range(0, 100).ToLookup(
-            i => GroupRow.PartitionOf(GroupRow.SlotOf(System.Text.Encoding.UTF8.GetBytes($"page-{i}")), 2),
-            i => client.GetGroup("cache").GetMap<int, int>($"page-{i}"));
+        var maps = Enumerable
+            .Range(0, 100)
+            .ToLookup(
+                i => GroupRow.PartitionOf(GroupRow.SlotOf(System.Text.Encoding.UTF8.GetBytes($"page-{i}")), 2),
+                i => client.GetGroup("cache").GetMap<int, int>($"page-{i}")
+            );
         var waits = maps[1].First().SetAsync(1, 17);
         await maps[0].First().SetAsync(1, 18);
-        for (int asked = cluster.Questions; cluster.Questions < asked + 2;) await Task.Delay(10);
+        for (int asked = cluster.Questions; cluster.Questions < asked + 2; )
+            await Task.Delay(10);
         Assert.Equal((false, 7), (waits.IsCompleted, Assert.Single(cluster.Asked)));
         cluster.Put("cache", 7, 9);
         await waits.WaitAsync(s_long);
@@ -148,7 +166,8 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var writes = Enumerable.Range(1, 50).Select(i => value.SetAsync(i)).ToArray();
         using var giveUp = new CancellationTokenSource();
         var given = client.GetGroup("young").GetLock("given-up").AcquireAsync(giveUp.Token);
-        while (cluster.Questions < 2) await Task.Delay(1);
+        while (cluster.Questions < 2)
+            await Task.Delay(1);
         Assert.All(writes, write => Assert.False(write.IsCompleted));
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => given);
@@ -202,7 +221,8 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var without = new FakeGroups(member.Address);
         await using var with = new FakeGroups(member.Address);
-        foreach (var one in new[] { without, with }) one.Put("shop", 7);
+        foreach (var one in new[] { without, with })
+            one.Put("shop", 7);
         without.Refuse(7, HandshakeResult.NotServing);
         await using var client = without.Connect(more: "," + with.Address);
         await client.GetGroup("shop").GetCounter("passed-over").IncrementAsync();

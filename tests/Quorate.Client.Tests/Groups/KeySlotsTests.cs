@@ -50,14 +50,16 @@ public class KeySlotsTests
         var random = new Prng(1);
         Func<int, byte[]>[] families =
         [
-            static i => BigEndian(i), static i => Encoding.UTF8.GetBytes(FormattableString.Invariant($"user:{i}")),
+            static i => BigEndian(i),
+            static i => Encoding.UTF8.GetBytes(FormattableString.Invariant($"user:{i}")),
             static i => Encoding.UTF8.GetBytes(FormattableString.Invariant($"{{\"kind\":{{\"id\":1}},\"id\":{i}}}")),
             _ => BigEndian((long)random.Next()),
         ];
         foreach (var keyOf in families)
         {
             int[] sizes = new int[partitions];
-            for (int i = 0; i < keys; i++) sizes[GroupRow.PartitionOf(KeySlots.Of(keyOf(i)), partitions)]++;
+            for (int i = 0; i < keys; i++)
+                sizes[GroupRow.PartitionOf(KeySlots.Of(keyOf(i)), partitions)]++;
             Assert.All(sizes, size => Assert.InRange(size * (double)partitions / keys, 0.9, 1.1));
         }
     }

@@ -6,7 +6,8 @@ namespace Quorate.Client.Tests.Groups;
 /// <summary>Calls that are under way when a partition in memory is lost, and begins again under a new number.</summary>
 public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
 {
-    private const int Old = 7, New = 9;
+    private const int Old = 7,
+        New = 9;
     private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
 
     [Fact]
@@ -23,13 +24,17 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         Task[] others =
         [
             group.GetElection("first:election").RunAsync(static (_, _) => Task.CompletedTask),
-            group.GetLock("first:lock").GetHolderAsync(), group.GetCounter("first:read").GetAsync(), SeeAsync(map, "here"),
-            group.TransactAsync((transaction, _) =>
-            {
-                transaction.Add(group.GetCounter("first:a"), 1);
-                transaction.Add(group.GetCounter("first:b"), 1);
-                return Task.FromResult(true);
-            }),
+            group.GetLock("first:lock").GetHolderAsync(),
+            group.GetCounter("first:read").GetAsync(),
+            SeeAsync(map, "here"),
+            group.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Add(group.GetCounter("first:a"), 1);
+                    transaction.Add(group.GetCounter("first:b"), 1);
+                    return Task.FromResult(true);
+                }
+            ),
         ];
         await UntilAsync(() => cluster.Asked.Count > 1);
 
@@ -37,7 +42,8 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         int asked = cluster.Questions;
         await UntilAsync(() =>
         {
-            if (sums.Count < 500) sums.Add(counter.IncrementAsync());
+            if (sums.Count < 500)
+                sums.Add(counter.IncrementAsync());
             return cluster.Questions > asked + 1;
         });
         cluster.Put("cache", New);
@@ -83,7 +89,8 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         await counter.GetAsync();
         cluster.DropsAnswers = true;
         var sent = counter.IncrementAsync();
-        while (await client.GetCounter("sent").GetAsync() == 0) await Task.Delay(1);
+        while (await client.GetCounter("sent").GetAsync() == 0)
+            await Task.Delay(1);
 
         BeginAgain(cluster);
 
@@ -134,13 +141,15 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
     private static async Task SeeAsync(QuorateMap<string, int> map, string key)
     {
         await foreach (var all in map.FollowAsync())
-            if (all.ContainsKey(key)) return;
+            if (all.ContainsKey(key))
+                return;
     }
 
     private static async Task UntilAsync(Func<bool> condition)
     {
         using var end = new CancellationTokenSource(s_long);
-        while (!condition()) await Task.Delay(1, end.Token);
+        while (!condition())
+            await Task.Delay(1, end.Token);
     }
 
     private FakeGroups NewCluster()

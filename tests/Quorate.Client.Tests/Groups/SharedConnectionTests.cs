@@ -19,11 +19,14 @@ public sealed class SharedConnectionTests
         await using var client = (ConnectedClient)cluster.Connect(configure: static o => o.SessionTimeout = TimeSpan.FromSeconds(30));
         await client.ConnectAsync(limit.Token);
         var sockets = new CountingNetwork();
-        await using var counted = new ConnectedClient(new QuorateClientOptions
-        {
-            ConnectionString = string.Join(',', client.Root.Core.Servers.All), SessionTimeout = TimeSpan.FromSeconds(30),
-            WrapNetwork = sockets.Wrap,
-        });
+        await using var counted = new ConnectedClient(
+            new QuorateClientOptions
+            {
+                ConnectionString = string.Join(',', client.Root.Core.Servers.All),
+                SessionTimeout = TimeSpan.FromSeconds(30),
+                WrapNetwork = sockets.Wrap,
+            }
+        );
         var orders = counted.GetGroup("orders");
         var locks = await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetLock($"lock{i}").AcquireAsync(limit.Token)));
         Assert.Equal(64, Enumerable.Range(1, 1_000).Count(number => counted.Find(number) is not null));
@@ -45,13 +48,13 @@ public sealed class SharedConnectionTests
         await using var cluster = await QuorateInMemoryCluster.StartAsync(static o => o.Groups = "orders=2", 1, limit.Token);
         await using var sender = (ConnectedClient)cluster.Connect();
         var sockets = new CountingNetwork();
-        await using var client = new ConnectedClient(new QuorateClientOptions
-        {
-            ConnectionString = sender.Root.Core.Servers.All[0], WrapNetwork = sockets.Wrap,
-        });
+        await using var client = new ConnectedClient(
+            new QuorateClientOptions { ConnectionString = sender.Root.Core.Servers.All[0], WrapNetwork = sockets.Wrap }
+        );
         await using var held = await client.GetLock("root").AcquireAsync(limit.Token);
         using var subscription = new Subscription(client, "news", Wire.TopicRole.Subscriber, 1);
-        if (subscribes) await subscription.BeginAsync(limit.Token);
+        if (subscribes)
+            await subscription.BeginAsync(limit.Token);
 
         await client.GetGroup("orders").GetCounter("n").IncrementAsync(limit.Token);
         await client.GetCounter("n").IncrementAsync(limit.Token);
@@ -63,14 +66,25 @@ public sealed class SharedConnectionTests
     {
         using var authority = new Authority();
         using var limit = new CancellationTokenSource(s_limit);
-        string ann = $"ann {UserLine.SecretOf("right")} read=* write=*\n", audit = Path.Join(authority.Directory, "audit");
+        string ann = $"ann {UserLine.SecretOf("right")} read=* write=*\n",
+            audit = Path.Join(authority.Directory, "audit");
         string users = authority.Write("users", ann + "machine certificate read=* write=*\n");
-        await using var member = new QuorateMember(new QuorateOptions
-        {
-            Data = Path.Join(authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", Users = users, AuditLog = audit,
-            SecureClientPort = "0", TlsCertificate = authority.Give("member"), TlsAuthority = authority.File, Groups = "orders=4",
-            MaxClientCnxns = 4,
-        }, NullLogger.Instance);
+        await using var member = new QuorateMember(
+            new QuorateOptions
+            {
+                Data = Path.Join(authority.Directory, "data"),
+                Storage = "memory",
+                ZooKeeper = "127.0.0.1:0",
+                Users = users,
+                AuditLog = audit,
+                SecureClientPort = "0",
+                TlsCertificate = authority.Give("member"),
+                TlsAuthority = authority.File,
+                Groups = "orders=4",
+                MaxClientCnxns = 4,
+            },
+            NullLogger.Instance
+        );
         member.Start();
         await member.Ready.WaitAsync(limit.Token);
         string secure = $"{member.SecureClients};tlsAuthority={authority.File};sessionTimeout=00:00:06";
@@ -79,15 +93,24 @@ public sealed class SharedConnectionTests
         string large = new('x', Limits.ChannelWindowBytes + 1);
         foreach (var client in new[] { byPassword, byCertificate })
             await Task.WhenAll(Maps(client).Select(map => map.SetAsync(1, large, limit.Token)));
-        foreach (var map in Maps(byCertificate)) Assert.Equal(large, (await map.GetAsync(1, limit.Token))!.Value);
-        while (member.Metrics.Connections != 2) await Task.Delay(10, limit.Token);
+        foreach (var map in Maps(byCertificate))
+            Assert.Equal(large, (await map.GetAsync(1, limit.Token))!.Value);
+        while (member.Metrics.Connections != 2)
+            await Task.Delay(10, limit.Token);
 
         await File.WriteAllTextAsync(users, ann, limit.Token);
-        await Task.WhenAll(Maps(byCertificate).Select(map => Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
-        {
-            while (await map.CountAsync(limit.Token) == 1) await Task.Delay(20, limit.Token);
-        })));
-        foreach (var map in Maps(byPassword)) Assert.Equal(1, await map.CountAsync(limit.Token));
+        await Task.WhenAll(
+            Maps(byCertificate)
+                .Select(map =>
+                    Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
+                    {
+                        while (await map.CountAsync(limit.Token) == 1)
+                            await Task.Delay(20, limit.Token);
+                    })
+                )
+        );
+        foreach (var map in Maps(byPassword))
+            Assert.Equal(1, await map.CountAsync(limit.Token));
 
         await byPassword.DisposeAsync();
         await member.StopAsync();
@@ -99,7 +122,8 @@ public sealed class SharedConnectionTests
     [Fact]
     public void A_socket_on_Linux_keeps_little_unsent_data_in_the_kernel()
     {
-        if (!OperatingSystem.IsLinux()) return;
+        if (!OperatingSystem.IsLinux())
+            return;
         using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         listener.Start();
         using var network = new ClientNetwork(static work => work());

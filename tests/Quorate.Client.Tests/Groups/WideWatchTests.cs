@@ -7,7 +7,8 @@ namespace Quorate.Client.Tests.Groups;
 [Trait("Tier", "Slow")]
 public sealed class WideWatchTests
 {
-    private const int Keys = 8_192, ValueBytes = 2_000;
+    private const int Keys = 8_192,
+        ValueBytes = 2_000;
 
     [Fact]
     public async Task A_stalled_reader_of_256_partitions_buffers_its_credit_and_then_misses_nothing()
@@ -22,19 +23,21 @@ public sealed class WideWatchTests
 
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(1_024))
             await Task.WhenAll(keys.Select(key => map.SetAsync(key, new byte[ValueBytes], limit.Token)));
-        while (follow.Parts.Count(static part => part.Backlog.IsPaused) < 256) await Task.Delay(10, limit.Token);
+        while (follow.Parts.Count(static part => part.Backlog.IsPaused) < 256)
+            await Task.Delay(10, limit.Token);
         Assert.Equal(Keys, await map.CountAsync(limit.Token));
         Assert.InRange(follow.Parts.Sum(static part => part.Backlog.Bytes), 1 << 20, 2 << 20);
 
-        for (HashSet<string> seen = []; seen.Count < Keys;)
+        for (HashSet<string> seen = []; seen.Count < Keys; )
             Assert.All(KeysIn(await follow.TakeAsync(limit.Token)), key => Assert.True(seen.Add(key)));
     }
 
     private static List<string> KeysIn(ByteWriter events)
     {
         var keys = new List<string>();
-        for (var r = new ByteReader(events.Written); !r.AtEnd;)
-            if (RowEvent.Read(ref r) is { Kind: RowEventKind.Present } change) keys.Add(Convert.ToHexString(change.Key));
+        for (var r = new ByteReader(events.Written); !r.AtEnd; )
+            if (RowEvent.Read(ref r) is { Kind: RowEventKind.Present } change)
+                keys.Add(Convert.ToHexString(change.Key));
         return keys;
     }
 }

@@ -48,7 +48,8 @@ public class ClientServiceTests
         await client.ConnectAsync();
         var grant = await client.GetLock("a").AcquireAsync();
         await member.DisposeAsync();
-        while ((await health.CheckHealthAsync()).Status == HealthStatus.Healthy) await Task.Delay(20);
+        while ((await health.CheckHealthAsync()).Status == HealthStatus.Healthy)
+            await Task.Delay(20);
         Assert.False(grant.IsHeld); // what it held is lost by then, and not before
         var entry = (await health.CheckHealthAsync()).Entries["quorate"];
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);

@@ -2,8 +2,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Commands;
 using Quorate.Client.Tests.Connected;
+using Quorate.Commands;
 using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Hosting;

@@ -10,10 +10,13 @@ internal static class Hosts
     public static HostApplicationBuilder With(string? connectionString, params string[] arguments)
     {
         string[] all = connectionString is null ? arguments : ["--ConnectionStrings:quorate=" + connectionString, .. arguments];
-        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings
-        {
-            Args = all, EnvironmentName = Environments.Development, // which checks scopes
-        });
+        var builder = Host.CreateApplicationBuilder(
+            new HostApplicationBuilderSettings
+            {
+                Args = all,
+                EnvironmentName = Environments.Development, // which checks scopes
+            }
+        );
         builder.Services.AddQuorateClient();
         return builder;
     }

@@ -40,7 +40,8 @@ public class LeaderServiceTests
             }
             finally
             {
-                if (stoppingToken.IsCancellationRequested) await Task.Delay(50, CancellationToken.None); // it takes its time
+                if (stoppingToken.IsCancellationRequested)
+                    await Task.Delay(50, CancellationToken.None); // it takes its time
                 events.Add(leadership.IsHeld ? "ends as leader" : "ends", leadership.Term);
             }
         }

@@ -14,7 +14,16 @@ internal sealed class OneMemberForAWhile
     public async Task<string> StartAsync()
     {
         string address = "127.0.0.1:" + _port.ToString(CultureInfo.InvariantCulture);
-        _member = new(new() { Storage = "memory", ZooKeeper = address, TickTime = 1000, MinSessionTimeout = 500 }, NullLogger.Instance);
+        _member = new(
+            new()
+            {
+                Storage = "memory",
+                ZooKeeper = address,
+                TickTime = 1000,
+                MinSessionTimeout = 500,
+            },
+            NullLogger.Instance
+        );
         _member.Start();
         await _member.Serving;
         return address;

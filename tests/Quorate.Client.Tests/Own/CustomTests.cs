@@ -14,10 +14,12 @@ public sealed class CustomTests : IAsyncLifetime
     {
         public override Reserved Answer(Reserve request, CustomRows rows)
         {
-            if (request.Guest.Length == 0) throw new ArgumentException("who comes?");
+            if (request.Guest.Length == 0)
+                throw new ArgumentException("who comes?");
             bool isFree = rows.Get<string>("seat/" + request.Seat) is null;
             rows.Set("seat/" + request.Seat, rows.Get<string>("seat/" + request.Seat) ?? request.Guest);
-            if (request.Seat == "none") rows.Remove("seat/none");
+            if (request.Seat == "none")
+                rows.Remove("seat/none");
             rows.Set("last", rows.Now);
             return new(isFree, rows.Read<string>("seat/").Count());
         }
@@ -29,7 +31,8 @@ public sealed class CustomTests : IAsyncLifetime
         public override int Answer(int request, CustomRows rows)
         {
             rows.Set("begun", request);
-            if (request == 0) end.Wait();
+            if (request == 0)
+                end.Wait();
             return request;
         }
     }
@@ -38,9 +41,13 @@ public sealed class CustomTests : IAsyncLifetime
     private readonly ServiceProvider _services;
     private QuorateClient _client = null!;
 
-    public CustomTests() => _services = new ServiceCollection().AddLogging()
-        .AddQuorate(o => (o.Storage, o.ZooKeeper, o.TickTime) = ("memory", "127.0.0.1:0", 1000))
-        .AddQuoratePrimitive("theatre", new Theatre()).AddQuoratePrimitive("endless", new Endless(_end)).BuildServiceProvider();
+    public CustomTests() =>
+        _services = new ServiceCollection()
+            .AddLogging()
+            .AddQuorate(o => (o.Storage, o.ZooKeeper, o.TickTime) = ("memory", "127.0.0.1:0", 1000))
+            .AddQuoratePrimitive("theatre", new Theatre())
+            .AddQuoratePrimitive("endless", new Endless(_end))
+            .BuildServiceProvider();
 
     public async Task InitializeAsync()
     {

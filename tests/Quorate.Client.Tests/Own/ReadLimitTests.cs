@@ -9,9 +9,11 @@ public sealed class ReadLimitTests
     public async Task A_function_cannot_copy_a_large_row_without_end()
     {
         var reader = new EndlessReader();
-        await using var services = new ServiceCollection().AddLogging()
+        await using var services = new ServiceCollection()
+            .AddLogging()
             .AddQuorate(o => (o.Storage, o.ZooKeeper) = ("memory", "127.0.0.1:0"))
-            .AddQuoratePrimitive("reader", reader).BuildServiceProvider();
+            .AddQuoratePrimitive("reader", reader)
+            .BuildServiceProvider();
         var member = services.GetRequiredService<QuorateMember>();
         member.Start();
         await member.Serving;
@@ -29,7 +31,8 @@ public sealed class ReadLimitTests
         public override int Answer(int request, CustomRows rows)
         {
             rows.Set("row", new byte[request]);
-            while (rows.Get<byte[]>("row") is not null) Reads++;
+            while (rows.Get<byte[]>("row") is not null)
+                Reads++;
             return Reads;
         }
     }

@@ -25,14 +25,13 @@ public class DataPageTests(OneMember member) : IClassFixture<OneMember>
             // printed
             var rates = quorate.GetMap<string, decimal>("rates");
             long version = await rates.SetAsync("eur", 1.08m);
-            await rates.TryUpdateAsync("eur", 1.09m, version);                  // null if the entry has changed since
-            await rates.UpdateAsync("eur", old => (old?.Value ?? 1) * 1.01m);   // retries until there is no conflict
-            await foreach (var all in rates.FollowAsync(stopping)) Use(all);    // the whole map, now and after changes
+            await rates.TryUpdateAsync("eur", 1.09m, version); // null if the entry has changed since
+            await rates.UpdateAsync("eur", old => (old?.Value ?? 1) * 1.01m); // retries until there is no conflict
+            await foreach (var all in rates.FollowAsync(stopping))
+                Use(all); // the whole map, now and after changes
             // /printed
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested) { }
         Assert.Equal([1.1009m], seen);
     }
 
@@ -56,16 +55,14 @@ public class DataPageTests(OneMember member) : IClassFixture<OneMember>
             var importers = quorate.GetMap<string, string>("importers");
             string me = Guid.NewGuid().ToString("n");
             await using var here = await importers.RegisterAsync(me, Environment.MachineName);
-            await foreach (var alive in importers.FollowAsync(stopping))        // whenever an instance joins, leaves or crashes
+            await foreach (var alive in importers.FollowAsync(stopping)) // whenever an instance joins, leaves or crashes
             {
                 string[] all = [.. alive.Keys.Order()];
                 WorkOn(shards.Where(shard => all.Length > 0 && all[shard % all.Length] == me));
             }
             // /printed
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested) { }
         Assert.Equal(shards, mine);
     }
 
@@ -88,9 +85,9 @@ public class DataPageTests(OneMember member) : IClassFixture<OneMember>
         async Task Start()
         {
             // printed
-            var ready = quorate.GetCountdown("ready", 3);       // three services start
-            await ready.SignalAsync(stopping);                  // each reports that it is ready
-            await ready.WaitAsync(stopping);                    // and continues when all are ready
+            var ready = quorate.GetCountdown("ready", 3); // three services start
+            await ready.SignalAsync(stopping); // each reports that it is ready
+            await ready.WaitAsync(stopping); // and continues when all are ready
             // /printed
         }
 

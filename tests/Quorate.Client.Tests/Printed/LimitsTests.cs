@@ -14,7 +14,8 @@ public class LimitsTests(OneMember member) : IClassFixture<OneMember>
         var map = client.GetMap<string, byte[]>(Text(512));
         await map.SetAsync(Text(4096), new byte[4_180_000]);
         Assert.Equal(4_180_000, (await map.GetAsync(Text(4096)))!.Value.Length);
-        await foreach (var entry in map.ReadAllAsync()) Assert.Equal(4_180_000, entry.Value.Length);
+        await foreach (var entry in map.ReadAllAsync())
+            Assert.Equal(4_180_000, entry.Value.Length);
         await foreach (var state in map.FollowAsync())
         {
             Assert.Equal(4_180_000, Assert.Single(state).Value.Length);
@@ -47,11 +48,15 @@ public class LimitsTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var map = client.GetMap<int, string>("many");
-        Task<bool> Write(int entries) => client.TransactAsync((transaction, _) =>
-        {
-            for (int i = 0; i < entries; i++) transaction.Set(map, i, "");
-            return Task.FromResult(true);
-        });
+        Task<bool> Write(int entries) =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    for (int i = 0; i < entries; i++)
+                        transaction.Set(map, i, "");
+                    return Task.FromResult(true);
+                }
+            );
         Assert.True(await Write(8_900));
         Assert.Equal(8_900, await map.CountAsync());
         await Assert.ThrowsAsync<InvalidOperationException>(() => Write(9_300));

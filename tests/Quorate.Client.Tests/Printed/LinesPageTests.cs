@@ -41,10 +41,14 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
         int sent = 0;
         Task SendReportAsync(CancellationToken cancellationToken) => Task.FromResult(cancellationToken.CanBeCanceled ? ++sent : 0);
         // printed
-        await quorate.GetLock("nightly-report").RunAsync(async (grant, cancellationToken) =>
-        {
-            await SendReportAsync(cancellationToken);
-        });
+        await quorate
+            .GetLock("nightly-report")
+            .RunAsync(
+                async (grant, cancellationToken) =>
+                {
+                    await SendReportAsync(cancellationToken);
+                }
+            );
         // /printed
         Assert.Equal(1, sent);
     }
@@ -58,8 +62,9 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
         {
             // printed
             await using var grant = await quorate.GetLock("store").TryAcquireAsync(TimeSpan.FromSeconds(5));
-            if (grant is null) return;                              // another client still holds the lock
-            await orders.FencedBy(grant).SetAsync("last", order);   // refused once a later holder has used its fence
+            if (grant is null)
+                return; // another client still holds the lock
+            await orders.FencedBy(grant).SetAsync("last", order); // refused once a later holder has used its fence
             // /printed
         }
 
@@ -75,10 +80,15 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
         int billed = 0;
         Task BillAsync(CancellationToken cancellationToken) => Task.FromResult(cancellationToken.CanBeCanceled ? ++billed : 0);
         // printed
-        await quorate.GetElection("billing").RunAsync(async (leadership, cancellationToken) =>
-        {
-            await BillAsync(cancellationToken);
-        }, stopping);
+        await quorate
+            .GetElection("billing")
+            .RunAsync(
+                async (leadership, cancellationToken) =>
+                {
+                    await BillAsync(cancellationToken);
+                },
+                stopping
+            );
         // /printed
         Assert.Equal(1, billed);
     }

@@ -14,11 +14,13 @@ public class OwnPageTests
     {
         public override bool Answer(Reserve request, CustomRows rows)
         {
-            if (rows.Get<string>(request.Seat) is not null) return false;
+            if (rows.Get<string>(request.Seat) is not null)
+                return false;
             rows.Set(request.Seat, request.Guest);
             return true;
         }
     }
+
     // /printed
 
     [Fact]
@@ -28,7 +30,7 @@ public class OwnPageTests
         builder.Services.AddLogging();
         builder.Services.AddQuorate(o => (o.Storage, o.ZooKeeper, o.TickTime) = ("memory", "127.0.0.1:0", 1000));
         // printed
-        builder.Services.AddQuoratePrimitive("seats", new Seats());     // at every member
+        builder.Services.AddQuoratePrimitive("seats", new Seats()); // at every member
         // /printed
         using var host = builder.Build();
         var member = host.Services.GetRequiredService<QuorateMember>();

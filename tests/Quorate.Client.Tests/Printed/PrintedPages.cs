@@ -19,9 +19,16 @@ public partial class PrintedPages
     }
 
     /// <summary>Without what only a page needs: the namespace, and the cluster's addresses.</summary>
-    private static string Plain(IEnumerable<string> lines) => Addresses().Replace(
-        string.Join('\n', lines.Select(line => line.Trim())
-            .Where(line => !line.StartsWith("using Quorate", StringComparison.Ordinal))).Trim(), "Create(member.Address)");
+    private static string Plain(IEnumerable<string> lines) =>
+        Addresses()
+            .Replace(
+                string.Join(
+                        '\n',
+                        lines.Select(line => line.Trim()).Where(line => !line.StartsWith("using Quorate", StringComparison.Ordinal))
+                    )
+                    .Trim(),
+                "Create(member.Address)"
+            );
 
     private static SortedSet<string> Between(IEnumerable<string> files, string begin, string end)
     {
@@ -29,7 +36,7 @@ public partial class PrintedPages
         foreach (string file in files)
         {
             string[] lines = File.ReadAllLines(file);
-            for (int from = 0; (from = Array.FindIndex(lines, from, line => line.Trim() == begin)) >= 0;)
+            for (int from = 0; (from = Array.FindIndex(lines, from, line => line.Trim() == begin)) >= 0; )
             {
                 int to = Array.FindIndex(lines, ++from, line => line.Trim() == end);
                 Assert.True(to > from, $"{file}:{from}: nothing ends it");

@@ -28,15 +28,17 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
             // printed
             var mails = quorate.GetWorkQueue<Mail>("mails");
             await mails.AddAsync(new Mail("ada@example.org"));
-            await mails.RunAsync(parallelism: 4, async (item, cancellationToken) =>
-            {
-                await SendAsync(item.Value, cancellationToken);     // returning completes the item; throwing retries it later
-            }, stopping);
+            await mails.RunAsync(
+                parallelism: 4,
+                async (item, cancellationToken) =>
+                {
+                    await SendAsync(item.Value, cancellationToken); // returning completes the item; throwing retries it later
+                },
+                stopping
+            );
             // /printed
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested) { }
         Assert.Equal("ada@example.org", sent);
     }
 
@@ -58,12 +60,11 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
             // printed
             var events = quorate.GetLog<string>("events");
             await events.AppendAsync("order 7 was paid");
-            await foreach (var record in events.ReadAsync(from: 1, stopping)) Use(record.Value, record.Missed);
+            await foreach (var record in events.ReadAsync(from: 1, stopping))
+                Use(record.Value, record.Missed);
             // /printed
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested) { }
         Assert.Equal([("order 7 was paid", 0)], used);
     }
 
@@ -78,15 +79,18 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
         async Task<bool> Sell(long id, string customer)
         {
             // printed
-            bool isSold = await quorate.TransactAsync(async (transaction, cancellationToken) =>
-            {
-                var stock = await transaction.GetAsync(articles, "bolt", cancellationToken);
-                if (stock is null or { Value: 0 }) return false;
-                transaction.Set(articles, "bolt", stock.Value - 1);
-                transaction.Set(orders, id, new Order("bolt"));
-                transaction.Add(mails, new Mail(customer));
-                return true;
-            });
+            bool isSold = await quorate.TransactAsync(
+                async (transaction, cancellationToken) =>
+                {
+                    var stock = await transaction.GetAsync(articles, "bolt", cancellationToken);
+                    if (stock is null or { Value: 0 })
+                        return false;
+                    transaction.Set(articles, "bolt", stock.Value - 1);
+                    transaction.Set(orders, id, new Order("bolt"));
+                    transaction.Add(mails, new Mail(customer));
+                    return true;
+                }
+            );
             // /printed
             return isSold;
         }
@@ -103,13 +107,15 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
         string written = "";
         var journal = new Journal(text => written = text);
         // printed
-        await quorate.TransactAsync(async (transaction, cancellationToken) =>
-        {
-            await journal.WriteAsync(await transaction.GetIdAsync(cancellationToken));  // your own file or database
-            transaction.Set(orders, id, order);
-        });
+        await quorate.TransactAsync(
+            async (transaction, cancellationToken) =>
+            {
+                await journal.WriteAsync(await transaction.GetIdAsync(cancellationToken)); // your own file or database
+                transaction.Set(orders, id, order);
+            }
+        );
 
-        TransactionOutcome outcome = await quorate.GetOutcomeAsync(written);            // Happened, Never or Forgotten
+        TransactionOutcome outcome = await quorate.GetOutcomeAsync(written); // Happened, Never or Forgotten
         // /printed
         Assert.Equal((TransactionOutcome.Happened, 1), (outcome, await orders.CountAsync()));
     }

@@ -80,7 +80,8 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
         await using var other = member.Connect();
         using var cancel = new CancellationTokenSource();
         var counted = late.GetBarrier("late", 2).SignalAndWaitAsync(cancel.Token);
-        for (int i = 0; i < 2; i++) await late.GetCounter("any").IncrementAsync(); // the arrival and then its watch are answered
+        for (int i = 0; i < 2; i++)
+            await late.GetCounter("any").IncrementAsync(); // the arrival and then its watch are answered
         wire.DropsAnswers = true;
         long phase = await other.GetBarrier("late", 2).SignalAndWaitAsync().WaitAsync(s_long);
         await other.GetCounter("any").IncrementAsync();

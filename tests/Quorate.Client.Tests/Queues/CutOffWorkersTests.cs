@@ -6,11 +6,14 @@ namespace Quorate.Client.Tests.Queues;
 [Trait("Tier", "Slow")]
 public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
 {
-    private const int Items = 500, Workers = 6;
+    private const int Items = 500,
+        Workers = 6;
     private static readonly WorkQueueOptions s_options = new() { MaxAttempts = 1000, RetryDelay = TimeSpan.Zero };
 
-    private readonly int[] _completed = new int[Items], _unknown = new int[Items];
-    private int _lost, _disposed;
+    private readonly int[] _completed = new int[Items],
+        _unknown = new int[Items];
+    private int _lost,
+        _disposed;
 
     [Fact]
     public async Task Every_item_is_completed_once_by_who_completed_it_and_none_is_lost()
@@ -20,7 +23,8 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
         await Task.WhenAll(Enumerable.Range(0, Items).Select(i => queue.AddAsync(i)));
         using var over = new CancellationTokenSource();
         var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), over.Token)).ToArray();
-        for (var until = DateTime.UtcNow.AddMinutes(1); await queue.CountAsync() > 0 && DateTime.UtcNow < until;) await Task.Delay(20);
+        for (var until = DateTime.UtcNow.AddMinutes(1); await queue.CountAsync() > 0 && DateTime.UtcNow < until; )
+            await Task.Delay(20);
         await over.CancelAsync();
         await Task.WhenAll(workers);
         Assert.Equal((0, 0), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
@@ -39,18 +43,25 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
         {
             await using var wire = new CutWire(member.Address);
             await using var client = QuorateClient.Create(
-                new QuorateClientOptions { ConnectionString = wire.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) });
+                new QuorateClientOptions { ConnectionString = wire.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
+            );
             var queue = client.GetWorkQueue<int>("cut", s_options);
             using var leaving = CancellationTokenSource.CreateLinkedTokenSource(over);
             var cutting = CutAsync(wire, random.Next(), leaving.Token);
             int left = random.Next(1, 40);
-            var working = Enumerable.Range(0, 3).Select(async _ =>
-            {
-                while (Interlocked.Decrement(ref left) > 0 && await WorkOnceAsync(queue, random.Next(), over)) { }
-            }).ToArray();
-            if (random.Next(2) == 0) await Task.WhenAll(working);
-            else await Task.WhenAny(working); // the others are in the middle of their work
-            if (working.Any(w => !w.IsCompleted)) Interlocked.Increment(ref _disposed);
+            var working = Enumerable
+                .Range(0, 3)
+                .Select(async _ =>
+                {
+                    while (Interlocked.Decrement(ref left) > 0 && await WorkOnceAsync(queue, random.Next(), over)) { }
+                })
+                .ToArray();
+            if (random.Next(2) == 0)
+                await Task.WhenAll(working);
+            else
+                await Task.WhenAny(working); // the others are in the middle of their work
+            if (working.Any(w => !w.IsCompleted))
+                Interlocked.Increment(ref _disposed);
             await client.DisposeAsync();
             await Task.WhenAll(working);
             await leaving.CancelAsync();
@@ -67,7 +78,8 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
             await Task.Delay(random.Next(100), leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             wire.IsOpen = random.Next(10) != 0;
             wire.Cut();
-            if (!wire.IsOpen) await Task.Delay(800, leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!wire.IsOpen)
+                await Task.Delay(800, leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             wire.IsOpen = true;
         }
     }
@@ -86,7 +98,8 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
             return false;
         }
         int value = item.Value;
-        if (random.Next(3) == 0) await Task.Delay(random.Next(random.Next(8) == 0 ? 3000 : 30), CancellationToken.None);
+        if (random.Next(3) == 0)
+            await Task.Delay(random.Next(random.Next(8) == 0 ? 3000 : 30), CancellationToken.None);
         if (random.Next(5) == 0)
         {
             await item.DisposeAsync();

@@ -18,7 +18,8 @@ public class LogTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var log = client.GetLog<string>("events");
-        for (int i = 1; i <= 5; i++) Assert.Equal(i, await log.AppendAsync($"{i}"));
+        for (int i = 1; i <= 5; i++)
+            Assert.Equal(i, await log.AppendAsync($"{i}"));
         await using var records = log.ReadAsync(4).GetAsyncEnumerator();
         Assert.Equal(("4", 4, 0), Told(await Next(records)));
         Assert.Equal(("5", 5, 0), Told(await Next(records)));
@@ -45,17 +46,25 @@ public class LogTests(OneMember member) : IClassFixture<OneMember>
         await using var wire = new CutWire(member.Address);
         await using var one = QuorateClient.Create(wire.Address);
         await using var two = QuorateClient.Create(wire.Address);
-        var writing = new[] { one, two }.Select((client, writer) => Task.Run(async () =>
-        {
-            for (int i = 0; i < Each; i++) await client.GetLog<int>("cut").AppendAsync(writer * Each + i);
-        })).ToArray();
+        var writing = new[] { one, two }
+            .Select(
+                (client, writer) =>
+                    Task.Run(async () =>
+                    {
+                        for (int i = 0; i < Each; i++)
+                            await client.GetLog<int>("cut").AppendAsync(writer * Each + i);
+                    })
+            )
+            .ToArray();
         var read = new List<int>();
         await foreach (var record in two.GetLog<int>("cut").ReadAsync(1))
         {
             read.Add(record.Value);
             Assert.Equal((read.Count, 0), (record.Position, record.Missed));
-            if (read.Count % 10 == 0) await wire.CutAgainAsync();
-            if (read.Count == 2 * Each) break;
+            if (read.Count % 10 == 0)
+                await wire.CutAgainAsync();
+            if (read.Count == 2 * Each)
+                break;
         }
         await Task.WhenAll(writing);
         Assert.Equal(Enumerable.Range(0, Each), read.Where(v => v < Each));

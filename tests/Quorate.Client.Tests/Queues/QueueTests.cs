@@ -45,15 +45,18 @@ public class QueueTests(OneMember member) : IClassFixture<OneMember>
         var taken = new ConcurrentQueue<int>();
         var adding = Task.Run(async () =>
         {
-            for (int i = 0; i < Items; i++) await producer.GetQueue<int>("cut", 5).EnqueueAsync(i);
+            for (int i = 0; i < Items; i++)
+                await producer.GetQueue<int>("cut", 5).EnqueueAsync(i);
         });
         var random = new Random(1);
         while (taken.Count < Items)
         {
             using var givingUp = new CancellationTokenSource();
             var taking = consumer.GetQueue<int>("cut", 5).DequeueAsync(givingUp.Token);
-            if (random.Next(4) == 0) givingUp.CancelAfter(random.Next(4));
-            if (random.Next(10) == 0) wire.Cut();
+            if (random.Next(4) == 0)
+                givingUp.CancelAfter(random.Next(4));
+            if (random.Next(10) == 0)
+                wire.Cut();
             try
             {
                 taken.Enqueue(await taking.WaitAsync(s_long));
@@ -76,8 +79,10 @@ public class QueueTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         var queue = client.GetQueue<string>($"silent {length}", 5);
         var waiting = await WaitSilentlyAsync(wire, silent, queue.Name);
-        foreach (char letter in "abc") await queue.EnqueueAsync(new string(letter, length));
-        foreach (char letter in "abc") Assert.Equal(new string(letter, length), await queue.DequeueAsync().WaitAsync(s_long));
+        foreach (char letter in "abc")
+            await queue.EnqueueAsync(new string(letter, length));
+        foreach (char letter in "abc")
+            Assert.Equal(new string(letter, length), await queue.DequeueAsync().WaitAsync(s_long));
         Assert.Equal(0, await queue.CountAsync());
 
         wire.Cut();
@@ -105,7 +110,8 @@ public class QueueTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task Concurrent_consumers_that_cancel_receive_each_item_once_and_in_order()
     {
-        const int Consumers = 8, Each = 60;
+        const int Consumers = 8,
+            Each = 60;
         await using var client = member.Connect();
         var queue = client.GetQueue<int>("concurrent", 20);
         var consuming = Task.WhenAll(Enumerable.Range(0, Consumers).Select(_ => Task.Run(ConsumeAsync)));

@@ -36,8 +36,10 @@ public sealed class WorkItemListingTests(OneMember member) : IClassFixture<OneMe
         await client.GetWorkQueue<string>("states").AddAsync("no number");
         await using var taken = await queue.TakeAsync();
         var items = await queue.ReadAllAsync().ToListAsync();
-        Assert.Equal([(1, WorkItemState.Taken, 1), (2, WorkItemState.Ready, 0), (3, WorkItemState.Delayed, 0)],
-            items.Take(3).Select(item => (item.Value, item.State, item.Attempts)));
+        Assert.Equal(
+            [(1, WorkItemState.Taken, 1), (2, WorkItemState.Ready, 0), (3, WorkItemState.Delayed, 0)],
+            items.Take(3).Select(item => (item.Value, item.State, item.Attempts))
+        );
         Assert.All(items, item => Assert.Null(item.LastError));
         Assert.Throws<QuorateUnreadableException>(() => items[3].Value);
 
@@ -56,12 +58,19 @@ public sealed class WorkItemListingTests(OneMember member) : IClassFixture<OneMe
         var queue = client.GetWorkQueue<int>("dead", s_oneAttempt);
         await queue.AddRangeAsync([1, 2]);
         using var stopping = new CancellationTokenSource();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => queue.RunAsync(1, async (item, token) =>
-        {
-            if (item.Value == 1) throw new TimeoutException("The mail server is down.");
-            await item.CompleteAsync(token);
-            await stopping.CancelAsync();
-        }, stopping.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            queue.RunAsync(
+                1,
+                async (item, token) =>
+                {
+                    if (item.Value == 1)
+                        throw new TimeoutException("The mail server is down.");
+                    await item.CompleteAsync(token);
+                    await stopping.CancelAsync();
+                },
+                stopping.Token
+            )
+        );
         var dead = await queue.DeadLetters.ReadAllAsync().SingleAsync();
         Assert.Equal((1, 1, "System.TimeoutException: The mail server is down."), (dead.Value, dead.Attempts, dead.LastError));
 

@@ -15,7 +15,8 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var mails = client.GetWorkQueue<Mail>("mails");
-        for (int i = 0; i < 3; i++) await mails.AddAsync(new Mail("ann", i));
+        for (int i = 0; i < 3; i++)
+            await mails.AddAsync(new Mail("ann", i));
         Assert.Equal(3, await mails.CountAsync());
         var first = await mails.TakeAsync();
         var second = await mails.TakeAsync();
@@ -58,14 +59,16 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("crossing", s_impatient);
-        int taken = 0, cancelled = 0;
+        int taken = 0,
+            cancelled = 0;
         var random = new Random(1);
         await queue.AddAsync(1);
         for (int i = 0; i < 300; i++)
         {
             using var mine = new CancellationTokenSource();
             var taking = queue.TakeAsync(mine.Token);
-            for (int spins = random.Next(60); spins > 0; spins--) await Task.Yield();
+            for (int spins = random.Next(60); spins > 0; spins--)
+                await Task.Yield();
             await mine.CancelAsync();
             try
             {
@@ -134,18 +137,26 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("run", new() { RetryDelay = TimeSpan.FromMilliseconds(1) });
-        for (int i = 0; i < 100; i++) await queue.AddAsync(i, i % 10 == 0 ? TimeSpan.FromMilliseconds(20) : TimeSpan.Zero);
+        for (int i = 0; i < 100; i++)
+            await queue.AddAsync(i, i % 10 == 0 ? TimeSpan.FromMilliseconds(20) : TimeSpan.Zero);
         var done = new System.Collections.Concurrent.ConcurrentBag<(int Value, int Attempt)>();
         using var stopping = new CancellationTokenSource();
-        var running = queue.RunAsync(8, async (item, token) =>
-        {
-            if (item.Value % 7 == 0 && item.Attempt < 3) throw new InvalidOperationException("not yet");
-            await Task.Yield();
-            done.Add((item.Value, item.Attempt));
-            if (done.Count < 100) return;
-            if (item.Value % 2 == 0) await item.CompleteAsync(token);
-            stopping.CancelAfter(1);
-        }, stopping.Token);
+        var running = queue.RunAsync(
+            8,
+            async (item, token) =>
+            {
+                if (item.Value % 7 == 0 && item.Attempt < 3)
+                    throw new InvalidOperationException("not yet");
+                await Task.Yield();
+                done.Add((item.Value, item.Attempt));
+                if (done.Count < 100)
+                    return;
+                if (item.Value % 2 == 0)
+                    await item.CompleteAsync(token);
+                stopping.CancelAfter(1);
+            },
+            stopping.Token
+        );
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(s_long));
         Assert.Equal(Enumerable.Range(0, 100).Select(i => (i, i % 7 == 0 ? 3 : 1)), done.Order());
         Assert.Equal(0, await queue.CountAsync());

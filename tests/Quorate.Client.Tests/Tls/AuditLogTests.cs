@@ -13,12 +13,14 @@ public sealed class AuditLogTests : IEventLog, IDisposable
 
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        lock (_said) _said.Add(text);
+        lock (_said)
+            _said.Add(text);
     }
 
     private string[] Said()
     {
-        lock (_said) return [.. _said];
+        lock (_said)
+            return [.. _said];
     }
 
     [Fact]
@@ -29,7 +31,8 @@ public sealed class AuditLogTests : IEventLog, IDisposable
         File.Delete(file);
         Directory.CreateDirectory(file); // as good as a full disk: it cannot be written for a while
         log.Changed(new AuditedChange("ann", "", "create", "/a", IAudit.Done, 1));
-        while (Said().Length == 0) await Task.Delay(5);
+        while (Said().Length == 0)
+            await Task.Delay(5);
         log.Changed(new AuditedChange("ann", "", "create", "/b", IAudit.Done, 2));
         Directory.Delete(file);
         while (Said().Length == 1)
@@ -38,8 +41,11 @@ public sealed class AuditLogTests : IEventLog, IDisposable
             await Task.Delay(5);
         }
         await log.EndAsync();
-        Assert.StartsWith("the audit log cannot be written, so changes continue without being audited: ", Said()[0],
-            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "the audit log cannot be written, so changes continue without being audited: ",
+            Said()[0],
+            StringComparison.Ordinal
+        );
         Assert.StartsWith("the audit log is being written again; changes that were not recorded: ", Said()[1], StringComparison.Ordinal);
         Assert.Equal(2, Said().Length);
         Assert.Contains("\"name\":\"/c\"", File.ReadAllText(file), StringComparison.Ordinal);
@@ -47,7 +53,9 @@ public sealed class AuditLogTests : IEventLog, IDisposable
 
     [Fact]
     public void A_file_that_never_can_be_written_is_refused_at_the_start() =>
-        Assert.StartsWith("auditLog: ",
+        Assert.StartsWith(
+            "auditLog: ",
             Assert.Throws<QuorateConfigurationException>(() => new AuditLog(Path.Join(_directory, "no", "log"), 1, this)).Message,
-            StringComparison.Ordinal);
+            StringComparison.Ordinal
+        );
 }

@@ -14,7 +14,8 @@ public sealed class RevocationTests
     public async Task A_removed_user_loses_its_lock_before_it_passes_on_and_a_narrowed_user_loses_only_its_follow()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"), others = "anyone - read=* write=* hold=*\n";
+        string secret = UserLine.SecretOf("right"),
+            others = "anyone - read=* write=* hold=*\n";
         string file = authority.Write("users", $"{others}ann {secret} hold=*\nbob {secret} read=* hold=*\n");
         await using var member = await StartAsync(authority, file);
         await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right;sessionTimeout=00:00:04");
@@ -30,10 +31,12 @@ public sealed class RevocationTests
         await File.WriteAllTextAsync(file, $"{others}bob {secret}\n");
 
         await EndsNotAllowedAsync(follow);
-        await using (await anyone.GetLock("a").AcquireAsync(limit.Token)) Assert.False(ofAnn.IsHeld);
+        await using (await anyone.GetLock("a").AcquireAsync(limit.Token))
+            Assert.False(ofAnn.IsHeld);
         Assert.True(ofBob.IsHeld);
         await ofBob.DisposeAsync();
-        await using (await anyone.GetLock("b").AcquireAsync(limit.Token)) Assert.False(ofBob.IsHeld);
+        await using (await anyone.GetLock("b").AcquireAsync(limit.Token))
+            Assert.False(ofBob.IsHeld);
     }
 
     [Fact]
@@ -55,8 +58,10 @@ public sealed class RevocationTests
 
         await File.WriteAllTextAsync(file, others);
 
-        await using (await ann.GetLock("closed").AcquireAsync(limit.Token)) Assert.False(closed.IsHeld);
-        while (await ann.GetMap<string, string>("hosts").GetAsync("k", limit.Token) is not null) await Task.Delay(50, limit.Token);
+        await using (await ann.GetLock("closed").AcquireAsync(limit.Token))
+            Assert.False(closed.IsHeld);
+        while (await ann.GetMap<string, string>("hosts").GetAsync("k", limit.Token) is not null)
+            await Task.Delay(50, limit.Token);
         Assert.Null(await holder.GetMap<string, string>("hosts").GetAsync("k", limit.Token)); // it continues in a new session
         Assert.True(open.IsHeld);
     }
@@ -65,7 +70,8 @@ public sealed class RevocationTests
     public async Task Writes_that_were_sent_before_the_login_was_refused_have_an_unknown_outcome()
     {
         using var authority = new Authority();
-        string others = "anyone - read=*\n", file = authority.Write("users", $"{others}ann {UserLine.SecretOf("right")} write=*\n");
+        string others = "anyone - read=*\n",
+            file = authority.Write("users", $"{others}ann {UserLine.SecretOf("right")} write=*\n");
         await using var member = await StartAsync(authority, file);
         await using var wire = new Connected.CutWire(member.ZooKeeper);
         await using var ann = QuorateClient.Create(wire.Address + ";user=ann;password=right;sessionTimeout=00:00:40");
@@ -76,7 +82,8 @@ public sealed class RevocationTests
         wire.DropsAnswers = true;
         var write = ann.GetMap<int, int>("orders").SetAsync(1, 1, limit.Token);
         var registration = ann.GetMap<int, int>("orders").RegisterAsync(2, 2, limit.Token);
-        while (await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) < 2) await Task.Delay(10, limit.Token);
+        while (await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) < 2)
+            await Task.Delay(10, limit.Token);
         await File.WriteAllTextAsync(file, others);
         wire.DropsAnswers = false;
 
@@ -88,7 +95,8 @@ public sealed class RevocationTests
     public async Task The_follows_and_watches_of_a_removed_user_end_with_an_error()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"), file = authority.Write("users", $"ann {secret} read=* write=*\n");
+        string secret = UserLine.SecretOf("right"),
+            file = authority.Write("users", $"ann {secret} read=* write=*\n");
         await using var member = await StartAsync(authority, file);
         await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
         using var limit = new CancellationTokenSource(s_limit);
@@ -111,7 +119,8 @@ public sealed class RevocationTests
     public async Task A_removed_user_is_not_told_that_nothing_happened_while_its_waiting_calls_still_count()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"), file = authority.Write("users", $"ann {secret} read=* write=*\n");
+        string secret = UserLine.SecretOf("right"),
+            file = authority.Write("users", $"ann {secret} read=* write=*\n");
         await using var member = await StartAsync(authority, file);
         await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
         using var limit = new CancellationTokenSource(s_limit);
@@ -130,7 +139,8 @@ public sealed class RevocationTests
     public async Task The_waiting_calls_of_a_user_that_keeps_only_read_permission_are_withdrawn()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"), others = "anyone - read=* write=* hold=*\n";
+        string secret = UserLine.SecretOf("right"),
+            others = "anyone - read=* write=* hold=*\n";
         string file = authority.Write("users", $"{others}ann {secret} read=* write=* hold=*\n");
         await using var member = await StartAsync(authority, file);
         await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right");
@@ -141,8 +151,10 @@ public sealed class RevocationTests
         await ann.GetQueue<int>("w", capacity: 1).EnqueueAsync(1, limit.Token);
         Task[] waits =
         [
-            ann.GetLock("w").AcquireAsync(limit.Token), ann.GetElection("w").CampaignAsync(cancellationToken: limit.Token),
-            ann.GetQueue<int>("w", capacity: 1).EnqueueAsync(2, limit.Token), ann.GetWorkQueue<int>("w").TakeAsync(limit.Token),
+            ann.GetLock("w").AcquireAsync(limit.Token),
+            ann.GetElection("w").CampaignAsync(cancellationToken: limit.Token),
+            ann.GetQueue<int>("w", capacity: 1).EnqueueAsync(2, limit.Token),
+            ann.GetWorkQueue<int>("w").TakeAsync(limit.Token),
             ann.GetBarrier("w", 2).SignalAndWaitAsync(limit.Token),
         ];
         await ann.GetCounter("after all").IncrementAsync(limit.Token);
@@ -159,7 +171,8 @@ public sealed class RevocationTests
     public async Task A_user_that_lost_its_permission_can_remove_its_registered_entry_and_no_other()
     {
         using var authority = new Authority();
-        string secret = UserLine.SecretOf("right"), others = "anyone - read=* write=*\n";
+        string secret = UserLine.SecretOf("right"),
+            others = "anyone - read=* write=*\n";
         string file = authority.Write("users", $"{others}ann {secret} read=* write=*\n");
         await using var member = await StartAsync(authority, file);
         await using var ann = QuorateClient.Create(member.ZooKeeper + ";user=ann;password=right;sessionTimeout=00:00:30");
@@ -176,7 +189,8 @@ public sealed class RevocationTests
         long version = (await hosts.GetAsync("foreign", limit.Token))!.Version;
         await Assert.ThrowsAsync<QuorateNotAllowedException>(() => ofAnn.TryRemoveAsync("foreign", version, limit.Token));
         await own.DisposeAsync();
-        while (await hosts.GetAsync("own", limit.Token) is not null) await Task.Delay(50, limit.Token);
+        while (await hosts.GetAsync("own", limit.Token) is not null)
+            await Task.Delay(50, limit.Token);
     }
 
     private static Task<QuorateNotAllowedException> EndsNotAllowedAsync<T>(IAsyncEnumerator<T> stream) =>
@@ -187,11 +201,19 @@ public sealed class RevocationTests
 
     private static async Task<QuorateMember> StartAsync(Authority authority, string users)
     {
-        var member = new QuorateMember(new QuorateOptions
-        {
-            Data = Path.Join(authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", Users = users,
-            SecureClientPort = "0", TlsCertificate = authority.Give("member"), TlsAuthority = authority.File,
-        }, NullLogger.Instance);
+        var member = new QuorateMember(
+            new QuorateOptions
+            {
+                Data = Path.Join(authority.Directory, "data"),
+                Storage = "memory",
+                ZooKeeper = "127.0.0.1:0",
+                Users = users,
+                SecureClientPort = "0",
+                TlsCertificate = authority.Give("member"),
+                TlsAuthority = authority.File,
+            },
+            NullLogger.Instance
+        );
         member.Start();
         await member.Serving.WaitAsync(s_limit);
         return member;

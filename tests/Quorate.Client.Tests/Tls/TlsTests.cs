@@ -14,8 +14,12 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
     {
         var options = new QuorateOptions
         {
-            Data = Path.Join(_authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", SecureClientPort = "0",
-            TlsCertificate = _authority.Give("member"), TlsAuthority = _authority.File,
+            Data = Path.Join(_authority.Directory, "data"),
+            Storage = "memory",
+            ZooKeeper = "127.0.0.1:0",
+            SecureClientPort = "0",
+            TlsCertificate = _authority.Give("member"),
+            TlsAuthority = _authority.File,
         };
         _member = new QuorateMember(options, this);
         _member.Start();
@@ -32,10 +36,16 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
 
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?,
-        string> formatter)
+    void ILogger.Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
-        lock (_log) _log.Add(formatter(state, exception));
+        lock (_log)
+            _log.Add(formatter(state, exception));
     }
 
     private string To(string certificate) =>
@@ -58,7 +68,8 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File}");
         using var soon = new CancellationTokenSource();
         var connecting = client.ConnectAsync(soon.Token);
-        while (!Log().Any(l => l.Contains(": the peer presented no certificate", StringComparison.Ordinal))) await Task.Delay(5);
+        while (!Log().Any(l => l.Contains(": the peer presented no certificate", StringComparison.Ordinal)))
+            await Task.Delay(5);
         await soon.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
     }
@@ -69,7 +80,8 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         await using var client = QuorateClient.Create(To(_authority.Give("client", days: -2)));
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var connecting = client.ConnectAsync(timeout.Token);
-        while (!Log().Any(l => l.Contains("certificate expired on", StringComparison.Ordinal))) await Task.Delay(5, timeout.Token);
+        while (!Log().Any(l => l.Contains("certificate expired on", StringComparison.Ordinal)))
+            await Task.Delay(5, timeout.Token);
         _authority.Give("client");
         await connecting;
     }
@@ -85,6 +97,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
 
     private string[] Log()
     {
-        lock (_log) return [.. _log];
+        lock (_log)
+            return [.. _log];
     }
 }

@@ -13,7 +13,8 @@ public sealed class UsersFileTests : IDisposable, IEventLog
 
     void IEventLog.Log(LogEvent kind, int level, string text)
     {
-        if (level > 1) _warnings.Add(text);
+        if (level > 1)
+            _warnings.Add(text);
     }
 
     private string Write(string name, string text)
@@ -98,13 +99,16 @@ public sealed class UsersFileTests : IDisposable, IEventLog
         using var finish = new SemaphoreSlim(0);
         using var results = new BlockingCollection<(string Password, LoginResult Result)>();
         var hashed = new ConcurrentQueue<string>();
-        var verifier = new PasswordVerifier(static action => action(), (secret, password) =>
-        {
-            hashed.Enqueue(password);
-            started.Release();
-            finish.Wait();
-            return secret == password;
-        });
+        var verifier = new PasswordVerifier(
+            static action => action(),
+            (secret, password) =>
+            {
+                hashed.Enqueue(password);
+                started.Release();
+                finish.Wait();
+                return secret == password;
+            }
+        );
         var ann = new User("ann", Proof.Password, "right", UserRights.None);
         PasswordCheck Verify(string password, User? user)
         {

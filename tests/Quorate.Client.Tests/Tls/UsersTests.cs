@@ -15,15 +15,25 @@ public sealed class UsersTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _file = _authority.Write("users",
+        _file = _authority.Write(
+            "users",
             $"# comments stay\nann {s_secret} read=orders write=orders hold=jobs\nmachine certificate read=*\n"
-            + $"admin {s_secret} read=* write=* hold=*\nreport {s_secret} read=*\nintake {s_secret} write=orders hold=jobs\n");
-        _member = new QuorateMember(new QuorateOptions
-        {
-            Data = Path.Join(_authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", SecureClientPort = "0",
-            TlsCertificate = _authority.Give("member"), TlsAuthority = _authority.File, Users = _file,
-            AuditLog = Path.Join(_authority.Directory, "audit"),
-        }, NullLogger.Instance);
+                + $"admin {s_secret} read=* write=* hold=*\nreport {s_secret} read=*\nintake {s_secret} write=orders hold=jobs\n"
+        );
+        _member = new QuorateMember(
+            new QuorateOptions
+            {
+                Data = Path.Join(_authority.Directory, "data"),
+                Storage = "memory",
+                ZooKeeper = "127.0.0.1:0",
+                SecureClientPort = "0",
+                TlsCertificate = _authority.Give("member"),
+                TlsAuthority = _authority.File,
+                Users = _file,
+                AuditLog = Path.Join(_authority.Directory, "audit"),
+            },
+            NullLogger.Instance
+        );
         _member.Start();
         await _member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
     }
@@ -62,21 +72,35 @@ public sealed class UsersTests : IAsyncLifetime
         await ann.GetMap<string, string>("orders-2").SetAsync("k", "v");
         Assert.Equal("v", (await ann.GetMap<string, string>("orders-2").GetAsync("k"))!.Value);
         await using (await ann.GetLock("jobs").AcquireAsync()) { }
-        Assert.Equal("user ann does not have permission to write map \"prices\"",
-            await Refusal(() => ann.GetMap<string, string>("prices").SetAsync("k", "v")));
-        Assert.Equal("user ann does not have permission to read map \"prices\"",
-            await Refusal(() => ann.GetMap<string, string>("prices").GetAsync("k")));
-        Assert.Equal("user ann does not have permission to read map \"prices\"", await Refusal(async () =>
-        {
-            await foreach (var _ in ann.GetMap<string, string>("prices").FollowAsync()) break;
-        }));
-        Assert.Equal("user ann does not have permission to hold lock \"orders\"",
-            await Refusal(() => ann.GetLock("orders").AcquireAsync()));
+        Assert.Equal(
+            "user ann does not have permission to write map \"prices\"",
+            await Refusal(() => ann.GetMap<string, string>("prices").SetAsync("k", "v"))
+        );
+        Assert.Equal(
+            "user ann does not have permission to read map \"prices\"",
+            await Refusal(() => ann.GetMap<string, string>("prices").GetAsync("k"))
+        );
+        Assert.Equal(
+            "user ann does not have permission to read map \"prices\"",
+            await Refusal(async () =>
+            {
+                await foreach (var _ in ann.GetMap<string, string>("prices").FollowAsync())
+                    break;
+            })
+        );
+        Assert.Equal(
+            "user ann does not have permission to hold lock \"orders\"",
+            await Refusal(() => ann.GetLock("orders").AcquireAsync())
+        );
         await ann.Messages.PublishAsync("orders", 1);
-        Assert.Equal("user ann does not have permission to write topic \"prices\"",
-            await Refusal(() => ann.Messages.PublishAsync("prices", 1)));
-        Assert.Equal("user ann does not have permission to read topic \"prices\"",
-            await Refusal(() => ann.Messages.SubscribeAsync<int>("prices")));
+        Assert.Equal(
+            "user ann does not have permission to write topic \"prices\"",
+            await Refusal(() => ann.Messages.PublishAsync("prices", 1))
+        );
+        Assert.Equal(
+            "user ann does not have permission to read topic \"prices\"",
+            await Refusal(() => ann.Messages.SubscribeAsync<int>("prices"))
+        );
 
         // the member reads it again, and the same client is judged by it
         await File.WriteAllTextAsync(_file, $"ann {s_secret} read=prices\n");
@@ -115,18 +139,24 @@ public sealed class UsersTests : IAsyncLifetime
     public async Task A_transaction_needs_the_right_to_each_of_its_parts()
     {
         await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
-        Task<bool> Write(string first, string second) => ann.TransactAsync((transaction, _) =>
-        {
-            transaction.Set(ann.GetMap<string, string>(first), "k", "v");
-            transaction.Set(ann.GetMap<string, string>(second), "k", "v");
-            return Task.FromResult(true);
-        });
+        Task<bool> Write(string first, string second) =>
+            ann.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Set(ann.GetMap<string, string>(first), "k", "v");
+                    transaction.Set(ann.GetMap<string, string>(second), "k", "v");
+                    return Task.FromResult(true);
+                }
+            );
         Assert.True(await Write("orders", "orders-2"));
         Assert.Equal("user ann does not have permission to write map \"prices\"", await Refusal(() => Write("orders", "prices")));
         await _member.StopAsync(); // what waits is written
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
-        Assert.Contains("\"what\":\"transaction run\",\"name\":\"orders, orders-2\",\"outcome\":\"done\"", lines[0],
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "\"what\":\"transaction run\",\"name\":\"orders, orders-2\",\"outcome\":\"done\"",
+            lines[0],
+            StringComparison.Ordinal
+        );
         Assert.Contains("\"name\":\"orders, prices\",\"outcome\":\"refused: user ann", lines[1], StringComparison.Ordinal);
     }
 
@@ -142,11 +172,18 @@ public sealed class UsersTests : IAsyncLifetime
         var (near, far) = (report.GetCounter("n"), report.GetGroup("far").GetCounter("n"));
         foreach (bool hasId in (bool[])[false, true])
         {
-            Assert.Equal(3, await report.TransactAsync(async (transaction, token) =>
-            {
-                if (hasId) await transaction.GetIdAsync(token);
-                return await transaction.GetAsync(near, token) + await transaction.GetAsync(far, token);
-            }, stop.Token));
+            Assert.Equal(
+                3,
+                await report.TransactAsync(
+                    async (transaction, token) =>
+                    {
+                        if (hasId)
+                            await transaction.GetIdAsync(token);
+                        return await transaction.GetAsync(near, token) + await transaction.GetAsync(far, token);
+                    },
+                    stop.Token
+                )
+            );
         }
         Assert.Equal(3, await admin.GetGroup("far").GetCounter("n").AddAsync(1, stop.Token));
     }
@@ -157,12 +194,14 @@ public sealed class UsersTests : IAsyncLifetime
         await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
         await using var grant = await intake.GetLock("jobs").AcquireAsync();
         var orders = intake.GetMap<string, int>("orders");
-        await intake.TransactAsync((transaction, _) =>
-        {
-            transaction.Set(orders.FencedBy(grant), "k", 1);
-            transaction.Set(orders, "k", 2);
-            return Task.FromResult(true);
-        });
+        await intake.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Set(orders.FencedBy(grant), "k", 1);
+                transaction.Set(orders, "k", 2);
+                return Task.FromResult(true);
+            }
+        );
         await using var report = QuorateClient.Create(_member.ZooKeeper + ";user=report;password=right");
         Assert.Equal(2, await report.GetMap<string, int>("orders").GetValueOrDefaultAsync("k"));
     }
@@ -192,16 +231,20 @@ public sealed class UsersTests : IAsyncLifetime
         await using (var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right"))
         {
             await admin.Groups.CreateAsync("far", new QuorateGroupOptions { Partitions = 1 }, stop.Token);
-            id = await admin.TransactAsync((transaction, token) =>
-            {
-                transaction.Add(admin.GetCounter("near"), 1);
-                transaction.Add(admin.GetGroup("far").GetCounter("away"), 1);
-                return transaction.GetIdAsync(token);
-            }, stop.Token);
+            id = await admin.TransactAsync(
+                (transaction, token) =>
+                {
+                    transaction.Add(admin.GetCounter("near"), 1);
+                    transaction.Add(admin.GetGroup("far").GetCounter("away"), 1);
+                    return transaction.GetIdAsync(token);
+                },
+                stop.Token
+            );
         }
         await _member.StopAsync(); // what waits is written
         string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
-        string done = "\"outcome\":\"done\",\"zxid\":\"0x[0-9a-f]+\"", end = $"\"transaction\":\"{id[..id.LastIndexOf('-')]}\"}}";
+        string done = "\"outcome\":\"done\",\"zxid\":\"0x[0-9a-f]+\"",
+            end = $"\"transaction\":\"{id[..id.LastIndexOf('-')]}\"}}";
         Assert.Matches($"\"transaction prepare\",\"name\":\"away\",{done},\"group\":\"far\",{end}", lines);
         Assert.Matches($"\"transaction decide\",\"name\":\"near\",{done},{end}", lines);
     }
@@ -246,10 +289,16 @@ public sealed class UsersTests : IAsyncLifetime
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Equal(2, lines.Length);
         Assert.Contains("\"who\":\"ann\"", lines[0], StringComparison.Ordinal);
-        Assert.Contains("\"what\":\"map change\",\"name\":\"orders\",\"outcome\":\"done\",\"zxid\":\"0x", lines[0],
-            StringComparison.Ordinal);
-        Assert.Contains("\"name\":\"prices\",\"outcome\":\"refused: user ann lacks the right to write map", lines[1],
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "\"what\":\"map change\",\"name\":\"orders\",\"outcome\":\"done\",\"zxid\":\"0x",
+            lines[0],
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "\"name\":\"prices\",\"outcome\":\"refused: user ann lacks the right to write map",
+            lines[1],
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -258,8 +307,10 @@ public sealed class UsersTests : IAsyncLifetime
         string own = _authority.Give("machine");
         await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File};tlsCertificate={own}");
         Assert.Null(await client.GetMap<string, string>("any").GetAsync("k"));
-        Assert.Equal("user machine does not have permission to write map \"any\"",
-            await Refusal(() => client.GetMap<string, string>("any").SetAsync("k", "v")));
+        Assert.Equal(
+            "user machine does not have permission to write map \"any\"",
+            await Refusal(() => client.GetMap<string, string>("any").SetAsync("k", "v"))
+        );
     }
 
     [Theory]

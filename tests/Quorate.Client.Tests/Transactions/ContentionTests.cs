@@ -12,19 +12,26 @@ public class ContentionTests(OneMember member) : IClassFixture<OneMember>
         var (hot, seen) = (client.GetCounter("slow:hot"), client.GetCounter("slow:seen"));
         var rivals = new List<Task>();
         int rivalRuns = 0;
-        await client.TransactAsync(async (transaction, token) =>
-        {
-            Assert.True(rivals.Count < 20, "the transaction starves");
-            transaction.Add(seen, await transaction.GetAsync(hot, token));
-            rivals.Add(client.TransactAsync((rival, _) =>
+        await client.TransactAsync(
+            async (transaction, token) =>
             {
-                Interlocked.Increment(ref rivalRuns);
-                rival.Add(hot, 1);
-                return Task.FromResult(true);
-            }, token));
-            await Task.WhenAny(rivals[^1], Task.Delay(300, token)); // the rival commits unless it has to wait for its turn
-            return true;
-        });
+                Assert.True(rivals.Count < 20, "the transaction starves");
+                transaction.Add(seen, await transaction.GetAsync(hot, token));
+                rivals.Add(
+                    client.TransactAsync(
+                        (rival, _) =>
+                        {
+                            Interlocked.Increment(ref rivalRuns);
+                            rival.Add(hot, 1);
+                            return Task.FromResult(true);
+                        },
+                        token
+                    )
+                );
+                await Task.WhenAny(rivals[^1], Task.Delay(300, token)); // the rival commits unless it has to wait for its turn
+                return true;
+            }
+        );
         await Task.WhenAll(rivals);
         Assert.Equal((rivals.Count, rivals.Count), (await hot.GetAsync(), rivalRuns));
     }
@@ -36,15 +43,20 @@ public class ContentionTests(OneMember member) : IClassFixture<OneMember>
         var counter = client.GetCounter("often");
         int runs = 0;
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        await client.TransactAsync(async (transaction, token) =>
-        {
-            await transaction.GetAsync(counter, token);
-            string id = await transaction.GetIdAsync(token);
-            if (++runs <= 40) await counter.IncrementAsync(token);
-            else if (runs <= 43) Assert.Equal(TransactionOutcome.Never, await client.GetOutcomeAsync(id, token));
-            transaction.Add(counter, 100);
-            return true;
-        }, patience.Token);
+        await client.TransactAsync(
+            async (transaction, token) =>
+            {
+                await transaction.GetAsync(counter, token);
+                string id = await transaction.GetIdAsync(token);
+                if (++runs <= 40)
+                    await counter.IncrementAsync(token);
+                else if (runs <= 43)
+                    Assert.Equal(TransactionOutcome.Never, await client.GetOutcomeAsync(id, token));
+                transaction.Add(counter, 100);
+                return true;
+            },
+            patience.Token
+        );
         Assert.Equal((44, 140), (runs, await counter.GetAsync()));
     }
 
@@ -56,12 +68,21 @@ public class ContentionTests(OneMember member) : IClassFixture<OneMember>
         var variable = client.GetVariable<int>("herd");
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         int runs = 0;
-        await Task.WhenAll(Enumerable.Range(0, Many).Select(_ => client.TransactAsync(async (transaction, token) =>
-        {
-            Interlocked.Increment(ref runs);
-            transaction.Set(variable, ((await transaction.GetAsync(variable, token))?.Value ?? 0) + 1);
-            return true;
-        }, limit.Token)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, Many)
+                .Select(_ =>
+                    client.TransactAsync(
+                        async (transaction, token) =>
+                        {
+                            Interlocked.Increment(ref runs);
+                            transaction.Set(variable, ((await transaction.GetAsync(variable, token))?.Value ?? 0) + 1);
+                            return true;
+                        },
+                        limit.Token
+                    )
+                )
+        );
         Assert.Equal(Many, (await variable.GetAsync())?.Value);
         Assert.InRange(runs, Many, 10 * Many);
     }

@@ -8,7 +8,14 @@ public class FencedViewTests(OneMember member) : IClassFixture<OneMember>
 {
     private static readonly string[] s_uses =
     [
-        "add twice", "set twice", "add and remove", "read again", "read own write", "read a counter again", "two grants", "two locks",
+        "add twice",
+        "set twice",
+        "add and remove",
+        "read again",
+        "read own write",
+        "read a counter again",
+        "two grants",
+        "two locks",
         "queue",
     ];
 
@@ -17,7 +24,8 @@ public class FencedViewTests(OneMember member) : IClassFixture<OneMember>
     {
         using var end = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         await using var client = member.Connect(seconds: 20);
-        if (groupName != "default") await client.Groups.CreateAsync(groupName, new QuorateGroupOptions { Partitions = 1 }, end.Token);
+        if (groupName != "default")
+            await client.Groups.CreateAsync(groupName, new QuorateGroupOptions { Partitions = 1 }, end.Token);
         var group = client.GetGroup(groupName);
         var first = await client.GetLock(groupName).AcquireAsync(end.Token);
         var stale = new Fence(first.Fence.Name, first.Fence.Token);
@@ -26,12 +34,16 @@ public class FencedViewTests(OneMember member) : IClassFixture<OneMember>
         await using var other = await client.GetLock($"{groupName}-other").AcquireAsync(end.Token);
         await group.GetCounter("seen").FencedBy(current).GetAsync(end.Token);
         var commits = client.GetCounter($"{groupName}-commits"); // in the root, so that a transaction in "far" spans partitions
-        Task<bool> RunAsync(string use, Fence fence) => client.TransactAsync(async (transaction, token) =>
-        {
-            await UseAsync(use, transaction, group, fence, use == "two locks" ? other.Fence : current.Fence, token);
-            transaction.Add(commits, 1);
-            return true;
-        }, end.Token);
+        Task<bool> RunAsync(string use, Fence fence) =>
+            client.TransactAsync(
+                async (transaction, token) =>
+                {
+                    await UseAsync(use, transaction, group, fence, use == "two locks" ? other.Fence : current.Fence, token);
+                    transaction.Add(commits, 1);
+                    return true;
+                },
+                end.Token
+            );
 
         foreach (string use in s_uses)
         {
@@ -45,15 +57,26 @@ public class FencedViewTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(1, await group.GetWorkQueue<int>("queue").CountAsync(end.Token));
 
         // Without any write, and with a single entry read.
-        await Assert.ThrowsAsync<QuorateLostException>(() => client.TransactAsync(async (transaction, token) =>
-        {
-            await UseAsync("read again", transaction, group, stale, current.Fence, token);
-            return true;
-        }, end.Token));
+        await Assert.ThrowsAsync<QuorateLostException>(() =>
+            client.TransactAsync(
+                async (transaction, token) =>
+                {
+                    await UseAsync("read again", transaction, group, stale, current.Fence, token);
+                    return true;
+                },
+                end.Token
+            )
+        );
     }
 
     private static async Task UseAsync(
-        string use, QuorateTransaction transaction, QuorateGroup group, Fence fence, Fence held, CancellationToken token)
+        string use,
+        QuorateTransaction transaction,
+        QuorateGroup group,
+        Fence fence,
+        Fence held,
+        CancellationToken token
+    )
     {
         var (counter, map, set) = (group.GetCounter(use), group.GetMap<int, int>(use), group.GetSet<int>(use));
         switch (use)

@@ -20,20 +20,26 @@ public class LostPrepareTests(OneMember member) : IClassFixture<OneMember>
         await there.GetAsync(end.Token);
         cluster.DropsAnswers = true;
         string? id = null;
-        var committing = client.TransactAsync(async (transaction, token) =>
-        {
-            if (hasId) id = await transaction.GetIdAsync(token);
-            transaction.Add(here, 1);
-            transaction.Add(there, 1);
-            return true;
-        }, end.Token);
-        while (cluster.DroppedAnswers == 0) await Task.Delay(1, end.Token);
+        var committing = client.TransactAsync(
+            async (transaction, token) =>
+            {
+                if (hasId)
+                    id = await transaction.GetIdAsync(token);
+                transaction.Add(here, 1);
+                transaction.Add(there, 1);
+                return true;
+            },
+            end.Token
+        );
+        while (cluster.DroppedAnswers == 0)
+            await Task.Delay(1, end.Token);
 
         cluster.Refuse(Partition, HandshakeResult.UnknownSession);
 
         var failure = await Assert.ThrowsAsync<QuorateUnavailableException>(() => committing);
         Assert.Contains("not committed: the members did not answer its prepare request", failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, await here.GetAsync(end.Token));
-        if (id is not null) Assert.Equal(TransactionOutcome.Never, await client.GetOutcomeAsync(id, end.Token));
+        if (id is not null)
+            Assert.Equal(TransactionOutcome.Never, await client.GetOutcomeAsync(id, end.Token));
     }
 }

@@ -20,11 +20,12 @@ public class PrepareOrderTests
         });
         var sent = new List<(int Partition, bool Waits)>();
         Assert.Equal(AnswerCode.Done, await order.PrepareAsync(partitions, PrepareOrder.ConflictsBeforeWaiting, (index, waits) =>
-        {
-            sent.Add((partitions[index], waits));
-            if (waits) now += millis * 1000;
-            return Task.FromResult(AnswerCode.Done);
-        }));
+            {
+                sent.Add((partitions[index], waits));
+                if (waits)
+                    now += millis * 1000;
+                return Task.FromResult(AnswerCode.Done);
+            }));
         Assert.Equal(partitions.Order(), sent.Select(static s => s.Partition).Order());
         Assert.Equal(Enumerable.Range(contended == 0 ? 1 : count - contended + 1, waiting).Select(static p => (p, true)), sent[..waiting]);
         Assert.DoesNotContain(sent[waiting..], static s => s.Waits);

@@ -28,14 +28,17 @@ public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared
         string data = Names.ApartFrom(Name);
         var old = await client.GetLock(Name).AcquireAsync(Stop);
         var stale = new Fence(old.Fence.Name, old.Fence.Token);
-        foreach (var write in FencedWrites(delegated, data, stale)) await write();
+        foreach (var write in FencedWrites(delegated, data, stale))
+            await write();
         await old.DisposeAsync();
         await Assert.ThrowsAsync<QuorateLostException>(() => client.GetCounter(data).FencedBy(old).IncrementAsync(Stop));
 
         await using var current = await client.GetLock(Name).AcquireAsync(Stop);
         Assert.Equal(1, await client.GetCounter(data).FencedBy(current).GetAsync(Stop));
-        foreach (var write in FencedWrites(delegated, data, stale)) await Assert.ThrowsAsync<QuorateLostException>(write);
-        foreach (var write in FencedWrites(client, data, current)) await write();
+        foreach (var write in FencedWrites(delegated, data, stale))
+            await Assert.ThrowsAsync<QuorateLostException>(write);
+        foreach (var write in FencedWrites(client, data, current))
+            await write();
         Assert.Equal(2, await client.GetCounter(data).GetAsync(Stop));
     }
 
@@ -70,11 +73,13 @@ public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared
         string longest = Name + new string('é', (512 - Name.Length) / 2);
         await (await client.GetLock(longest).AcquireAsync(Stop)).DisposeAsync();
         await using var grant = await client.GetLock(Names.Text(group == "default" ? 512 : 511 - group.Length, Name)).AcquireAsync(Stop);
-        foreach (var write in FencedWrites(client, longest, grant)) await write();
+        foreach (var write in FencedWrites(client, longest, grant))
+            await write();
         Assert.Throws<ArgumentException>(() => client.GetLock(longest + "x"));
         await Connect(options => options.ClientName = longest).ConnectAsync(Stop);
         Assert.Throws<QuorateConfigurationException>(() => Connect(options => options.ClientName = longest + "x"));
-        foreach (var write in FencedWrites(client, longest + "x", grant)) await Assert.ThrowsAsync<ArgumentException>(write);
+        foreach (var write in FencedWrites(client, longest + "x", grant))
+            await Assert.ThrowsAsync<ArgumentException>(write);
     }
 
     [Fact]
@@ -120,22 +125,27 @@ public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared
         using var meters = new MeterListener();
         meters.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name == QuorateClient.TelemetryName) listener.EnableMeasurementEvents(instrument);
+            if (instrument.Meter.Name == QuorateClient.TelemetryName)
+                listener.EnableMeasurementEvents(instrument);
         };
-        meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
-            measured.Enqueue($"{instrument.Name} {tags.ToArray().Single(tag => tag.Key == "db.operation.name").Value}"));
+        meters.SetMeasurementEventCallback<double>(
+            (instrument, _, tags, _) =>
+                measured.Enqueue($"{instrument.Name} {tags.ToArray().Single(tag => tag.Key == "db.operation.name").Value}")
+        );
         meters.Start();
         var spans = new ConcurrentQueue<Activity>();
         using var traces = new ActivityListener
         {
-            ShouldListenTo = source => source.Name == QuorateClient.TelemetryName, ActivityStopped = spans.Enqueue,
+            ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
+            ActivityStopped = spans.Enqueue,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
         };
         ActivitySource.AddActivityListener(traces);
 
         var client = Connect();
         await using var grant = await client.GetLock(Name).AcquireAsync(Stop);
-        foreach (var write in FencedWrites(client, Name, grant)) await write();
+        foreach (var write in FencedWrites(client, Name, grant))
+            await write();
         await client.GetQueue<int>(Name, 1).DequeueAsync(Stop);
         string[] operations = ["lock.acquire", "map.set", "variable.set", "set.add", "queue.take", "queue.complete"];
         Assert.All(operations, operation => Assert.Contains($"db.client.operation.duration {operation}", measured));
@@ -145,19 +155,19 @@ public sealed class ClientTests(SharedCluster shared) : SharedClusterTest(shared
 
     /// <summary>Gets one write for each primitive that has fenced views.</summary>
     private Func<Task>[] FencedWrites(QuorateGroup client, string name, Fence fence) =>
-    [
-        () => client.GetMap<int, int>(name).FencedBy(fence).SetAsync(1, 1, Stop),
-        () => client.GetMap<int, int>(name).FencedBy(fence).RegisterAsync(2, 1, Stop),
-        () => client.GetVariable<int>(name).FencedBy(fence).SetAsync(1, Stop),
-        () => client.GetCounter(name).FencedBy(fence).IncrementAsync(Stop),
-        () => client.GetSet<int>(name).FencedBy(fence).AddAsync(1, Stop),
-        () => client.GetMultimap<int, int>(name).FencedBy(fence).AddAsync(1, 1, Stop),
-        () => client.GetTree<int>(name).FencedBy(fence).SetAsync("/a", 1, Stop),
-        () => client.GetCountdown(name, 9).FencedBy(fence).SignalAsync(Stop),
-        () => client.GetWorkQueue<int>(name).FencedBy(fence).AddAsync(1, Stop),
-        () => client.GetWorkQueue<int>(name).FencedBy(fence).TakeAsync(Stop),
-        () => client.GetQueue<int>(name, 9).FencedBy(fence).EnqueueAsync(1, Stop),
-        () => client.GetLog<int>(name).FencedBy(fence).AppendAsync(1, Stop),
-        () => client.GetTopic<int>(name).FencedBy(fence).PublishAsync(1, Stop),
-    ];
+        [
+            () => client.GetMap<int, int>(name).FencedBy(fence).SetAsync(1, 1, Stop),
+            () => client.GetMap<int, int>(name).FencedBy(fence).RegisterAsync(2, 1, Stop),
+            () => client.GetVariable<int>(name).FencedBy(fence).SetAsync(1, Stop),
+            () => client.GetCounter(name).FencedBy(fence).IncrementAsync(Stop),
+            () => client.GetSet<int>(name).FencedBy(fence).AddAsync(1, Stop),
+            () => client.GetMultimap<int, int>(name).FencedBy(fence).AddAsync(1, 1, Stop),
+            () => client.GetTree<int>(name).FencedBy(fence).SetAsync("/a", 1, Stop),
+            () => client.GetCountdown(name, 9).FencedBy(fence).SignalAsync(Stop),
+            () => client.GetWorkQueue<int>(name).FencedBy(fence).AddAsync(1, Stop),
+            () => client.GetWorkQueue<int>(name).FencedBy(fence).TakeAsync(Stop),
+            () => client.GetQueue<int>(name, 9).FencedBy(fence).EnqueueAsync(1, Stop),
+            () => client.GetLog<int>(name).FencedBy(fence).AppendAsync(1, Stop),
+            () => client.GetTopic<int>(name).FencedBy(fence).PublishAsync(1, Stop),
+        ];
 }

@@ -37,7 +37,8 @@ public sealed class FailoverTests : IDisposable
         await using var publisher = _cluster.Connect(options => options.ConnectionString = leader.Address);
         var messages = await subscriber.GetTopic<int>("news").SubscribeAsync(Stop);
         follower.Pause();
-        for (int i = 0; i < 20; i++) await publisher.GetTopic<int>("news").PublishAsync(i, Stop);
+        for (int i = 0; i < 20; i++)
+            await publisher.GetTopic<int>("news").PublishAsync(i, Stop);
         follower.Kill();
         var received = await messages.Take(20).Select(message => (message.Value, message.Missed)).ToArrayAsync(Stop);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => (i, 0L)), received);
@@ -52,7 +53,8 @@ public sealed class FailoverTests : IDisposable
         await using var third = _cluster.Connect(options => options.ConnectionString = _cluster[2].Address);
         var maps = new[] { first, second, third }.Select(c => c.GetGossip(SharedCluster.GossipGroup).GetMap<int, int>("data")).ToArray();
         await maps[0].PutAsync(-1, 0, null, Stop);
-        foreach (var map in maps) await map.WatchAsync(Stop).FirstAsync(Stop);
+        foreach (var map in maps)
+            await map.WatchAsync(Stop).FirstAsync(Stop);
 
         _cluster[2].Pause();
         await maps[0].RemoveAsync(-1, null, Stop);
@@ -68,7 +70,8 @@ public sealed class FailoverTests : IDisposable
     {
         await SharedCluster.CreateGroupsAsync(_cluster);
         await using var writer = _cluster.Connect(options =>
-            (options.ConnectionString, options.SessionTimeout) = (_cluster[0].Address, TimeSpan.FromSeconds(9)));
+            (options.ConnectionString, options.SessionTimeout) = (_cluster[0].Address, TimeSpan.FromSeconds(9))
+        );
         await writer.GetCounter("addresses").IncrementAsync(Stop); // the client learns of the other members
         var map = writer.GetGossip(SharedCluster.GossipGroup).GetMap<int, int>("stalled");
         await map.PutAsync(0, 0, null, Stop);
@@ -121,7 +124,8 @@ public sealed class FailoverTests : IDisposable
                 await Task.WhenAll(added, map.SetAsync(0, i, Stop), log.AppendAsync(i, Stop), topic.PublishAsync(i, Stop));
                 Assert.Equal(i, await added);
             }
-            for (int i = 1; i <= writes; i++) Assert.Equal(i, (await changes.NextAsync()).Entry!.Value);
+            for (int i = 1; i <= writes; i++)
+                Assert.Equal(i, (await changes.NextAsync()).Entry!.Value);
             await changes.DisposeAsync();
             foreach (var stream in new[] { messages, log.ReadAsync(1, Stop) })
                 Assert.Equal(Enumerable.Range(1, writes), await stream.Take(writes).Select(message => message.Value).ToArrayAsync(Stop));

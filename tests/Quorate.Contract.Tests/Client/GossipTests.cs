@@ -34,10 +34,13 @@ public sealed class GossipTests(SharedCluster shared) : SharedClusterTest(shared
         await map.PutAsync(1, 0, null, Stop);
         await using var changes = watched.WatchAsync(Stop).GetAsyncEnumerator(Stop);
         await changes.NextAsync();
-        for (int i = 1; i <= 50; i++) await map.PutAsync(1, i, null, Stop);
-        while (changes.Current.Value?.Newest != 50) await changes.NextAsync();
+        for (int i = 1; i <= 50; i++)
+            await map.PutAsync(1, i, null, Stop);
+        while (changes.Current.Value?.Newest != 50)
+            await changes.NextAsync();
         await map.RemoveAsync(1, null, Stop);
-        while (changes.Current.Value is not null) await changes.NextAsync();
+        while (changes.Current.Value is not null)
+            await changes.NextAsync();
         Assert.Null(await watched.SeeAsync(1, Stop));
     }
 
@@ -71,7 +74,8 @@ public sealed class GossipTests(SharedCluster shared) : SharedClusterTest(shared
     {
         var map = At(0).GetMap<string, int>(Name);
         string[] keys = [.. Enumerable.Range(1_000, 300).Select(i => $"{i}".PadRight(4094 - Name.Length, 'k'))];
-        foreach (string key in keys) await map.PutAsync(key, 1, null, Stop);
+        foreach (string key in keys)
+            await map.PutAsync(key, 1, null, Stop);
         Assert.Equal(keys, await map.SeeAllAsync(Stop).Select(entry => entry.Key).ToArrayAsync(Stop));
     }
 
@@ -97,8 +101,10 @@ public sealed class GossipTests(SharedCluster shared) : SharedClusterTest(shared
         var map = At(0).GetMap<int, byte[]>(Name);
         await map.PutAsync(1, [], null, Stop);
         var old = await map.SeeAsync(1, Stop);
-        for (int i = 1; i < count; i++) await map.PutAsync(1, new byte[bytes], old, Stop);
-        if (isLarge) await Assert.ThrowsAsync<InvalidOperationException>(() => map.PutAsync(1, new byte[bytes + 1], old, Stop));
+        for (int i = 1; i < count; i++)
+            await map.PutAsync(1, new byte[bytes], old, Stop);
+        if (isLarge)
+            await Assert.ThrowsAsync<InvalidOperationException>(() => map.PutAsync(1, new byte[bytes + 1], old, Stop));
         await map.PutAsync(1, new byte[bytes], old, Stop);
         await Assert.ThrowsAsync<InvalidOperationException>(() => map.PutAsync(1, [], old, Stop));
         var other = At(1).GetMap<int, byte[]>(Name);

@@ -4,7 +4,12 @@ namespace Quorate.Contract.Tests.Client;
 public sealed class IdentityTests : IDisposable
 {
     private static readonly string[] s_settings =
-        ["electionTimeoutMs=500", "minSessionTimeout=4s", "maxSessionTimeout=8s", "groups=orders=2,presence=1:gossip"];
+    [
+        "electionTimeoutMs=500",
+        "minSessionTimeout=4s",
+        "maxSessionTimeout=8s",
+        "groups=orders=2,presence=1:gossip",
+    ];
 
     private readonly Cluster _cluster = Cluster.Start(1, s_settings);
     private readonly CancellationTokenSource _timeout = new(3 * Wait.Timeout);
@@ -44,14 +49,16 @@ public sealed class IdentityTests : IDisposable
         await using var client = Connect(_cluster.Servers);
         QuorateGroup[] groups = [client, client.GetGroup("orders")];
         var checks = new List<Func<Task>>();
-        foreach (var group in groups) checks.Add(await KeepStateAsync(group));
+        foreach (var group in groups)
+            checks.Add(await KeepStateAsync(group));
 
         // The new cluster is filled at other ports, so that the client first meets it with the same versions and other values.
         using (var successor = Cluster.Start(1, s_settings))
         {
             await WaitForGroupsAsync(successor);
             await using (var writer = successor.Connect())
-                foreach (var group in new[] { writer, writer.GetGroup("orders") }) await FillAsync(group, "new", 2, writes: 40);
+                foreach (var group in new[] { writer, writer.GetGroup("orders") })
+                    await FillAsync(group, "new", 2, writes: 40);
             successor[0].Stop();
             _cluster[0].Kill();
             Directory.Delete(_cluster[0].Data, recursive: true);
@@ -60,7 +67,8 @@ public sealed class IdentityTests : IDisposable
         _cluster[0].Start();
 
         await _log.WaitForAsync(2007, "was replaced");
-        foreach (var check in checks) await check();
+        foreach (var check in checks)
+            await check();
         await client.GetGossip("presence").GetFlag("new").RaiseAsync(Stop);
     }
 
@@ -89,7 +97,8 @@ public sealed class IdentityTests : IDisposable
             await Assert.ThrowsAsync<QuorateLostException>(() => group.GetCounter("n").FencedBy(grant).IncrementAsync(Stop));
             await Wait.UntilAsync(async () => await group.GetMap<string, int>("alive").CountAsync(Stop) == 1);
             Assert.InRange(await ids.NextAsync(Stop), 41, long.MaxValue);
-            foreach (var kept in new IAsyncDisposable[] { rates, records, grant, registration }) await kept.DisposeAsync();
+            foreach (var kept in new IAsyncDisposable[] { rates, records, grant, registration })
+                await kept.DisposeAsync();
         };
     }
 
@@ -110,7 +119,10 @@ public sealed class IdentityTests : IDisposable
     private async Task WaitForGroupsAsync(Cluster cluster)
     {
         await using var client = cluster.Connect();
-        await Wait.UntilAsync(async () => (await client.Groups.ListAsync(Stop))
-            .Count(group => group is { Name: "orders" or "presence", State: QuorateGroupState.Serving }) == 2);
+        await Wait.UntilAsync(async () =>
+            (await client.Groups.ListAsync(Stop)).Count(group =>
+                group is { Name: "orders" or "presence", State: QuorateGroupState.Serving }
+            ) == 2
+        );
     }
 }

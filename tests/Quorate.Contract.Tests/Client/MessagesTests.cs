@@ -13,7 +13,8 @@ public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shar
     {
         var topics = Enumerable.Range(0, 3).Select(i => ConnectTo(i).GetGroup(group).GetTopic<int>(Name, TopicKind.Quick)).ToArray();
         var subscriptions = new List<IAsyncEnumerable<Message<int>>>();
-        for (int i = 2; i >= 0; i--) subscriptions.Add(await topics[i].SubscribeAsync(Stop)); // the publisher's member is the last
+        for (int i = 2; i >= 0; i--)
+            subscriptions.Add(await topics[i].SubscribeAsync(Stop)); // the publisher's member is the last
         await Task.WhenAll(Enumerable.Range(0, 200).Select(i => topics[0].PublishAsync(i, Stop)));
         foreach (var messages in subscriptions)
             Assert.Equal(Enumerable.Range(0, 200), await messages.Take(200).Select(message => message.Value).ToArrayAsync(Stop));
@@ -25,11 +26,18 @@ public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shar
         var messages = ConnectTo(0).Messages;
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => messages.SendAsync(Name, 0, null, Stop));
         IAsyncEnumerable<Message<int>>[] subscriptions =
-            [await messages.SubscribeAsync<int>(Name, Stop), await ConnectTo(0).Messages.SubscribeAsync<int>(Name, Stop)];
-        for (int i = 0; i < 10; i++) await messages.SendAsync(Name, i, null, Stop);
+        [
+            await messages.SubscribeAsync<int>(Name, Stop),
+            await ConnectTo(0).Messages.SubscribeAsync<int>(Name, Stop),
+        ];
+        for (int i = 0; i < 10; i++)
+            await messages.SendAsync(Name, i, null, Stop);
         await messages.PublishAsync(Name, -1, Stop);
-        var received = await Task.WhenAll(subscriptions.Select(subscription =>
-            subscription.Select(message => message.Value).TakeWhile(value => value >= 0).ToArrayAsync(Stop).AsTask()));
+        var received = await Task.WhenAll(
+            subscriptions.Select(subscription =>
+                subscription.Select(message => message.Value).TakeWhile(value => value >= 0).ToArrayAsync(Stop).AsTask()
+            )
+        );
         Assert.Equal(Enumerable.Range(0, 10), received.SelectMany(values => values).Order());
         Assert.All(received, values => Assert.NotEmpty(values));
     }
@@ -57,16 +65,21 @@ public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shar
         var (asker, answerer) = (ConnectTo(0), ConnectTo(1));
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => asker.Messages.AskAsync<int, int>(Name, 0, null, null, Stop));
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = answerer.Messages.AnswerAsync<int, int>(Name, async (_, token) =>
-        {
-            begun.SetResult();
-            await Task.Delay(Timeout.Infinite, token);
-            return 0;
-        }, Stop);
+        _ = answerer.Messages.AnswerAsync<int, int>(
+            Name,
+            async (_, token) =>
+            {
+                begun.SetResult();
+                await Task.Delay(Timeout.Infinite, token);
+                return 0;
+            },
+            Stop
+        );
         var first = AskWhenAnsweredAsync<int, int>(asker, 1);
         await begun.Task.WaitAsync(Stop);
-        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(
-            () => asker.Messages.AskAsync<int, int>(Name, 2, null, TimeSpan.FromMilliseconds(100), Stop));
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() =>
+            asker.Messages.AskAsync<int, int>(Name, 2, null, TimeSpan.FromMilliseconds(100), Stop)
+        );
 
         var second = asker.Messages.AskAsync<int, int>(Name, 3, null, Wait.Timeout, Stop);
         await FlushAsync(asker);
@@ -103,7 +116,10 @@ public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shar
     {
         var client = ConnectTo(0);
         var answering = client.Messages.AnswerAsync<int, int>(
-            Name, (bytes, _) => bytes == 0 ? Task.FromResult(7) : throw new InvalidDataException(Names.Text(bytes, "bad question")), Stop);
+            Name,
+            (bytes, _) => bytes == 0 ? Task.FromResult(7) : throw new InvalidDataException(Names.Text(bytes, "bad question")),
+            Stop
+        );
         foreach (int bytes in new[] { 20, Largest, Largest + 1, 5_000_000 })
         {
             var failure = await Assert.ThrowsAsync<QuorateException>(() => AskWhenAnsweredAsync<int, int>(client, bytes));
@@ -126,7 +142,8 @@ public sealed class MessagesTests(SharedCluster shared) : SharedClusterTest(shar
         await using var reader = subscription.GetAsyncEnumerator(Stop);
         Assert.Empty((await reader.NextAsync()).Value);
         Assert.Equal(dropped, (await reader.NextAsync()).Missed);
-        for (int i = dropped + 1; i < count; i++) Assert.Equal(0, (await reader.NextAsync()).Missed);
+        for (int i = dropped + 1; i < count; i++)
+            Assert.Equal(0, (await reader.NextAsync()).Missed);
     }
 
     [Fact]

@@ -18,11 +18,11 @@ public sealed class Outage : IAsyncLifetime
         var (paused, continued) = (OutageScene.NewSignal(), OutageScene.NewSignal());
         var scenes = new List<OutageScene>();
         foreach (var script in OutageTests.Scripts)
-            foreach (string group in new[] { "default", SharedCluster.Group })
-            {
-                scenes.Add(new OutageScene(_member.Cluster, group, paused.Task, continued.Task));
-                _results[(script.Method.Name, group)] = scenes[^1].RunAsync(script);
-            }
+        foreach (string group in new[] { "default", SharedCluster.Group })
+        {
+            scenes.Add(new OutageScene(_member.Cluster, group, paused.Task, continued.Task));
+            _results[(script.Method.Name, group)] = scenes[^1].RunAsync(script);
+        }
         await Task.WhenAll(scenes.Select(scene => scene.IsPrepared));
         _member.Cluster[0].Pause();
         await Wait.UntilAsync(() => IsStopped(_member.Cluster[0].Child!.Pid));
@@ -41,7 +41,8 @@ public sealed class Outage : IAsyncLifetime
 /// <summary>One scene's clients, and its view of the <see cref="Outage"/>.</summary>
 internal sealed class OutageScene(Cluster cluster, string group, Task paused, Task continued)
 {
-    private readonly TaskCompletionSource _prepared = NewSignal(), _seen = NewSignal();
+    private readonly TaskCompletionSource _prepared = NewSignal(),
+        _seen = NewSignal();
 
     public string Name { get; } = Guid.NewGuid().ToString("n");
     public ClientLog Log { get; } = new();

@@ -37,11 +37,16 @@ public sealed class OutageTests(Outage outage) : IClassFixture<Outage>
         var rw = scene.Client.GetReaderWriterLock(scene.Name);
         await using var writer = await rw.AcquireWriteLockAsync(scene.Stop);
         var held = new TaskCompletionSource<ExclusiveGrant>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var running = scene.Client.GetLock(scene.Name).RunAsync((grant, token) =>
-        {
-            held.SetResult(grant);
-            return Task.Delay(Timeout.Infinite, token);
-        }, scene.Stop);
+        var running = scene
+            .Client.GetLock(scene.Name)
+            .RunAsync(
+                (grant, token) =>
+                {
+                    held.SetResult(grant);
+                    return Task.Delay(Timeout.Infinite, token);
+                },
+                scene.Stop
+            );
         var lost = await held.Task;
         var next = scene.Survivor.GetLock(scene.Name).AcquireAsync(scene.Stop);
         await scene.BeginAsync();
@@ -61,8 +66,9 @@ public sealed class OutageTests(Outage outage) : IClassFixture<Outage>
         var held = await scene.Survivor.GetLock(scene.Name).AcquireAsync(scene.Stop);
         var waiting = scene.Client.GetLock(scene.Name).AcquireAsync(scene.Stop);
         var leads = OutageScene.NewSignal();
-        var leading = scene.Client.GetElection(scene.Name).RunAsync(
-            (_, token) => leads.TrySetResult() ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask, scene.Stop);
+        var leading = scene
+            .Client.GetElection(scene.Name)
+            .RunAsync((_, token) => leads.TrySetResult() ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask, scene.Stop);
         await leads.Task;
         await scene.BeginAsync();
         await scene.EndAsync();
@@ -80,10 +86,15 @@ public sealed class OutageTests(Outage outage) : IClassFixture<Outage>
         var (read, write) = (map.GetAsync(1, scene.Stop), map.SetAsync(2, 7, scene.Stop));
         Task[] calls =
         [
-            map.GetAsync(1), map.SetAsync(3, 7), mutex.AcquireAsync(), mutex.TryAcquireAsync(Timeout.InfiniteTimeSpan, scene.Stop),
-            map.FollowAsync().FirstAsync().AsTask(), map.RegisterAsync(4, 7),
+            map.GetAsync(1),
+            map.SetAsync(3, 7),
+            mutex.AcquireAsync(),
+            mutex.TryAcquireAsync(Timeout.InfiniteTimeSpan, scene.Stop),
+            map.FollowAsync().FirstAsync().AsTask(),
+            map.RegisterAsync(4, 7),
         ];
-        foreach (var call in calls) await Assert.ThrowsAsync<QuorateUnavailableException>(() => call);
+        foreach (var call in calls)
+            await Assert.ThrowsAsync<QuorateUnavailableException>(() => call);
         await scene.EndAsync();
         await write;
         Assert.Equal((7, 2), ((await read)!.Value, await map.CountAsync(scene.Stop)));
@@ -122,7 +133,8 @@ public sealed class OutageTests(Outage outage) : IClassFixture<Outage>
         var ids = scene.Client.GetIdGenerator(scene.Name);
         Assert.Equal(1, await ids.NextAsync(scene.Stop));
         await scene.BeginAsync();
-        for (int id = 2; id <= 16; id++) Assert.Equal(id, await ids.NextAsync());
+        for (int id = 2; id <= 16; id++)
+            Assert.Equal(id, await ids.NextAsync());
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => ids.NextAsync());
         var waiting = ids.NextAsync(scene.Stop);
         await scene.EndAsync();

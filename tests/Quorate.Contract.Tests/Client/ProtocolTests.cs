@@ -5,11 +5,27 @@ namespace Quorate.Contract.Tests.Client;
 /// <summary>The rules and limits of docs/protocol.md. Interop's ProtocolTests runs the page's program.</summary>
 public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMember>
 {
-    private const byte Hello = 1, Command = 2, Ask = 3, Watch = 4;
-    private const byte Welcome = 1, Answer = 2, Reply = 3, Change = 4, Refused = 6, Closing = 7;
-    private const byte Lock = 1, Map = 5, Counter = 7, IdGenerator = 8;
-    private const byte Done = 0, Invalid = 4, Busy = 6;
-    private const byte Set = 1, Add = 3, NoFence = 0, Always = 0;
+    private const byte Hello = 1,
+        Command = 2,
+        Ask = 3,
+        Watch = 4;
+    private const byte Welcome = 1,
+        Answer = 2,
+        Reply = 3,
+        Change = 4,
+        Refused = 6,
+        Closing = 7;
+    private const byte Lock = 1,
+        Map = 5,
+        Counter = 7,
+        IdGenerator = 8;
+    private const byte Done = 0,
+        Invalid = 4,
+        Busy = 6;
+    private const byte Set = 1,
+        Add = 3,
+        NoFence = 0,
+        Always = 0;
     private const int LargestFrame = 4 * 1024 * 1024;
 
     private readonly string _name = Guid.NewGuid().ToString("n");
@@ -46,7 +62,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
         using var first = wire;
         var (session, password) = (welcome.ReadInt64(), welcome.ReadBytes(16));
         wire.Send([.. Enumerable.Range(1, 1024).SelectMany(number => Increment(number, confirmed: 0))]);
-        for (int i = 0; i < 1024; i++) wire.Expect(Answer);
+        for (int i = 0; i < 1024; i++)
+            wire.Expect(Answer);
         wire.Send(Increment(1025, confirmed: 0));
         Assert.Equal(Busy, wire.Expect(Refused, skip: 9).ReadByte());
 
@@ -142,7 +159,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
         Assert.Equal(Done, wire.Expect(Answer, skip: 16).ReadByte());
         await using var client = member.Cluster.Connect();
         var ids = client.GetGroup(group).GetIdGenerator(_name);
-        for (int left = 15; left >= 0; left--) Assert.Equal(long.MaxValue - left, await ids.NextAsync());
+        for (int left = 15; left >= 0; left--)
+            Assert.Equal(long.MaxValue - left, await ids.NextAsync());
         await Assert.ThrowsAsync<InvalidOperationException>(() => ids.NextAsync());
     }
 
@@ -151,7 +169,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
     {
         await using var client = member.Cluster.Connect();
         var topic = client.GetGroup(group).GetTopic<int>(_name);
-        for (int batch = 0; batch < 64; batch++) await Task.WhenAll(Enumerable.Range(0, 1024).Select(_ => topic.SubscribeAsync()));
+        for (int batch = 0; batch < 64; batch++)
+            await Task.WhenAll(Enumerable.Range(0, 1024).Select(_ => topic.SubscribeAsync()));
         var map = client.GetGroup(group).GetMap<int, int>(_name);
         await Assert.ThrowsAsync<InvalidOperationException>(() => topic.SubscribeAsync());
         await Assert.ThrowsAsync<InvalidOperationException>(() => map.FollowAsync().FirstAsync().AsTask());
@@ -161,10 +180,12 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
     [Fact]
     public async Task A_connection_has_at_most_1048576_watches()
     {
-        const int Batch = 4096, IdAt = 5;
+        const int Batch = 4096,
+            IdAt = 5;
         using var wire = await OpenAsync("default");
-        byte[] frame = Frame(Watch, 0L, 0L, Lock, "w", Encode(0L)), frames = new byte[Batch * frame.Length];
-        for (long id = 0; id < 1_048_576;)
+        byte[] frame = Frame(Watch, 0L, 0L, Lock, "w", Encode(0L)),
+            frames = new byte[Batch * frame.Length];
+        for (long id = 0; id < 1_048_576; )
         {
             for (int i = 0; i < Batch; i++, id++)
             {
@@ -174,7 +195,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
             }
             wire.Send(frames);
             for (int i = 0; i < Batch; i++)
-                if (wire.Receive().Kind != Change) Assert.Fail($"A watch below {id} was refused.");
+                if (wire.Receive().Kind != Change)
+                    Assert.Fail($"A watch below {id} was refused.");
         }
         wire.Send(Frame(Watch, 1_048_576L, 0L, Lock, "w", ""));
         Assert.Equal(Invalid, wire.Expect(Refused, skip: 9).ReadByte());
@@ -183,7 +205,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
     [Fact]
     public void A_gossip_change_replaces_at_most_4096_siblings_and_only_a_counter_takes_additions()
     {
-        const byte GossipWrite = 3, GossipAdd = 5;
+        const byte GossipWrite = 3,
+            GossipAdd = 5;
         using var wire = new WireConnection(member.Cluster[0].Port, "quog"u8.ToArray());
         Assert.Equal(Done, Request(Hello, SharedCluster.GossipGroup, "", ""));
         Assert.Equal(Invalid, Request(GossipWrite, Map, _name, "key", "value", true, 4097, Dots(4097)));
@@ -224,7 +247,11 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
 
     /// <summary>Opens a session in the partition of this test's name, and returns the Welcome from the session's id on.</summary>
     private async Task<(WireConnection Wire, BinaryReader Welcome)> GreetAsync(
-        string group, int timeout = 60_000, long session = 0, byte[]? password = null)
+        string group,
+        int timeout = 60_000,
+        long session = 0,
+        byte[]? password = null
+    )
     {
         int? partition = group == "default" ? null : await FindPartitionAsync(group);
         byte[] preamble = partition is null ? [.. "quor"u8] : [.. "quop"u8, .. Encode(partition)];
@@ -237,7 +264,8 @@ public sealed class ProtocolTests(SingleMember member) : IClassFixture<SingleMem
 
     private async Task<int> FindPartitionAsync(string name)
     {
-        await using (var client = member.Cluster.Connect()) await client.GetGroup(name).GetCounter(_name).GetAsync(); // now it serves
+        await using (var client = member.Cluster.Connect())
+            await client.GetGroup(name).GetCounter(_name).GetAsync(); // now it serves
         using var root = await OpenAsync("default");
         root.Send(Frame(Ask, 1L, 0L, true, (byte)20, "groups", (byte)3, name));
         using var group = new BinaryReader(new MemoryStream(root.Expect(Reply, skip: 16 + 1 + 4).ReadSized()));

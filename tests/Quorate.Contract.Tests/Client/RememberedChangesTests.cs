@@ -28,8 +28,10 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
         await map.SetAsync("changed", [1], stop);
         await map.RemoveAsync("removed", stop);
         await map.SetAsync("changed", [2], stop);
-        for (int i = 0; i < 62; i++) await topic.PublishAsync(new byte[MiB], stop);
-        for (int i = 0; i < 63; i++) Assert.Equal(0, (await within.NextAsync()).Missed);
+        for (int i = 0; i < 62; i++)
+            await topic.PublishAsync(new byte[MiB], stop);
+        for (int i = 0; i < 63; i++)
+            Assert.Equal(0, (await within.NextAsync()).Missed);
         Assert.Equal(0, log.Count(2005));
 
         await topic.PublishAsync(new byte[2 * MiB], stop);

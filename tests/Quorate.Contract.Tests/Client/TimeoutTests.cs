@@ -37,19 +37,26 @@ public sealed class TimeoutTests(SingleMember member) : IClassFixture<SingleMemb
     }
 
     private static Task[] Calls(QuorateGroup group, CancellationToken stop) =>
-    [
-        group.GetMap<string, int>("m").GetAsync("a", stop), group.GetMap<string, int>("m").SetAsync("a", 1, stop),
-        group.GetMap<string, int>("m").UpdateAsync("a", _ => 1, stop), group.GetMap<string, int>("m").CountAsync(stop),
-        group.GetMap<string, int>("m").ReadAllAsync(stop).CountAsync(stop).AsTask(),
-        group.GetMap<string, int>("m").RegisterAsync("b", 1, stop), group.GetIdGenerator("i").NextAsync(stop),
-        group.GetWorkQueue<int>("q").AddAsync(1, stop), group.GetLog<int>("l").AppendAsync(1, stop),
-        group.GetLock("free").TryAcquireAsync(TimeSpan.Zero, stop), group.GetLock("free").GetHolderAsync(stop),
-        group.TransactAsync((transaction, token) => transaction.GetAsync(group.GetCounter("c"), token), stop),
-    ];
+        [
+            group.GetMap<string, int>("m").GetAsync("a", stop),
+            group.GetMap<string, int>("m").SetAsync("a", 1, stop),
+            group.GetMap<string, int>("m").UpdateAsync("a", _ => 1, stop),
+            group.GetMap<string, int>("m").CountAsync(stop),
+            group.GetMap<string, int>("m").ReadAllAsync(stop).CountAsync(stop).AsTask(),
+            group.GetMap<string, int>("m").RegisterAsync("b", 1, stop),
+            group.GetIdGenerator("i").NextAsync(stop),
+            group.GetWorkQueue<int>("q").AddAsync(1, stop),
+            group.GetLog<int>("l").AppendAsync(1, stop),
+            group.GetLock("free").TryAcquireAsync(TimeSpan.Zero, stop),
+            group.GetLock("free").GetHolderAsync(stop),
+            group.TransactAsync((transaction, token) => transaction.GetAsync(group.GetCounter("c"), token), stop),
+        ];
 
     private static Task[] RootCalls(QuorateClient client, CancellationToken stop) =>
-    [
-        client.GetGossip(SharedCluster.GossipGroup).GetFlag("f").SeeAsync(stop), client.Members.ListAsync(stop),
-        client.Groups.ListAsync(stop), client.Messages.SendAsync("t", 1, null, stop),
-    ];
+        [
+            client.GetGossip(SharedCluster.GossipGroup).GetFlag("f").SeeAsync(stop),
+            client.Members.ListAsync(stop),
+            client.Groups.ListAsync(stop),
+            client.Messages.SendAsync("t", 1, null, stop),
+        ];
 }

@@ -11,15 +11,19 @@ internal sealed class SmallCluster : IAsyncDisposable
 
     public SmallCluster(int members)
     {
-        _ensemble = Ensemble.Make(zookeeper: false, members,
-            new Setting { HeapLimit = 192 << 20, More = [.. s_timeouts.SelectMany(static setting => new[] { "--set", setting })] });
+        _ensemble = Ensemble.Make(
+            zookeeper: false,
+            members,
+            new Setting { HeapLimit = 192 << 20, More = [.. s_timeouts.SelectMany(static setting => new[] { "--set", setting })] }
+        );
         foreach (var member in _ensemble.Members.Cast<QuorateMember>())
         {
             member.Program = Cluster.Command;
             member.Start();
         }
         Client = QuorateClient.Create(
-            new QuorateClientOptions { ConnectionString = _ensemble.Servers, SessionTimeout = TimeSpan.FromMinutes(1) });
+            new QuorateClientOptions { ConnectionString = _ensemble.Servers, SessionTimeout = TimeSpan.FromMinutes(1) }
+        );
     }
 
     public QuorateClient Client { get; }
@@ -33,32 +37,42 @@ internal sealed class SmallCluster : IAsyncDisposable
     }
 
     /// <summary>Repeats an idempotent call while the members are slow or briefly full, and fails as soon as one has exited.</summary>
-    public Task CallAsync(Func<Task> call) => Wait.UntilAsync(async () =>
-    {
-        AssertAllRun();
-        try
-        {
-            await call().WaitAsync(Wait.Timeout);
-            return true;
-        }
-        catch (Exception failure) when (failure is QuorateUnavailableException or QuorateOutcomeUnknownException or TimeoutException)
-        {
-            AssertAllRun();
-            return false;
-        }
-    }, "the call succeeds");
+    public Task CallAsync(Func<Task> call) =>
+        Wait.UntilAsync(
+            async () =>
+            {
+                AssertAllRun();
+                try
+                {
+                    await call().WaitAsync(Wait.Timeout);
+                    return true;
+                }
+                catch (Exception failure)
+                    when (failure is QuorateUnavailableException or QuorateOutcomeUnknownException or TimeoutException)
+                {
+                    AssertAllRun();
+                    return false;
+                }
+            },
+            "the call succeeds"
+        );
 
     public void AssertAllRun()
     {
-        if (!_ensemble.Members.All(static member => member.Runs)) Assert.Fail("A member has exited.\n" + _ensemble.Words());
+        if (!_ensemble.Members.All(static member => member.Runs))
+            Assert.Fail("A member has exited.\n" + _ensemble.Words());
     }
 
     /// <summary>Waits until the member has caught up after a start.</summary>
-    public Task ReadyAsync(int index) => Wait.UntilAsync(() =>
-    {
-        AssertAllRun();
-        return this[index].ReadyLine is not null;
-    }, "the member is ready");
+    public Task ReadyAsync(int index) =>
+        Wait.UntilAsync(
+            () =>
+            {
+                AssertAllRun();
+                return this[index].ReadyLine is not null;
+            },
+            "the member is ready"
+        );
 
     public async Task<double> UsedBytesAsync(int index)
     {

@@ -16,10 +16,14 @@ public sealed class SmallHeapTests
         await using var cluster = new SmallCluster(3);
         await cluster.CreateAsync("cache", new QuorateGroupOptions { Partitions = 8, Storage = "memory" });
         byte[] value = new byte[100_000];
-        await Task.WhenAll(Maps(cluster, "cache", 8).Select(async map =>
-        {
-            for (int i = 0; i < 350; i++) await cluster.CallAsync(() => map.SetAsync(0, value));
-        }));
+        await Task.WhenAll(
+            Maps(cluster, "cache", 8)
+                .Select(async map =>
+                {
+                    for (int i = 0; i < 350; i++)
+                        await cluster.CallAsync(() => map.SetAsync(0, value));
+                })
+        );
         cluster.AssertAllRun();
     }
 
@@ -51,13 +55,16 @@ public sealed class SmallHeapTests
         foreach (var map in maps)
         {
             await cluster.CallAsync(() => map.SetAsync(0, [1]));
-            for (int key = 1; key < 36; key++) await cluster.CallAsync(() => map.SetAsync(key, value));
-            for (int key = 1; key < 36; key++) await cluster.CallAsync(() => map.RemoveAsync(key));
+            for (int key = 1; key < 36; key++)
+                await cluster.CallAsync(() => map.SetAsync(key, value));
+            for (int key = 1; key < 36; key++)
+                await cluster.CallAsync(() => map.RemoveAsync(key));
         }
         cluster[0].Kill();
         cluster[0].Start();
         await cluster.ReadyAsync(0);
-        foreach (var map in maps) await cluster.CallAsync(async () => Assert.Equal(1, await map.CountAsync()));
+        foreach (var map in maps)
+            await cluster.CallAsync(async () => Assert.Equal(1, await map.CountAsync()));
     }
 
     [Fact]
@@ -70,8 +77,10 @@ public sealed class SmallHeapTests
         {
             byte[] value = new byte[size];
             var keys = Enumerable.Range(0, 25_000_000 / size).Chunk(16).ToList();
-            foreach (int[] some in keys) await Task.WhenAll(some.Select(key => cluster.CallAsync(() => map.PutAsync(key, value))));
-            foreach (int[] some in keys) await Task.WhenAll(some.Select(key => cluster.CallAsync(() => map.RemoveAsync(key))));
+            foreach (int[] some in keys)
+                await Task.WhenAll(some.Select(key => cluster.CallAsync(() => map.PutAsync(key, value))));
+            foreach (int[] some in keys)
+                await Task.WhenAll(some.Select(key => cluster.CallAsync(() => map.RemoveAsync(key))));
         }
         await Wait.UntilAsync(async () => await cluster.UsedBytesAsync(0) < 12 << 20);
     }

@@ -13,7 +13,8 @@ public sealed class DurationTests(SharedCluster shared) : SharedClusterTest(shar
     [InlineData("00:00:10", 10)]
     public async Task A_duration_is_accepted_in_settings_flags_connection_strings_and_URLs(string duration, double seconds)
     {
-        string folder = Directory.CreateDirectory(Path.Combine(Mode.Scratch, Name)).FullName, file = Path.Combine(folder, "settings.json");
+        string folder = Directory.CreateDirectory(Path.Combine(Mode.Scratch, Name)).FullName,
+            file = Path.Combine(folder, "settings.json");
         await File.WriteAllTextAsync(file, $$"""{ "maxSessionTimeout": "{{duration}}" }""", Stop);
         var settings = Child.Run(folder, [Cluster.Command, "settings", "--config", file], 90);
         Assert.True(settings.Code == 0, settings.Err);

@@ -28,12 +28,19 @@ public sealed partial class GroupLimitTests
         using var cluster = Procedures.StartCluster(3);
         var clients = cluster.Members().Select(member => cluster.Connect(options => options.ConnectionString = member.Address)).ToArray();
         await Task.WhenAll(clients.Select(client => client.Groups.ListAsync()));
-        var failures = await Task.WhenAll(clients.Select((client, i) => Record.ExceptionAsync(
-            () => client.Groups.CreateAsync($"g{i}", new QuorateGroupOptions { Partitions = 129 }).WaitAsync(Wait.Timeout))));
+        var failures = await Task.WhenAll(
+            clients.Select(
+                (client, i) =>
+                    Record.ExceptionAsync(() =>
+                        client.Groups.CreateAsync($"g{i}", new QuorateGroupOptions { Partitions = 129 }).WaitAsync(Wait.Timeout)
+                    )
+            )
+        );
         Assert.Single(failures, failure => failure is null);
         Assert.Equal(2, failures.Count(failure => failure is InvalidOperationException && failure.Message.Contains("do not fit")));
         Assert.Single(await clients[0].Groups.ListAsync());
-        foreach (var client in clients) await client.DisposeAsync();
+        foreach (var client in clients)
+            await client.DisposeAsync();
     }
 
     [Fact]

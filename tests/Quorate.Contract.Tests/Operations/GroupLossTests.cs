@@ -10,10 +10,15 @@ public sealed class GroupLossTests
     public async Task When_most_members_restart_at_once_a_group_in_memory_is_emptied_and_reported_unless_it_uses_primary_backup()
     {
         using var cluster = Procedures.StartCluster(
-            3, ShortSessions, "groups=cache=1:storage=memory,backed=1:primary-backup:storage=memory");
+            3,
+            ShortSessions,
+            "groups=cache=1:storage=memory,backed=1:primary-backup:storage=memory"
+        );
         string[] groups = ["cache", "backed"];
-        foreach (string group in groups) await cluster[0].UntilHoldsAsync(group, count => count == 1);
-        foreach (string group in groups) await PutAsync(cluster[0], group);
+        foreach (string group in groups)
+            await cluster[0].UntilHoldsAsync(group, count => count == 1);
+        foreach (string group in groups)
+            await PutAsync(cluster[0], group);
         long before = await PutAsync(cluster[0], "cache");
         await cluster.UntilOkAsync();
         await cluster[0].UntilMetricAsync("quorate_partitions_emptied_total", 0);
@@ -78,7 +83,8 @@ public sealed class GroupLossTests
         await stale.StartUntilReadyAsync();
         await witness.UntilAsync("/api/groups", response =>
             response.Body.Contains("waits for member 3, the only one with all committed data")
-            && response.Body.Contains("quorate groups promote pair --partition 1 --member 1"));
+            && response.Body.Contains("quorate groups promote pair --partition 1 --member 1")
+        );
         cluster.Command(promote).Expect(0, "member 1 is the primary of partition 1");
         cluster.Command("groups delete single --yes --timeout 60").Expect(0);
         await witness.UntilAsync("/api/groups", response => response.Body.Contains("quorate groups delete single --force"));

@@ -11,7 +11,8 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
     [Theory, MemberData(nameof(Groups))]
     public async Task A_value_has_at_most_one_mebibyte_and_every_member_and_client_reads_it(string group)
     {
-        string entry = $"/api/maps/{Name}/key?group={group}", text = new('v', Mebibyte - 2);
+        string entry = $"/api/maps/{Name}/key?group={group}",
+            text = new('v', Mebibyte - 2);
         (await Cluster[0].SendAsync("PUT " + entry, $"\"{text}\"")).Expect(200);
         (await Cluster[0].SendAsync("PUT " + entry, $"\"{text}v\"")).Expect(413, "limit of 1048576 bytes");
         Assert.Equal(Mebibyte, (await Cluster[1].SendAsync("GET " + entry)).Expect(200).Body.Length);
@@ -68,8 +69,12 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
         page = page[..page.IndexOf("## Protocol-specific metrics", StringComparison.Ordinal)];
         string[] names = [.. page.Split('`', ' ', '(', ')', '[').Where(word => word.StartsWith("quorate_"))];
         Assert.Contains("quorate_status_level", names);
-        string metrics = (await Cluster[0].UntilAsync("/metrics", response =>
-            response.Body.Contains("quorate_partition_voters") && response.Body.Contains("quorate_disk_"))).Body;
+        string metrics = (
+            await Cluster[0]
+                .UntilAsync("/metrics", response =>
+                    response.Body.Contains("quorate_partition_voters") && response.Body.Contains("quorate_disk_")
+                )
+        ).Body;
         Assert.All(names, name => Assert.Contains($"\n{name}{{", metrics));
     }
 }

@@ -13,7 +13,8 @@ public sealed class KeyedGroupFailureTests
         await cluster[2].UntilHoldsAsync("orders", count => count == 1);
         await using var client = cluster.Connect();
         var map = client.GetGroup("orders").GetMap<string, int>("stock");
-        foreach (string key in s_keys) await map.SetAsync(key, 1);
+        foreach (string key in s_keys)
+            await map.SetAsync(key, 1);
         using var stop = new CancellationTokenSource(2 * Wait.Timeout);
         await using var states = map.FollowAsync(stop.Token).GetAsyncEnumerator(stop.Token);
         await states.NextAsync();
@@ -27,11 +28,13 @@ public sealed class KeyedGroupFailureTests
         var writes = s_keys.Select(key => Record.ExceptionAsync(() => brief.SetAsync(key, 2))).ToArray();
         Task[] whole = [brief.CountAsync(), brief.DeleteAsync(), brief.ReadAllAsync().FirstAsync().AsTask()];
         var fenced = s_keys.Select(key => brief.FencedBy(grant).SetAsync(key, 3));
-        foreach (var call in whole.Concat(fenced).ToArray()) await Assert.ThrowsAsync<QuorateUnavailableException>(() => call);
+        foreach (var call in whole.Concat(fenced).ToArray())
+            await Assert.ThrowsAsync<QuorateUnavailableException>(() => call);
         var failures = await Task.WhenAll(writes);
         Assert.IsType<QuorateUnavailableException>(Assert.Single(failures, failure => failure is not null));
         string down = s_keys[Array.FindIndex(failures, failure => failure is not null)];
-        while ((await states.NextAsync()).Values.Sum() < 5) Assert.Equal(3, states.Current.Count);
+        while ((await states.NextAsync()).Values.Sum() < 5)
+            Assert.Equal(3, states.Current.Count);
         foreach (string key in s_keys.Where(key => key != down))
             (await cluster[0].SendAsync($"GET /api/maps/stock/{key}?group=orders")).Expect(200, "2");
 
@@ -59,7 +62,8 @@ public sealed class KeyedGroupFailureTests
             {
                 var failure = await Assert.ThrowsAsync<QuorateException>(async () =>
                 {
-                    for (int key = 1; await paused.MoveNextAsync(); key++) Assert.Equal(key, paused.Current.Key);
+                    for (int key = 1; await paused.MoveNextAsync(); key++)
+                        Assert.Equal(key, paused.Current.Key);
                 });
                 Assert.Contains("deleted and created again", failure.Message, StringComparison.Ordinal);
             }
@@ -90,11 +94,13 @@ public sealed class KeyedGroupFailureTests
         cluster[2].Kill();
         await cluster[2].StartUntilReadyAsync();
         await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => map.CountAsync(stop.Token)) is null);
-        foreach (string key in s_keys) await Assert.ThrowsAsync<QuorateLostException>(() => stale.SetAsync(key, 1, stop.Token));
+        foreach (string key in s_keys)
+            await Assert.ThrowsAsync<QuorateLostException>(() => stale.SetAsync(key, 1, stop.Token));
         await Wait.UntilAsync(async () => await instances.CountAsync(stop.Token) == entries.Length);
         var failure = await Assert.ThrowsAsync<QuorateException>(async () =>
         {
-            for (int number = 1; await listing.MoveNextAsync(); number++) Assert.Equal(number, listing.Current);
+            for (int number = 1; await listing.MoveNextAsync(); number++)
+                Assert.Equal(number, listing.Current);
         });
         Assert.Contains("was lost during this call", failure.Message, StringComparison.Ordinal);
 

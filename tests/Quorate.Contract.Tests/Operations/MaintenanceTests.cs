@@ -6,13 +6,22 @@ namespace Quorate.Contract.Tests.Operations;
 /// </summary>
 public sealed class MaintenanceTests
 {
-    private const string Gossip = "presence", Restart = "rolling restart";
+    private const string Gossip = "presence",
+        Restart = "rolling restart";
 
     private static readonly (string Name, QuorateGroupOptions Options)[] s_groups =
     [
         .. from protocol in new[] { "raft", "multi-paxos", "zab", "primary-backup" }
-           from storage in new[] { "disk", "mapped", "memory" }
-           select ($"{protocol}.{storage}", new QuorateGroupOptions { Protocol = protocol, Storage = storage, Partitions = 1 }),
+        from storage in new[] { "disk", "mapped", "memory" }
+        select (
+            $"{protocol}.{storage}",
+            new QuorateGroupOptions
+            {
+                Protocol = protocol,
+                Storage = storage,
+                Partitions = 1,
+            }
+        ),
     ];
 
     /// <summary>Gets the procedures. Below ./test --full, only Quorate.Interop.Tests replaces disks, with a group of one kind.</summary>

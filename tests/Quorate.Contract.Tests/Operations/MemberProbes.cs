@@ -12,8 +12,10 @@ internal sealed record Response(int Code, string Body)
 
     public Response Expect(int code, string text = "")
     {
-        Assert.True(Code == code && Body.Contains(text, StringComparison.Ordinal),
-            $"Expected {code} and '{text}', got {Code}: {Body[..Math.Min(Body.Length, 500)]}");
+        Assert.True(
+            Code == code && Body.Contains(text, StringComparison.Ordinal),
+            $"Expected {code} and '{text}', got {Code}: {Body[..Math.Min(Body.Length, 500)]}"
+        );
         return this;
     }
 }
@@ -25,13 +27,19 @@ internal static class MemberProbes
 
     /// <summary>Sends a request such as <c>GET /health</c>.</summary>
     public static async Task<Response> SendAsync(
-        this QuorateMember member, string line, string? body = null, params (string Name, string Value)[] headers)
+        this QuorateMember member,
+        string line,
+        string? body = null,
+        params (string Name, string Value)[] headers
+    )
     {
         string[] words = line.Split(' ');
         using var request = new HttpRequestMessage(new HttpMethod(words[0]), $"http://127.0.0.1:{member.HttpPort}{words[1]}");
-        if (body is not null) request.Content = new StringContent(body);
+        if (body is not null)
+            request.Content = new StringContent(body);
         request.Headers.ConnectionClose = true;
-        foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
+        foreach (var (name, value) in headers)
+            request.Headers.TryAddWithoutValidation(name, value);
         try
         {
             using var response = await s_http.SendAsync(request);
@@ -61,17 +69,29 @@ internal static class MemberProbes
     public static async Task<JsonElement> UntilStatusAsync(this QuorateMember member, Func<JsonElement, bool> condition) =>
         (await member.UntilAsync("/api/status", response => response.Code == 200 && condition(response.Json))).Json;
 
-    public static Task UntilLevelAsync(this QuorateMember member, string level, string summary = "") => member.UntilStatusAsync(status =>
-        status.GetProperty("level").GetString() == level && status.GetProperty("summary").GetString()!.Contains(summary));
+    public static Task UntilLevelAsync(this QuorateMember member, string level, string summary = "") =>
+        member.UntilStatusAsync(status =>
+            status.GetProperty("level").GetString() == level && status.GetProperty("summary").GetString()!.Contains(summary)
+        );
 
     /// <summary>Waits until a group serves and the member holds a number of its partitions, none of which is moving.</summary>
-    public static Task UntilHoldsAsync(this QuorateMember member, string group, Func<int, bool> count) => member.UntilStatusAsync(status =>
-        status.GetProperty("groups").EnumerateArray().Any(g => g.GetProperty("name").GetString() == group
-            && g.GetProperty("state").GetString() == "serving" && g.GetProperty("moving").GetInt32() == 0
-            && count(g.GetProperty("held").GetInt32())));
+    public static Task UntilHoldsAsync(this QuorateMember member, string group, Func<int, bool> count) =>
+        member.UntilStatusAsync(status =>
+            status
+                .GetProperty("groups")
+                .EnumerateArray()
+                .Any(g =>
+                    g.GetProperty("name").GetString() == group
+                    && g.GetProperty("state").GetString() == "serving"
+                    && g.GetProperty("moving").GetInt32() == 0
+                    && count(g.GetProperty("held").GetInt32())
+                )
+        );
 
-    public static Task UntilMetricAsync(this QuorateMember member, string name, int value) => member.UntilAsync("/metrics", response =>
-        response.Body.Contains(string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n")));
+    public static Task UntilMetricAsync(this QuorateMember member, string name, int value) =>
+        member.UntilAsync("/metrics", response =>
+            response.Body.Contains(string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n"))
+        );
 
     public static async Task UntilLogAsync(this QuorateMember member, string text)
     {

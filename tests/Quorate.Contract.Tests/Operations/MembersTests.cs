@@ -14,11 +14,18 @@ public sealed class MembersTests(SharedCluster shared) : SharedClusterTest(share
         await observed.ConnectAsync(Stop);
         observed.Members.Describe("role=billing", load: 30);
 
-        await Wait.UntilAsync(async () => (await observer.Members.ListAsync(Stop)).Any(peer =>
-            peer is { IsMember: false, State: QuoratePeerState.Here, Labels: "role=billing", Load: 30 } && peer.Name == Name));
-        await Wait.UntilAsync(async () => (await observer.Members.ListAsync(Stop))
-            .Where(peer => peer.IsMember && peer.Load % 10 == 0).Select(peer => peer.Address).ToHashSet()
-            .SetEquals(Cluster.Members().Select(member => member.Address)));
+        await Wait.UntilAsync(async () =>
+            (await observer.Members.ListAsync(Stop)).Any(peer =>
+                peer is { IsMember: false, State: QuoratePeerState.Here, Labels: "role=billing", Load: 30 } && peer.Name == Name
+            )
+        );
+        await Wait.UntilAsync(async () =>
+            (await observer.Members.ListAsync(Stop))
+                .Where(peer => peer.IsMember && peer.Load % 10 == 0)
+                .Select(peer => peer.Address)
+                .ToHashSet()
+                .SetEquals(Cluster.Members().Select(member => member.Address))
+        );
         await Cluster[1].UntilAsync("/api/members", response => response.Body.Contains(Name));
         await Cluster[1].RepeatAsync("members", "role=billing");
         await Cluster[1].RepeatAsync("members --json", Name);
@@ -54,7 +61,8 @@ public sealed class MembersTests(SharedCluster shared) : SharedClusterTest(share
         async Task<QuoratePeer> NextAsync(Func<QuoratePeer, bool> condition)
         {
             while (true)
-                if (await watch.NextAsync() is var next && condition(next)) return next;
+                if (await watch.NextAsync() is var next && condition(next))
+                    return next;
         }
     }
 }

@@ -45,8 +45,9 @@ public sealed class MembershipTests
         using var cluster = Procedures.StartCluster(3);
         await using var client = cluster.Connect();
         string[] groups = ["raft", "multi-paxos", "zab", "primary-backup"];
-        await Task.WhenAll(groups.Select(name =>
-            client.Groups.CreateAsync(name, new QuorateGroupOptions { Protocol = name, Partitions = 2 })));
+        await Task.WhenAll(
+            groups.Select(name => client.Groups.CreateAsync(name, new QuorateGroupOptions { Protocol = name, Partitions = 2 }))
+        );
         await Task.WhenAll(groups.Select(name => client.GetGroup(name).FillAsync()));
         using var fourth = await Procedures.AddLearnerAsync(cluster.Members());
         using var fifth = await Procedures.AddLearnerAsync([.. cluster.Members(), fourth]);
@@ -57,7 +58,8 @@ public sealed class MembershipTests
         foreach (var member in cluster.Members().Append(fourth).Append(fifth)) // 24 replicas on five members
         {
             await member.UntilStatusAsync(status =>
-                status.GetProperty("groups").EnumerateArray().Sum(group => group.GetProperty("held").GetInt32()) is 4 or 5);
+                status.GetProperty("groups").EnumerateArray().Sum(group => group.GetProperty("held").GetInt32()) is 4 or 5
+            );
         }
         await fifth.UntilLevelAsync("ok");
         await fifth.UntilMetricAsync("quorate_cluster_may_fail", 1); // the root could lose two, but a partition only one
@@ -73,7 +75,8 @@ public sealed class MembershipTests
         fourth.Terminate();
         fifth.Terminate();
         foreach (var member in cluster.Members())
-            foreach (string group in groups) await member.UntilHoldsAsync(group, count => count == 2);
+        foreach (string group in groups)
+            await member.UntilHoldsAsync(group, count => count == 2);
         await cluster.UntilOkAsync();
         await Task.WhenAll(groups.Select(name => client.GetGroup(name).AssertFilledAsync()));
     }
@@ -90,7 +93,8 @@ public sealed class MembershipTests
         await using var client = cluster.Connect();
         await client.Groups.CreateAsync("notes", new QuorateGroupOptions { Protocol = "gossip" });
         var written = client.GetGossip("notes").GetMap<string, byte[]>("large");
-        for (int i = 0; i < Entries; i++) await written.PutAsync($"k{i}", new byte[1_000_000]);
+        for (int i = 0; i < Entries; i++)
+            await written.PutAsync($"k{i}", new byte[1_000_000]);
         (await first.SendAsync("GET /api/maps/large?group=notes")).Expect(400, "uses the gossip protocol");
 
         using var second = await Procedures.AddLearnerAsync(first);
@@ -110,7 +114,9 @@ public sealed class MembershipTests
         await cluster[0].RepeatAsync("transfer-leadership --to 1", "done", "already");
         await cluster.UntilOkAsync();
         var answers = await Task.WhenAll(
-            cluster[0].SendAsync("POST /api/members/remove?id=3"), cluster[0].SendAsync("POST /api/members/remove?id=4"));
+            cluster[0].SendAsync("POST /api/members/remove?id=3"),
+            cluster[0].SendAsync("POST /api/members/remove?id=4")
+        );
         Assert.True(answers.Count(answer => answer.Body.Contains("is being drained")) < 2, string.Join('\n', answers));
         Assert.All(answers, answer => Assert.Matches("is being drained|nothing was changed|is not the leader", answer.Body));
     }

@@ -5,9 +5,18 @@ public sealed class OutageTests
 {
     private static readonly string[] s_waitingCommands =
     [
-        "groups", "groups create new", "groups set orders --replicas 2", "groups delete other --yes", "groups balance",
-        "groups promote other --partition 1 --member 1 --yes", "map put m k 1", "map get m k", "map remove m k", "map list m",
-        "counter add c", "holder lock l",
+        "groups",
+        "groups create new",
+        "groups set orders --replicas 2",
+        "groups delete other --yes",
+        "groups balance",
+        "groups promote other --partition 1 --member 1 --yes",
+        "map put m k 1",
+        "map get m k",
+        "map remove m k",
+        "map list m",
+        "counter add c",
+        "holder lock l",
     ];
 
     [Fact]
@@ -55,7 +64,8 @@ public sealed class OutageTests
 
         var reads = Enumerable.Range(0, 65).Select(_ => cluster[0].SendAsync("GET /api/maps/m/k")).ToList();
         (await await Task.WhenAny(reads)).Expect(503, "too many concurrent requests (limit 64)");
-        foreach (string line in s_waitingCommands) cluster.Command(line + " --timeout 0.1").Expect(1, "timed out after 0.1 s");
+        foreach (string line in s_waitingCommands)
+            cluster.Command(line + " --timeout 0.1").Expect(1, "timed out after 0.1 s");
         using var patient = Commands.Start($"counter add patient --timeout 120 --servers {cluster.Servers}");
 
         cluster[1].Start();

@@ -24,8 +24,12 @@ internal static class Procedures
     public static async Task<QuorateMember> AddLearnerAsync(params QuorateMember[] members)
     {
         int[] free = Ports.Free(3);
-        var learner = new QuorateMember(Commands.NewDirectory(), members.Length + 1, members[0].Setting,
-            [.. members.Select(member => (member.Port, member.PeerPort, member.HttpPort)), (free[0], free[1], free[2])])
+        var learner = new QuorateMember(
+            Commands.NewDirectory(),
+            members.Length + 1,
+            members[0].Setting,
+            [.. members.Select(member => (member.Port, member.PeerPort, member.HttpPort)), (free[0], free[1], free[2])]
+        )
         {
             Program = Cluster.Command,
         };
@@ -44,8 +48,12 @@ internal static class Procedures
     public static Task FillAsync(this QuorateGroup group) =>
         Task.WhenAll(Enumerable.Range(0, 32).Select(i => group.GetMap<string, byte[]>($"map{i}").SetAsync("key", ValueOf(i))));
 
-    public static Task AssertFilledAsync(this QuorateGroup group) => Task.WhenAll(Enumerable.Range(0, 32).Select(async i =>
-        Assert.Equal(ValueOf(i), await group.GetMap<string, byte[]>($"map{i}").GetValueOrDefaultAsync("key"))));
+    public static Task AssertFilledAsync(this QuorateGroup group) =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, 32)
+                .Select(async i => Assert.Equal(ValueOf(i), await group.GetMap<string, byte[]>($"map{i}").GetValueOrDefaultAsync("key")))
+        );
 
     private static byte[] ValueOf(int i) => [.. Enumerable.Repeat((byte)i, 10_000)];
 }

@@ -47,8 +47,9 @@ public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(share
     {
         await Cluster[0].RepeatAsync(line.Replace("PORT", $"{Cluster[1].PeerPort}"), reason);
         // A member that is marked as drained would not count.
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => Connect().Groups.CreateAsync(Name, new QuorateGroupOptions { Replicas = 4 }, Stop));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Connect().Groups.CreateAsync(Name, new QuorateGroupOptions { Replicas = 4 }, Stop)
+        );
         Assert.Contains("the cluster has 3:", refusal.Message);
     }
 

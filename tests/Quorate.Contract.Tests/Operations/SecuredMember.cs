@@ -14,8 +14,14 @@ public sealed class SecuredMember : IDisposable
         AddUser("billing --read * --write orders/ --hold billing-");
         AddUser("writer --write orders/ --manage team-");
         AddUser("machine7 --certificate --read settings");
-        _cluster = Procedures.StartCluster(1, $"secureClientPort={SecurePort}", $"tlsCertificate={Authority.Give("member")}",
-            $"tlsAuthority={Authority.File}", $"users={Users}", $"auditLog={AuditLog}");
+        _cluster = Procedures.StartCluster(
+            1,
+            $"secureClientPort={SecurePort}",
+            $"tlsCertificate={Authority.Give("member")}",
+            $"tlsAuthority={Authority.File}",
+            $"users={Users}",
+            $"auditLog={AuditLog}"
+        );
     }
 
     internal Authority Authority { get; } = new();
@@ -33,10 +39,12 @@ public sealed class SecuredMember : IDisposable
     }
 
     /// <summary>Creates a client of the TLS port that shows a certificate with this common name. The caller disposes it.</summary>
-    internal QuorateClient Connect(string? user, string password = Password, string commonName = "client") => QuorateClient.Create(
-        $"127.0.0.1:{SecurePort};tls=true;tlsAuthority={Authority.File};sessionTimeout=00:01:00"
-        + $";tlsCertificate={Authority.Give(commonName, file: Guid.NewGuid() + ".pem")}"
-        + (user is null ? "" : $";user={user};password=\"{password}\""));
+    internal QuorateClient Connect(string? user, string password = Password, string commonName = "client") =>
+        QuorateClient.Create(
+            $"127.0.0.1:{SecurePort};tls=true;tlsAuthority={Authority.File};sessionTimeout=00:01:00"
+                + $";tlsCertificate={Authority.Give(commonName, file: Guid.NewGuid() + ".pem")}"
+                + (user is null ? "" : $";user={user};password=\"{password}\"")
+        );
 
     public void Dispose()
     {

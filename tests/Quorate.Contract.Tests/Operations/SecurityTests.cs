@@ -19,8 +19,12 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         Assert.False(await MayReadAsync(secured.Connect(null, commonName: "billing")));
         Assert.False(await MayReadAsync(secured.Connect("machine7")));
         Assert.False(await MayReadAsync(secured.Connect(null)));
-        Commands.Run($"map get settings theme --servers {secured.Member.Address} --user billing --timeout 60",
-            ("QUORATE_PASSWORD", SecuredMember.Password)).Expect(3, "does not exist in map");
+        Commands
+            .Run(
+                $"map get settings theme --servers {secured.Member.Address} --user billing --timeout 60",
+                ("QUORATE_PASSWORD", SecuredMember.Password)
+            )
+            .Expect(3, "does not exist in map");
     }
 
     [Fact]
@@ -115,7 +119,8 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         File.Move(secured.AuditLog, secured.AuditLog + ".1");
         await client.GetMap<string, int>("orders/rotated").SetAsync("key", 1);
         await UntilAuditedAsync("orders/rotated");
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+            return;
         string[] files = [.. Directory.GetFileSystemEntries(secured.Member.Data, "*", SearchOption.AllDirectories), secured.AuditLog];
         foreach (string file in files.Where(Path.Exists))
             Assert.True((File.GetUnixFileMode(file) & (UnixFileMode)0b000_111_111) == 0, $"{file} is open to other users");
@@ -141,8 +146,9 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
     public async Task The_log_says_why_a_client_was_refused(string options, string reason)
     {
         string serverOnly = secured.Authority.Give("server", usage: "1.3.6.1.5.5.7.3.1");
-        await using var client = QuorateClient.Create($"127.0.0.1:{secured.SecurePort}"
-            + options.Replace("{authority}", secured.Authority.File).Replace("{server}", serverOnly));
+        await using var client = QuorateClient.Create(
+            $"127.0.0.1:{secured.SecurePort}" + options.Replace("{authority}", secured.Authority.File).Replace("{server}", serverOnly)
+        );
         using var stop = new CancellationTokenSource();
         var connecting = client.ConnectAsync(stop.Token);
         await secured.Member.UntilLogAsync("was refused: " + reason);
@@ -156,7 +162,11 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         using var authority = new Authority();
         using var foreign = new Authority("Another authority");
         using var cluster = Procedures.StartCluster(
-            3, "tlsMembers=true", $"tlsCertificate={authority.Give("member")}", $"tlsAuthority={authority.File}");
+            3,
+            "tlsMembers=true",
+            $"tlsCertificate={authority.Give("member")}",
+            $"tlsAuthority={authority.File}"
+        );
         cluster.Command("map put m k 17 --timeout 60").Expect(0);
         var member = cluster[2];
         member.Terminate();
@@ -169,7 +179,9 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         member.More = [];
         string https = $"https://127.0.0.1:{member.HttpPort}";
         using var process = new Child(
-            Commands.NewDirectory(), [.. member.Command().Select(word => word == $"127.0.0.1:{member.HttpPort}" ? https : word)]);
+            Commands.NewDirectory(),
+            [.. member.Command().Select(word => word == $"127.0.0.1:{member.HttpPort}" ? https : word)]
+        );
         await Wait.UntilAsync(() => Commands.Run($"status --http {https} --tls-authority {authority.File}").Says("all 3 members are up"));
         Commands.Run($"status --http {https} --tls-authority {foreign.File}").Expect(1, "was issued by an untrusted CA");
     }
@@ -193,7 +205,8 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
     /// <summary>Reads the map <c>settings</c>, and disposes the client.</summary>
     private static async Task<bool> MayReadAsync(QuorateClient client)
     {
-        await using (client) return await IsAllowedAsync(() => client.GetMap<string, int>("settings").GetAsync("theme"));
+        await using (client)
+            return await IsAllowedAsync(() => client.GetMap<string, int>("settings").GetAsync("theme"));
     }
 
     /// <summary>Edits the users file in one step, so that the member never reads half of it.</summary>
@@ -204,9 +217,11 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         File.Move(secured.Authority.Write("users.new", users.Replace(text, replacement)), secured.Users, overwrite: true);
     }
 
-    private Task UntilAuditedAsync(params string[] texts) => Wait.UntilAsync(
-        () => File.Exists(secured.AuditLog) && File.ReadLines(secured.AuditLog).Any(line => texts.All(line.Contains)),
-        "the audit log has " + string.Join(" and ", texts));
+    private Task UntilAuditedAsync(params string[] texts) =>
+        Wait.UntilAsync(
+            () => File.Exists(secured.AuditLog) && File.ReadLines(secured.AuditLog).Any(line => texts.All(line.Contains)),
+            "the audit log has " + string.Join(" and ", texts)
+        );
 
     /// <summary>Returns the subject of the certificate that the member shows to a new connection.</summary>
     private async Task<string> SubjectAsync()
@@ -216,14 +231,20 @@ public sealed class SecurityTests(SecuredMember secured) : IClassFixture<Secured
         using var socket = new TcpClient();
         await socket.ConnectAsync("127.0.0.1", secured.SecurePort);
         await using var stream = new SslStream(socket.GetStream());
-        await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-        {
-            TargetHost = "127.0.0.1", ClientCertificates = [own], AllowTlsResume = false,
-            CertificateChainPolicy = new X509ChainPolicy
+        await stream.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions
             {
-                TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { root }, RevocationMode = X509RevocationMode.NoCheck,
-            },
-        });
+                TargetHost = "127.0.0.1",
+                ClientCertificates = [own],
+                AllowTlsResume = false,
+                CertificateChainPolicy = new X509ChainPolicy
+                {
+                    TrustMode = X509ChainTrustMode.CustomRootTrust,
+                    CustomTrustStore = { root },
+                    RevocationMode = X509RevocationMode.NoCheck,
+                },
+            }
+        );
         return stream.RemoteCertificate!.Subject;
     }
 }

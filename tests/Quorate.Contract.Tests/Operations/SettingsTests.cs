@@ -45,8 +45,11 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void The_environment_overrides_the_file() => Assert.Matches(@"jute.maxbuffer\W+222222",
-        Commands.Run($"settings --config {FileOf("JUTE.MAXBUFFER", 111_111)}", ("QUORATE_JUTE_MAXBUFFER", "222222")).Expect(0).Out);
+    public void The_environment_overrides_the_file() =>
+        Assert.Matches(
+            @"jute.maxbuffer\W+222222",
+            Commands.Run($"settings --config {FileOf("JUTE.MAXBUFFER", 111_111)}", ("QUORATE_JUTE_MAXBUFFER", "222222")).Expect(0).Out
+        );
 
     [Fact]
     public async Task The_log_has_numbered_events_and_settings_do_not_change_an_existing_group()
@@ -61,9 +64,14 @@ public sealed class SettingsTests
         await member.UntilHoldsAsync("orders", count => count == 1);
         member.Terminate();
 
-        string[] events = [.. member.Child!.OutText.Split('\n').Where(line => line.StartsWith('{'))
-            .Select(line => JsonSerializer.Deserialize<JsonElement>(line))
-            .Select(line => $"{line.GetProperty("event")} {line.GetProperty("kind")} {line.GetProperty("level")}")];
+        string[] events =
+        [
+            .. member
+                .Child!.OutText.Split('\n')
+                .Where(line => line.StartsWith('{'))
+                .Select(line => JsonSerializer.Deserialize<JsonElement>(line))
+                .Select(line => $"{line.GetProperty("event")} {line.GetProperty("kind")} {line.GetProperty("level")}"),
+        ];
         Assert.Equal(("1001 Started info", "1003 Stopped info"), (events[0], events[^1]));
         Assert.Contains("1001 Started warn", events); // the previous run was killed
         Assert.Contains("1100 Serving info", events);
@@ -77,7 +85,8 @@ public sealed class SettingsTests
         var member = (QuorateMember)ensemble[0];
         using var process = Commands.Start($"serve --protocol caspaxos --data {member.Data} --http 127.0.0.1:{member.HttpPort}");
         await member.UntilMetricAsync("quorate_status_level", 0);
-        string path = "/registers/" + new string('k', 1024), value = new('v', 65_536);
+        string path = "/registers/" + new string('k', 1024),
+            value = new('v', 65_536);
         (await member.SendAsync("PUT " + path, value)).Expect(200);
         (await member.SendAsync("PUT " + path, value + "v")).Expect(413, "65536");
         (await member.SendAsync($"PUT {path}k", "v")).Expect(400, "a key must have 1 to 1024 bytes");
@@ -87,8 +96,10 @@ public sealed class SettingsTests
     private static string FileOf(string name, int value, int members = 0, string protocol = "totem")
     {
         var settings = new Dictionary<string, object> { [name] = value };
-        if (members > 0) settings["protocol"] = protocol;
-        if (members > 0) settings["members"] = Enumerable.Range(1, members).ToDictionary(id => id, id => $"127.0.0.1:{7100 + id}");
+        if (members > 0)
+            settings["protocol"] = protocol;
+        if (members > 0)
+            settings["members"] = Enumerable.Range(1, members).ToDictionary(id => id, id => $"127.0.0.1:{7100 + id}");
         string file = Path.Combine(Commands.NewDirectory(), "quorate.json");
         File.WriteAllText(file, JsonSerializer.Serialize(settings));
         return file;

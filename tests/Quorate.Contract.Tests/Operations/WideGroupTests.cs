@@ -19,13 +19,19 @@ public sealed class WideGroupTests
         Assert.Equal(Enumerable.Repeat(3, 256), await map.ReadAllAsync().Select(entry => entry.Value).ToListAsync());
         (await cluster[0].SendAsync("GET /api/maps/stock?group=wide")).Expect(200, s_keys.Min(StringComparer.Ordinal)!);
 
-        Task IncrementAllAsync(int conflicts) => client.TransactAsync(async (transaction, token) =>
-        {
-            var entries = await Task.WhenAll(s_keys.Select(key => transaction.GetAsync(map, key, token)));
-            if (conflicts-- > 0) await map.SetAsync(s_keys[^1], 0, token);
-            foreach (var (key, entry) in s_keys.Zip(entries)) transaction.Set(map, key, (entry?.Value ?? 0) + 1);
-            return true;
-        }, limit.Token);
+        Task IncrementAllAsync(int conflicts) =>
+            client.TransactAsync(
+                async (transaction, token) =>
+                {
+                    var entries = await Task.WhenAll(s_keys.Select(key => transaction.GetAsync(map, key, token)));
+                    if (conflicts-- > 0)
+                        await map.SetAsync(s_keys[^1], 0, token);
+                    foreach (var (key, entry) in s_keys.Zip(entries))
+                        transaction.Set(map, key, (entry?.Value ?? 0) + 1);
+                    return true;
+                },
+                limit.Token
+            );
     }
 
     [Fact]
@@ -38,12 +44,18 @@ public sealed class WideGroupTests
         {
             foreach (var (name, partitions) in groups)
             {
-                var options = new QuorateGroupOptions { Partitions = partitions, Replicas = 1, PartitionBy = QuoratePartitionBy.Key };
+                var options = new QuorateGroupOptions
+                {
+                    Partitions = partitions,
+                    Replicas = 1,
+                    PartitionBy = QuoratePartitionBy.Key,
+                };
                 await before.Groups.CreateAsync(name, options, limit.Token);
                 await Task.WhenAll(s_keys.Select(key => before.GetGroup(name).GetMap<string, int>("stock").SetAsync(key, 1)));
             }
         }
-        foreach (var member in cluster.Members()) member.Kill();
+        foreach (var member in cluster.Members())
+            member.Kill();
         Commands.Run($"recover --data {cluster[0].Data} --also {cluster[1].Data} --yes").Expect(0, "will hold 258 replicas");
         await cluster[0].StartUntilReadyAsync();
         await using var client = cluster.Connect();

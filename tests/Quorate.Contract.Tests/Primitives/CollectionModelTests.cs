@@ -6,7 +6,9 @@ namespace Quorate.Contract.Tests.Primitives;
 /// </summary>
 public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTest(shared)
 {
-    private const int Steps = 100, Keys = 8, End = 1_000;
+    private const int Steps = 100,
+        Keys = 8,
+        End = 1_000;
 
     private readonly Random _random = new(26);
 
@@ -49,12 +51,18 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
                     Array.ForEach(keys, k => model.Remove(k));
                     break;
             }
-            history.AddRange(Enumerable.Range(0, Keys).Select(k => (Key: k, Before: Find(before, k), After: Find(model, k)))
-                .Where(change => change.Before != change.After));
+            history.AddRange(
+                Enumerable
+                    .Range(0, Keys)
+                    .Select(k => (Key: k, Before: Find(before, k), After: Find(model, k)))
+                    .Where(change => change.Before != change.After)
+            );
         }
         var seen = await TakeAsync(watch, history.Count);
-        Assert.Equal(history.OrderBy(change => change.Key),
-            seen.OrderBy(change => change.Key).Select(change => (change.Key, change.Previous?.Value, change.Entry?.Value)));
+        Assert.Equal(
+            history.OrderBy(change => change.Key),
+            seen.OrderBy(change => change.Key).Select(change => (change.Key, change.Previous?.Value, change.Entry?.Value))
+        );
         foreach (var ofKey in seen.GroupBy(change => change.Key))
             Assert.Equal(ofKey.SkipLast(1).Select(change => change.Entry), ofKey.Skip(1).Select(change => change.Previous));
 
@@ -76,14 +84,22 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
         {
             var (item, adds) = (_random.Next(Keys), _random.Next(2) == 0);
             bool existed = adds ? !model.Add(item) : model.Remove(item);
-            if (existed != adds) history.Add(new(item, adds, Existing: false));
-            if (_random.Next(2) == 0) Assert.Equal(existed != adds, await (adds ? set.AddAsync(item, Stop) : set.RemoveAsync(item, Stop)));
-            else await client.TransactAsync(async (transaction, token) =>
-            {
-                Assert.Equal(existed, await transaction.ContainsAsync(set, item, token));
-                if (adds) transaction.Add(set, item); // this writes an existing item again, which is no change
-                else transaction.Remove(set, item);
-            }, Stop);
+            if (existed != adds)
+                history.Add(new(item, adds, Existing: false));
+            if (_random.Next(2) == 0)
+                Assert.Equal(existed != adds, await (adds ? set.AddAsync(item, Stop) : set.RemoveAsync(item, Stop)));
+            else
+                await client.TransactAsync(
+                    async (transaction, token) =>
+                    {
+                        Assert.Equal(existed, await transaction.ContainsAsync(set, item, token));
+                        if (adds)
+                            transaction.Add(set, item); // this writes an existing item again, which is no change
+                        else
+                            transaction.Remove(set, item);
+                    },
+                    Stop
+                );
             Assert.Equal((model.Count, adds), (await set.CountAsync(Stop), await set.ContainsAsync(item, Stop)));
         }
         Assert.Equal(history.OrderBy(change => change.Item), (await TakeAsync(watch, history.Count)).OrderBy(change => change.Item));
@@ -104,20 +120,31 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
         for (int step = 0; step < Steps; step++)
         {
             // Each key is a prefix of the longer ones.
-            var pairs = Enumerable.Range(0, 3).Select(_ => (Key: new string('k', _random.Next(Keys)), Value: _random.Next(2)))
-                .Distinct().Select(pair => (pair.Key, pair.Value, Existed: model.Contains(pair), Adds: _random.Next(2) == 0)).ToArray();
-            await client.TransactAsync(async (transaction, token) =>
-            {
-                foreach (var (key, value, existed, adds) in pairs)
+            var pairs = Enumerable
+                .Range(0, 3)
+                .Select(_ => (Key: new string('k', _random.Next(Keys)), Value: _random.Next(2)))
+                .Distinct()
+                .Select(pair => (pair.Key, pair.Value, Existed: model.Contains(pair), Adds: _random.Next(2) == 0))
+                .ToArray();
+            await client.TransactAsync(
+                async (transaction, token) =>
                 {
-                    if (value == 0) Assert.Equal(existed, await transaction.ContainsAsync(multimap, key, value, token));
-                    if (adds) transaction.Add(multimap, key, value);
-                    else transaction.Remove(multimap, key, value);
-                    Assert.Equal(adds, await transaction.ContainsAsync(multimap, key, value, token));
-                }
-            }, Stop);
+                    foreach (var (key, value, existed, adds) in pairs)
+                    {
+                        if (value == 0)
+                            Assert.Equal(existed, await transaction.ContainsAsync(multimap, key, value, token));
+                        if (adds)
+                            transaction.Add(multimap, key, value);
+                        else
+                            transaction.Remove(multimap, key, value);
+                        Assert.Equal(adds, await transaction.ContainsAsync(multimap, key, value, token));
+                    }
+                },
+                Stop
+            );
             foreach (var (key, value, _, adds) in pairs)
-                if (adds ? model.Add((key, value)) : model.Remove((key, value))) history.Add(new(key, value, adds, Existing: false));
+                if (adds ? model.Add((key, value)) : model.Remove((key, value)))
+                    history.Add(new(key, value, adds, Existing: false));
             string asked = new('k', _random.Next(Keys));
             int count = model.Count(pair => pair.Key == asked);
             Assert.Equal((count, count > 0), (await multimap.CountAsync(asked, Stop), await multimap.ContainsKeyAsync(asked, Stop)));
@@ -158,7 +185,8 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
                     break;
                 case 4:
                     Assert.Equal(value == number, await counters.CompareAndSetAsync(key, number, 2, Stop));
-                    if (value == number) model[key] = 2;
+                    if (value == number)
+                        model[key] = 2;
                     break;
                 case 5:
                     Assert.Equal(model.Remove(key), await counters.RemoveAsync(key, Stop));
@@ -180,7 +208,11 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
 
     /// <summary>Makes several changes to few counters, so that they follow each other in every order.</summary>
     private async Task<SortedDictionary<int, long>> ChangeAsync(
-        QuorateTransaction transaction, QuorateCounterMap<int> counters, SortedDictionary<int, long> model, Random random)
+        QuorateTransaction transaction,
+        QuorateCounterMap<int> counters,
+        SortedDictionary<int, long> model,
+        Random random
+    )
     {
         for (int left = 6, first = random.Next(Keys - 1); left > 0; left--)
         {
@@ -209,7 +241,8 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
     private static async Task<List<T>> TakeAsync<T>(IAsyncEnumerator<T> stream, int count)
     {
         var items = new List<T>();
-        while (items.Count < count) items.Add(await stream.NextAsync());
+        while (items.Count < count)
+            items.Add(await stream.NextAsync());
         return items;
     }
 }

@@ -8,23 +8,30 @@ public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(sh
     [Theory, MemberData(nameof(AllGroups))]
     public async Task Concurrent_additions_comparisons_and_transactions_lose_nothing(string group)
     {
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
-        {
-            var client = Connect(group);
-            var counters = client.GetCounterMap<string>(Name).WithReads(ReadConsistency.Session);
-            for (int i = 0; i < 10; i++)
-            {
-                long seen;
-                do seen = await counters.GetAsync(s_keyInEach[0], Stop);
-                while (!await counters.CompareAndSetAsync(s_keyInEach[0], seen, seen + 1, Stop));
-                await counters.IncrementAsync(s_keyInEach[0], Stop);
-                await client.TransactAsync(async (transaction, token) =>
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 4)
+                .Select(async _ =>
                 {
-                    transaction.Add(counters, s_keyInEach[0], 1);
-                    transaction.Set(counters, s_keyInEach[1], await transaction.GetAsync(counters, s_keyInEach[1], token) - 1);
-                }, Stop);
-            }
-        }));
+                    var client = Connect(group);
+                    var counters = client.GetCounterMap<string>(Name).WithReads(ReadConsistency.Session);
+                    for (int i = 0; i < 10; i++)
+                    {
+                        long seen;
+                        do seen = await counters.GetAsync(s_keyInEach[0], Stop);
+                        while (!await counters.CompareAndSetAsync(s_keyInEach[0], seen, seen + 1, Stop));
+                        await counters.IncrementAsync(s_keyInEach[0], Stop);
+                        await client.TransactAsync(
+                            async (transaction, token) =>
+                            {
+                                transaction.Add(counters, s_keyInEach[0], 1);
+                                transaction.Set(counters, s_keyInEach[1], await transaction.GetAsync(counters, s_keyInEach[1], token) - 1);
+                            },
+                            Stop
+                        );
+                    }
+                })
+        );
         var all = Connect(group).GetCounterMap<string>(Name);
         Assert.Equal((120, -40), (await all.GetAsync(s_keyInEach[0], Stop), await all.GetAsync(s_keyInEach[1], Stop)));
     }
@@ -38,17 +45,28 @@ public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(sh
         Assert.Equal(long.MaxValue, await counters.AddAsync(key, long.MaxValue, Stop));
         await Assert.ThrowsAsync<InvalidOperationException>(() => counters.IncrementAsync(key, Stop));
         await Assert.ThrowsAsync<InvalidOperationException>(() => counters.IncrementAsync(key + "x", Stop));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => client.TransactAsync((transaction, _) =>
-        {
-            foreach (string each in s_keyInEach.Append(key)) transaction.Add(counters, each, 1);
-            return Task.CompletedTask;
-        }, Stop));
-        await Assert.ThrowsAsync<OverflowException>(() => client.TransactAsync((transaction, _) =>
-        {
-            transaction.Set(counters, "other", long.MinValue);
-            transaction.Add(counters, "other", -1);
-            return Task.CompletedTask;
-        }, Stop));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    foreach (string each in s_keyInEach.Append(key))
+                        transaction.Add(counters, each, 1);
+                    return Task.CompletedTask;
+                },
+                Stop
+            )
+        );
+        await Assert.ThrowsAsync<OverflowException>(() =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Set(counters, "other", long.MinValue);
+                    transaction.Add(counters, "other", -1);
+                    return Task.CompletedTask;
+                },
+                Stop
+            )
+        );
         Assert.Equal(new(key, long.MaxValue), await counters.ReadAllAsync(Stop).SingleAsync(Stop));
     }
 
@@ -67,11 +85,16 @@ public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(sh
         {
             await Assert.ThrowsAsync<QuorateLostException>(() => counters.IncrementAsync(key, Stop));
             await Assert.ThrowsAsync<QuorateLostException>(() => counters.CompareAndSetAsync(key, 0, 1, Stop));
-            await Assert.ThrowsAsync<QuorateLostException>(() => older.TransactAsync((transaction, _) =>
-            {
-                transaction.Add(multimap, index, 1);
-                return Task.CompletedTask;
-            }, Stop));
+            await Assert.ThrowsAsync<QuorateLostException>(() =>
+                older.TransactAsync(
+                    (transaction, _) =>
+                    {
+                        transaction.Add(multimap, index, 1);
+                        return Task.CompletedTask;
+                    },
+                    Stop
+                )
+            );
         }
     }
 
@@ -84,11 +107,16 @@ public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(sh
         await numbers.IncrementAsync(1, Stop);
         await Assert.ThrowsAsync<InvalidOperationException>(() => texts.IncrementAsync("a", Stop));
         await Assert.ThrowsAsync<InvalidOperationException>(() => texts.SetAsync("a", 1, Stop));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => client.TransactAsync((transaction, _) =>
-        {
-            transaction.Add(texts, "a", 1);
-            return Task.CompletedTask;
-        }, Stop));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Add(texts, "a", 1);
+                    return Task.CompletedTask;
+                },
+                Stop
+            )
+        );
         await Assert.ThrowsAsync<InvalidOperationException>(() => client.GetMap<int, int>(Name).SetAsync(1, 1, Stop));
         await numbers.DeleteAsync(Stop);
         Assert.Equal(1, await texts.IncrementAsync("a", Stop));

@@ -16,7 +16,8 @@ public sealed class ExhaustedMemoryTests
         var grants = new List<ExclusiveGrant>();
         var full = await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
         {
-            while (grants.Count < 1_000) grants.Add(await client.GetLock($"{grants.Count}".PadRight(500, 'l')).AcquireAsync());
+            while (grants.Count < 1_000)
+                grants.Add(await client.GetLock($"{grants.Count}".PadRight(500, 'l')).AcquireAsync());
         });
         Assert.Contains("and its reserve are used up", full.Message, StringComparison.Ordinal);
 
@@ -37,20 +38,38 @@ public sealed class ExhaustedMemoryTests
         await using var item = await p.Work.TakeAsync();
         await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
         {
-            for (int i = 0; i < 1_000; i++) await client.GetMap<int, byte[]>("ballast").SetAsync(i, new byte[100_000]);
+            for (int i = 0; i < 1_000; i++)
+                await client.GetMap<int, byte[]>("ballast").SetAsync(i, new byte[100_000]);
         });
 
         Func<Task>[] growing =
         [
-            () => p.List.AddAsync(2), () => p.List.InsertAsync(0, 2), () => p.List.SetAsync(0, 2), () => p.Counters.IncrementAsync(2),
-            () => p.Counters.SetAsync(2, 2), () => p.Counters.SetIfAbsentAsync(2, 2), () => p.Counters.CompareAndSetAsync(1, 1, 2),
-            () => p.Map.SetManyAsync([new(4, 4)]), () => p.Map.GetOrAddAsync(4, 4), () => p.Set.AddAsync(2),
-            () => p.Multimap.AddAsync(1, 2), () => p.Variable.CompareAndSetAsync(1, 2), () => p.Counter.CompareAndSetAsync(1, 2),
-            () => client.GetVariable<int>("new").SetIfAbsentAsync(1), () => client.GetCounter("new").SetIfAbsentAsync(1),
-            () => p.Work.AddRangeAsync([4]), () => item.ReportErrorAsync("failed"), () => p.Queue.EnqueueAsync(3),
+            () => p.List.AddAsync(2),
+            () => p.List.InsertAsync(0, 2),
+            () => p.List.SetAsync(0, 2),
+            () => p.Counters.IncrementAsync(2),
+            () => p.Counters.SetAsync(2, 2),
+            () => p.Counters.SetIfAbsentAsync(2, 2),
+            () => p.Counters.CompareAndSetAsync(1, 1, 2),
+            () => p.Map.SetManyAsync([new(4, 4)]),
+            () => p.Map.GetOrAddAsync(4, 4),
+            () => p.Set.AddAsync(2),
+            () => p.Multimap.AddAsync(1, 2),
+            () => p.Variable.CompareAndSetAsync(1, 2),
+            () => p.Counter.CompareAndSetAsync(1, 2),
+            () => client.GetVariable<int>("new").SetIfAbsentAsync(1),
+            () => client.GetCounter("new").SetIfAbsentAsync(1),
+            () => p.Work.AddRangeAsync([4]),
+            () => item.ReportErrorAsync("failed"),
+            () => p.Queue.EnqueueAsync(3),
         ];
-        await Assert.AllAsync(growing, async write => Assert.Contains(
-            "memory budget", (await Assert.ThrowsAsync<QuorateUnavailableException>(write)).Message, StringComparison.Ordinal));
+        await Assert.AllAsync(growing, async write =>
+            Assert.Contains(
+                "memory budget",
+                (await Assert.ThrowsAsync<QuorateUnavailableException>(write)).Message,
+                StringComparison.Ordinal
+            )
+        );
 
         await using var leadership = await p.Election.CampaignAsync();
         Assert.Single(await p.Election.GetCandidatesAsync());

@@ -33,7 +33,8 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
     {
         var map = Connect(Group).GetMap<string, byte[]>(Name);
         string[] keys = [.. Enumerable.Range(10, 24).Select(number => $"{number}".PadRight(4_096, 'x'))];
-        for (int i = 0; i < keys.Length; i++) await map.SetAsync(keys[i], new byte[i % 3 == 0 ? 400_000 : 10], Stop);
+        for (int i = 0; i < keys.Length; i++)
+            await map.SetAsync(keys[i], new byte[i % 3 == 0 ? 400_000 : 10], Stop);
 
         var entries = await ListAsync(map.ReadAllAsync(Stop));
         Assert.Equal(keys.Select((key, i) => (key, i % 3 == 0 ? 400_000 : 10)), entries.Select(entry => (entry.Key, entry.Value.Length)));
@@ -67,21 +68,26 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
         Assert.Equal(numbers[..39], await ListAsync(set.ReadAllAsync(Stop)));
         Assert.True(await multimap.RemoveAsync("key3", 13, Stop) && await multimap.RemoveAllAsync("key4", Stop));
         Assert.Equal([3, 23, 33], await multimap.GetAsync("key3", Stop));
-        Assert.Equal(numbers.Where(number => number != 13 && number % 10 != 4).OrderBy(number => number % 10),
-            (await ListAsync(multimap.ReadAllAsync(Stop))).Select(pair => pair.Value));
+        Assert.Equal(
+            numbers.Where(number => number != 13 && number % 10 != 4).OrderBy(number => number % 10),
+            (await ListAsync(multimap.ReadAllAsync(Stop))).Select(pair => pair.Value)
+        );
     }
 
     [Fact]
     public async Task A_watch_reports_all_existing_entries_first_and_then_the_changes_of_each_key_in_order()
     {
         var map = Connect(Group).GetMap<string, int>(Name);
-        foreach (string key in s_keyInEach) await map.SetAsync(key, 0, Stop);
+        foreach (string key in s_keyInEach)
+            await map.SetAsync(key, 0, Stop);
         await using var watch = Connect(Group).GetMap<string, int>(Name).WatchAsync(Stop).GetAsyncEnumerator(Stop);
         var last = new Dictionary<string, int>();
-        foreach (string _ in s_keyInEach) last.Add((await watch.NextAsync()).Key, watch.Current.Entry!.Value);
+        foreach (string _ in s_keyInEach)
+            last.Add((await watch.NextAsync()).Key, watch.Current.Entry!.Value);
 
         await Task.WhenAll(Enumerable.Range(1, 100).SelectMany(value => s_keyInEach.Select(key => map.SetAsync(key, value, Stop))));
-        while (last.Values.Any(value => value < 100)) Assert.Equal(++last[(await watch.NextAsync()).Key], watch.Current.Entry!.Value);
+        while (last.Values.Any(value => value < 100))
+            Assert.Equal(++last[(await watch.NextAsync()).Key], watch.Current.Entry!.Value);
     }
 
     [Fact]
@@ -89,12 +95,14 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
     {
         var map = Connect(Group).GetMap<string, byte[]>(Name);
         string[] keys = [.. s_keyInEach.Select(key => $"{{{key}}}")];
-        foreach (string key in keys) await map.SetAsync(key, [1], Stop);
+        foreach (string key in keys)
+            await map.SetAsync(key, [1], Stop);
         await using var watch = map.WatchAsync(Stop).GetAsyncEnumerator(Stop);
         await watch.NextAsync();
 
         await map.SetAsync(keys[^1], [2], Stop);
-        while (watch.Current.Key != keys[^1]) await watch.NextAsync();
+        while (watch.Current.Key != keys[^1])
+            await watch.NextAsync();
         Assert.Equal([2], watch.Current.Entry!.Value); // its partition had not been read yet
     }
 
@@ -108,42 +116,57 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
         await using var states = Connect(Group).GetMap<string, int>(Name).FollowAsync(Stop).GetAsyncEnumerator(Stop);
         Assert.Equal(2 * tags.Length, (await states.NextAsync()).Count);
 
-        var writing = Task.WhenAll(tags.Select(async tag =>
-        {
-            for (int value = 1; value <= 30; value++) await SetPairAsync(tag, value);
-        }));
+        var writing = Task.WhenAll(
+            tags.Select(async tag =>
+            {
+                for (int value = 1; value <= 30; value++)
+                    await SetPairAsync(tag, value);
+            })
+        );
         while ((await states.NextAsync()).Values.Any(value => value < 30))
             Assert.All(tags, tag => Assert.Equal(states.Current[tag + "a"], states.Current[tag + "b"]));
         await writing;
 
-        Task SetPairAsync(string tag, int value) => group.TransactAsync((transaction, _) =>
-        {
-            transaction.Set(map, tag + "a", value);
-            transaction.Set(map, tag + "b", value);
-            return Task.CompletedTask;
-        }, Stop);
+        Task SetPairAsync(string tag, int value) =>
+            group.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Set(map, tag + "a", value);
+                    transaction.Set(map, tag + "b", value);
+                    return Task.CompletedTask;
+                },
+                Stop
+            );
     }
 
     [Fact]
     public async Task Concurrent_transfers_between_partitions_keep_the_sum()
     {
         var accounts = Connect(Group).GetMap<string, int>(Name);
-        foreach (string key in s_keyInEach) await accounts.SetAsync(key, 100, Stop);
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(async worker =>
-        {
-            var group = Connect(Group);
-            var map = group.GetMap<string, int>(Name);
-            for (int i = 0; i < 10; i++)
-            {
-                var (from, to) = (s_keyInEach[worker], s_keyInEach[(worker + 1 + i % 3) % 4]);
-                await group.TransactAsync(async (transaction, token) =>
+        foreach (string key in s_keyInEach)
+            await accounts.SetAsync(key, 100, Stop);
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 4)
+                .Select(async worker =>
                 {
-                    transaction.Set(map, from, (await transaction.GetAsync(map, from, token))!.Value - worker);
-                    transaction.Set(map, to, (await transaction.GetAsync(map, to, token))!.Value + worker);
-                    transaction.Add(group.GetCounter(Name), 1);
-                }, Stop);
-            }
-        }));
+                    var group = Connect(Group);
+                    var map = group.GetMap<string, int>(Name);
+                    for (int i = 0; i < 10; i++)
+                    {
+                        var (from, to) = (s_keyInEach[worker], s_keyInEach[(worker + 1 + i % 3) % 4]);
+                        await group.TransactAsync(
+                            async (transaction, token) =>
+                            {
+                                transaction.Set(map, from, (await transaction.GetAsync(map, from, token))!.Value - worker);
+                                transaction.Set(map, to, (await transaction.GetAsync(map, to, token))!.Value + worker);
+                                transaction.Add(group.GetCounter(Name), 1);
+                            },
+                            Stop
+                        );
+                    }
+                })
+        );
         Assert.Equal(400, (await ListAsync(accounts.ReadAllAsync(Stop))).Sum(entry => entry.Value));
         Assert.Equal(40, await Connect(Group).GetCounter(Name).GetAsync(Stop));
     }
@@ -167,11 +190,16 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
         foreach (string key in s_keyInEach)
         {
             await Assert.ThrowsAsync<QuorateLostException>(() => map.SetAsync(key, 2, Stop));
-            await Assert.ThrowsAsync<QuorateLostException>(() => older.TransactAsync((transaction, _) =>
-            {
-                transaction.Set(map, key, 2);
-                return Task.CompletedTask;
-            }, Stop));
+            await Assert.ThrowsAsync<QuorateLostException>(() =>
+                older.TransactAsync(
+                    (transaction, _) =>
+                    {
+                        transaction.Set(map, key, 2);
+                        return Task.CompletedTask;
+                    },
+                    Stop
+                )
+            );
         }
         await Assert.ThrowsAsync<QuorateLostException>(() => map.CountAsync(Stop));
         await Assert.ThrowsAsync<QuorateLostException>(() => map.DeleteAsync(Stop));
@@ -212,13 +240,14 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
         Assert.Matches("\"1\".*\"2\".*\"3\"", page.ReplaceLineEndings(""));
     }
 
-    private async Task<IEnumerable<TKey>> KeysAsync<TKey, TValue>(QuorateMap<TKey, TValue> map) where TKey : notnull =>
-        (await ListAsync(map.ReadAllAsync(Stop))).Select(entry => entry.Key);
+    private async Task<IEnumerable<TKey>> KeysAsync<TKey, TValue>(QuorateMap<TKey, TValue> map)
+        where TKey : notnull => (await ListAsync(map.ReadAllAsync(Stop))).Select(entry => entry.Key);
 
     private static async Task<List<T>> ListAsync<T>(IAsyncEnumerable<T> items)
     {
         var list = new List<T>();
-        await foreach (var item in items) list.Add(item);
+        await foreach (var item in items)
+            list.Add(item);
         return list;
     }
 }

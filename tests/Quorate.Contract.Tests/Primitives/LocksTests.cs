@@ -77,7 +77,8 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
         var (mutex, rw) = (client.GetLock(Name), client.GetReaderWriterLock(Name));
         await using var writer = await rw.AcquireWriteLockAsync(Stop);
         Assert.Null(await rw.TryAcquireReadLockAsync(TimeSpan.Zero, Stop));
-        await using (await mutex.AcquireAsync(Stop)) Assert.Null(await mutex.TryAcquireAsync(TimeSpan.FromMilliseconds(50), Stop));
+        await using (await mutex.AcquireAsync(Stop))
+            Assert.Null(await mutex.TryAcquireAsync(TimeSpan.FromMilliseconds(50), Stop));
         await using var again = await mutex.TryAcquireAsync(TimeSpan.Zero, Stop);
         Assert.NotNull(again);
     }
@@ -162,11 +163,17 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
     {
         var log = new ClientLog();
         var terms = new List<(long Term, long At)>();
-        await Connect(options => options.LoggerFactory = log).GetGroup(group).GetElection(Name).RunAsync((leadership, _) =>
-        {
-            terms.Add((leadership.Term, Environment.TickCount64));
-            return terms.Count < 3 ? throw new InvalidDataException("bad bill") : Task.CompletedTask;
-        }, Stop);
+        await Connect(options => options.LoggerFactory = log)
+            .GetGroup(group)
+            .GetElection(Name)
+            .RunAsync(
+                (leadership, _) =>
+                {
+                    terms.Add((leadership.Term, Environment.TickCount64));
+                    return terms.Count < 3 ? throw new InvalidDataException("bad bill") : Task.CompletedTask;
+                },
+                Stop
+            );
         Assert.True(terms[0].Term < terms[1].Term && terms[1].Term < terms[2].Term);
         Assert.True(terms[1].At - terms[0].At >= 180 && terms[2].At - terms[1].At >= 380, string.Join(' ', terms)); // timers are coarse
         await Wait.UntilAsync(() => log.Count(2004, "bad bill") == 2);
@@ -216,7 +223,8 @@ public sealed class LocksTests(SharedCluster shared) : SharedClusterTest(shared)
     [Theory, MemberData(nameof(Groups))]
     public async Task GetAvailableAsync_counts_holders_up_to_1_MiB(string group)
     {
-        const int Holders = 2047, NameBytes = 512 - 41; // a holder takes 41 bytes and its name
+        const int Holders = 2047,
+            NameBytes = 512 - 41; // a holder takes 41 bytes and its name
         var semaphore = Connect(options => options.ClientName = Names.Text(NameBytes)).GetGroup(group).GetSemaphore(Name, 3000);
         var grants = await Task.WhenAll(Enumerable.Range(0, Holders).Select(_ => semaphore.AcquireAsync(Stop)));
         Assert.Equal(3000 - Holders, await semaphore.GetAvailableAsync(Stop));

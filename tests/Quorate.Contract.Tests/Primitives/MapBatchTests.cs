@@ -49,8 +49,13 @@ public sealed class MapBatchTests(SharedCluster shared) : SharedClusterTest(shar
         Assert.Equal(s_keyInEach.Length, await map.CountAsync(Stop));
         await map.DeleteAsync(Stop);
 
-        Task Write(int excess) => map.SetManyAsync(s_keyInEach.Select((key, index) =>
-            KeyValuePair.Create(key, new byte[1024 * 1024 - 4 - Overhead - key.Length + (index == 2 ? excess : 0)])), Stop);
+        Task Write(int excess) =>
+            map.SetManyAsync(
+                s_keyInEach.Select(
+                    (key, index) => KeyValuePair.Create(key, new byte[1024 * 1024 - 4 - Overhead - key.Length + (index == 2 ? excess : 0)])
+                ),
+                Stop
+            );
     }
 
     [Theory, MemberData(nameof(AllGroups))]
@@ -62,7 +67,8 @@ public sealed class MapBatchTests(SharedCluster shared) : SharedClusterTest(shar
         await Assert.ThrowsAsync<InvalidOperationException>(() => map.SetManyAsync([.. entries, new(Names.Text(4097), 1)], Stop));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => map.Until("x").SetManyAsync([.. entries, new("y", 1)], Stop));
         Fence stale;
-        await using (var grant = await client.GetLock(Name).AcquireAsync(Stop)) stale = new Fence(grant.Fence.Name, grant.Fence.Token);
+        await using (var grant = await client.GetLock(Name).AcquireAsync(Stop))
+            stale = new Fence(grant.Fence.Name, grant.Fence.Token);
         await using var next = await client.GetLock(Name).AcquireAsync(Stop);
         await map.FencedBy(next).SetManyAsync([new("y", 1)], Stop);
         await Assert.ThrowsAsync<QuorateLostException>(() => map.FencedBy(stale).SetManyAsync(entries, Stop));
@@ -105,12 +111,18 @@ public sealed class MapBatchTests(SharedCluster shared) : SharedClusterTest(shar
         var (map, other) = (Connect(group).GetMap<string, int>(Name), Connect(group).GetMap<string, int>(Name));
         using var hasRead = new SemaphoreSlim(0);
         using var isAdded = new SemaphoreSlim(0);
-        var slow = Task.Run(() => map.GetOrAddAsync("k", _ =>
-        {
-            hasRead.Release();
-            isAdded.Wait(Stop);
-            return 1;
-        }, Stop));
+        var slow = Task.Run(() =>
+            map.GetOrAddAsync(
+                "k",
+                _ =>
+                {
+                    hasRead.Release();
+                    isAdded.Wait(Stop);
+                    return 1;
+                },
+                Stop
+            )
+        );
         await hasRead.WaitAsync(Stop);
         var first = await other.GetOrAddAsync("k", 2, Stop);
         isAdded.Release();
@@ -132,15 +144,20 @@ public sealed class MapBatchTests(SharedCluster shared) : SharedClusterTest(shar
         await Wait.UntilAsync(async () => await map.CountAsync(Stop) <= 2);
         Assert.Equal(["long", "recreated"], await map.ReadAllAsync(Stop).Select(entry => entry.Key).ToListAsync(Stop));
 
-        Task Write(TimeSpan timeToLive) => client.TransactAsync((transaction, _) =>
-        {
-            transaction.Set(map, "recreated", 1, TimeSpan.FromMilliseconds(1));
-            transaction.Remove(map, "recreated");
-            transaction.Set(map, "recreated", 2);
-            foreach (string key in s_keyInEach.Append("shortened")) transaction.Set(map, key, 1, brief);
-            transaction.Set(map, s_keyInEach[0], 2);
-            transaction.Set(map, "long", 1, timeToLive);
-            return Task.CompletedTask;
-        }, Stop);
+        Task Write(TimeSpan timeToLive) =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Set(map, "recreated", 1, TimeSpan.FromMilliseconds(1));
+                    transaction.Remove(map, "recreated");
+                    transaction.Set(map, "recreated", 2);
+                    foreach (string key in s_keyInEach.Append("shortened"))
+                        transaction.Set(map, key, 1, brief);
+                    transaction.Set(map, s_keyInEach[0], 2);
+                    transaction.Set(map, "long", 1, timeToLive);
+                    return Task.CompletedTask;
+                },
+                Stop
+            );
     }
 }

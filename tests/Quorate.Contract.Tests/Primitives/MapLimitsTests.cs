@@ -44,7 +44,8 @@ public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(sha
         Assert.Equal(Largest, (await changes.NextAsync()).Entry!.Value.Length);
         Assert.Equal(Largest, (await map.GetAsync(key, Stop))!.Value.Length);
         Assert.Equal(Largest, (await map.ReadAllAsync(Stop).LastAsync(Stop)).Value.Length);
-        await using (await map.RegisterAsync(key, new byte[Largest], Stop)) await map.DeleteAsync(Stop);
+        await using (await map.RegisterAsync(key, new byte[Largest], Stop))
+            await map.DeleteAsync(Stop);
     }
 
     [Theory, MemberData(nameof(Groups))]
@@ -71,7 +72,8 @@ public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(sha
         await foreach (var entry in map.ReadAllAsync(Stop))
         {
             read.Add(entry.Key);
-            if (entry.Key % 1000 == 0) await map.SetAsync(-1 - entry.Key, 0, Stop); // a change behind the reader shifts nothing
+            if (entry.Key % 1000 == 0)
+                await map.SetAsync(-1 - entry.Key, 0, Stop); // a change behind the reader shifts nothing
         }
         Assert.Equal(keys, read);
         Assert.Equal(6006, await map.CountAsync(Stop));
@@ -88,6 +90,7 @@ public sealed class MapLimitsTests(SharedCluster shared) : SharedClusterTest(sha
         await using var changes = map.WatchAsync(Stop).GetAsyncEnumerator(Stop);
         await changes.NextAsync();
         long[] versions = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => map.SetAsync(0, new byte[100_000], Stop)));
-        foreach (long version in versions.Order()) Assert.Equal(version, (await changes.NextAsync()).Entry!.Version);
+        foreach (long version in versions.Order())
+            Assert.Equal(version, (await changes.NextAsync()).Entry!.Version);
     }
 }

@@ -15,7 +15,8 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         for (int i = 0; i < 30; i++)
         {
             long version = await variables[i % 3].SetAsync(i, Stop);
-            var reads = variables.Select(variable => variable.GetAsync(Stop))
+            var reads = variables
+                .Select(variable => variable.GetAsync(Stop))
                 .Append(variables[i % 3].WithReads(ReadConsistency.Session).GetAsync(Stop));
             Assert.All(await Task.WhenAll(reads), read => Assert.Equal((i, version), (read!.Value, read.Version)));
         }
@@ -58,7 +59,8 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         string[] prefixed = await KeysAsync(client.GetMap<string, int>($"{Name}:String").StartingWith("a"));
         Assert.Equal(["a", "a\0", "ab"], prefixed);
 
-        async Task AssertSortedAsync<TKey>(params TKey[] keys) where TKey : notnull
+        async Task AssertSortedAsync<TKey>(params TKey[] keys)
+            where TKey : notnull
         {
             var map = client.GetMap<TKey, int>($"{Name}:{typeof(TKey).Name}");
             await Task.WhenAll(Enumerable.Reverse(keys).Select(key => map.SetAsync(key, 0, Stop)));
@@ -78,12 +80,15 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         var writes = Task.Run(async () =>
         {
             for (int i = 1; i <= 30; i++)
-                await client.TransactAsync((transaction, _) =>
-                {
-                    transaction.Set(map, "a", i);
-                    transaction.Set(map, "b", i);
-                    return Task.FromResult(true);
-                }, Stop);
+                await client.TransactAsync(
+                    (transaction, _) =>
+                    {
+                        transaction.Set(map, "a", i);
+                        transaction.Set(map, "b", i);
+                        return Task.FromResult(true);
+                    },
+                    Stop
+                );
         });
         do await states.NextAsync();
         while (states.Current["a"] == states.Current["b"] && states.Current["a"] < 30);
@@ -100,7 +105,8 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.True(await changes.NextAsync() is { Key: "old", Existing: true, Entry.Value: 1 });
         long[] versions = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => map.SetAsync("new", i, Stop)));
         await map.RemoveAsync("old", Stop);
-        foreach (long version in versions.Order()) Assert.Equal(version, (await changes.NextAsync()).Entry!.Version);
+        foreach (long version in versions.Order())
+            Assert.Equal(version, (await changes.NextAsync()).Entry!.Version);
         Assert.Equal(new MapChange<string, int>("old", null, false), await changes.NextAsync());
     }
 
@@ -159,6 +165,6 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         await Assert.ThrowsAnyAsync<FormatException>(() => client.GetMap<Guid, string>(Name).ReadAllAsync(Stop).FirstAsync(Stop).AsTask());
     }
 
-    private async Task<TKey[]> KeysAsync<TKey>(QuorateMap<TKey, int> map) where TKey : notnull =>
-        await map.ReadAllAsync(Stop).Select(entry => entry.Key).ToArrayAsync(Stop);
+    private async Task<TKey[]> KeysAsync<TKey>(QuorateMap<TKey, int> map)
+        where TKey : notnull => await map.ReadAllAsync(Stop).Select(entry => entry.Key).ToArrayAsync(Stop);
 }

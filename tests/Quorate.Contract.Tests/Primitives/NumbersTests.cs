@@ -32,12 +32,15 @@ public sealed class NumbersTests(SharedCluster shared) : SharedClusterTest(share
     {
         QuorateIdGenerator[] generators = [Connect(group).GetIdGenerator(Name), Connect(group).GetIdGenerator(Name)];
         Assert.Equal((1, 17), (await generators[0].NextAsync(Stop), await generators[1].NextAsync(Stop)));
-        var taken = await Task.WhenAll(generators.Select(async generator =>
-        {
-            var ids = new List<long>();
-            while (ids.Count < 5000) ids.Add(await generator.NextAsync(Stop));
-            return ids;
-        }));
+        var taken = await Task.WhenAll(
+            generators.Select(async generator =>
+            {
+                var ids = new List<long>();
+                while (ids.Count < 5000)
+                    ids.Add(await generator.NextAsync(Stop));
+                return ids;
+            })
+        );
         Assert.All(taken, ids => Assert.Equal(ids.Order(), ids));
         Assert.Equal(10_002, taken.SelectMany(ids => ids).Concat([1, 17]).Distinct().Count());
     }
@@ -47,7 +50,8 @@ public sealed class NumbersTests(SharedCluster shared) : SharedClusterTest(share
     {
         var busy = Connect(group).GetIdGenerator(Name);
         long last = 0;
-        for (int i = 0; i < 3_000_000; i++) last = await busy.NextAsync(Stop);
+        for (int i = 0; i < 3_000_000; i++)
+            last = await busy.NextAsync(Stop);
         long unused = await Connect(group).GetIdGenerator(Name).NextAsync(Stop) - last - 1;
         Assert.InRange(unused, 0, 1_048_576 + 1_048_576 / 4); // the next block is requested when a quarter of this one is left
     }

@@ -16,16 +16,30 @@ public sealed class OlderMemberTests
 
         Func<Task>[] unknown =
         [
-            () => p.List.AddAsync(1), () => p.List.InsertAsync(0, 1), () => p.List.SetAsync(0, 1), () => p.List.RemoveAtAsync(0),
-            () => p.List.CountAsync(), () => p.List.GetAllAsync(), () => p.List.DeleteAsync(),
-            () => p.Counters.IncrementAsync(1), () => p.Counters.GetAsync(1), () => p.Counters.CompareAndSetAsync(1, 0, 1),
-            () => p.Counters.RemoveAsync(1), () => p.Counters.CountAsync(),
-            () => p.Election.GetCandidatesAsync(), () => p.Election.TransferLeadershipAsync("ada"), () => p.Election.EvictAsync("ada"),
-            () => p.Work.AddRangeAsync([2]), () => p.Work.ReadAllAsync().ToArrayAsync().AsTask(), () => p.Work.RemoveAsync(item.Id),
-            () => p.Work.RetryDeadLetterAsync(item.Id), () => item.ReportErrorAsync("failed"),
+            () => p.List.AddAsync(1),
+            () => p.List.InsertAsync(0, 1),
+            () => p.List.SetAsync(0, 1),
+            () => p.List.RemoveAtAsync(0),
+            () => p.List.CountAsync(),
+            () => p.List.GetAllAsync(),
+            () => p.List.DeleteAsync(),
+            () => p.Counters.IncrementAsync(1),
+            () => p.Counters.GetAsync(1),
+            () => p.Counters.CompareAndSetAsync(1, 0, 1),
+            () => p.Counters.RemoveAsync(1),
+            () => p.Counters.CountAsync(),
+            () => p.Election.GetCandidatesAsync(),
+            () => p.Election.TransferLeadershipAsync("ada"),
+            () => p.Election.EvictAsync("ada"),
+            () => p.Work.AddRangeAsync([2]),
+            () => p.Work.ReadAllAsync().ToArrayAsync().AsTask(),
+            () => p.Work.RemoveAsync(item.Id),
+            () => p.Work.RetryDeadLetterAsync(item.Id),
+            () => item.ReportErrorAsync("failed"),
         ];
         await Assert.AllAsync(unknown, async call =>
-            Assert.Matches("[Uu]pgrad", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message));
+            Assert.Matches("[Uu]pgrad", (await Assert.ThrowsAsync<InvalidOperationException>(call)).Message)
+        );
 
         using var cancel = new CancellationTokenSource();
         var waiting = client.GetBarrier("p", 2).SignalAndWaitAsync(cancel.Token);

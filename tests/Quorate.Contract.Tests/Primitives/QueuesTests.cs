@@ -18,7 +18,8 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
             await FlushAsync(clients[i % 2]);
         }
         var queue = clients[0].GetWorkQueue<int>(Name);
-        for (int i = 0; i < 6; i++) await queue.AddAsync(i, Stop);
+        for (int i = 0; i < 6; i++)
+            await queue.AddAsync(i, Stop);
         WorkItem<int>[] items = [.. await Task.WhenAll(takes), await queue.TakeAsync(Stop), await queue.TakeAsync(Stop)];
         Assert.Equal([0, 1, 2, 3, 4, 5], items.Select(item => item.Value));
         Assert.Equal(6, await queue.CountAsync(Stop));
@@ -34,11 +35,15 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         var queue = Connect(client => client.LoggerFactory = log).GetGroup(group).GetWorkQueue<int>(Name, options);
         var attempts = new List<(long Id, int Attempt)>();
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(Stop);
-        var working = queue.RunAsync(1, (item, _) =>
-        {
-            attempts.Add((item.Id, item.Attempt));
-            throw new InvalidDataException("bad mail");
-        }, cancel.Token);
+        var working = queue.RunAsync(
+            1,
+            (item, _) =>
+            {
+                attempts.Add((item.Id, item.Attempt));
+                throw new InvalidDataException("bad mail");
+            },
+            cancel.Token
+        );
         await queue.AddAsync(7, Stop);
         await using var letter = await queue.DeadLetters.TakeAsync(Stop);
         await cancel.CancelAsync();
@@ -72,11 +77,17 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         var queue = Connect(group).GetWorkQueue<int>(Name);
         await queue.AddAsync(7, Stop);
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(Stop);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => queue.RunAsync(1, async (_, token) =>
-        {
-            await cancel.CancelAsync();
-            await Task.Delay(Timeout.Infinite, token);
-        }, cancel.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            queue.RunAsync(
+                1,
+                async (_, token) =>
+                {
+                    await cancel.CancelAsync();
+                    await Task.Delay(Timeout.Infinite, token);
+                },
+                cancel.Token
+            )
+        );
         await using var item = await queue.TakeAsync(Stop);
         Assert.Equal(1, item.Attempt);
     }
@@ -110,7 +121,8 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         var fourth = three.EnqueueAsync(4, Stop);
         await FlushAsync(client);
         Assert.Equal((3, false), (await one.CountAsync(Stop), fourth.IsCompleted));
-        for (int i = 1; i <= 4; i++) Assert.Equal(i, await one.DequeueAsync(Stop));
+        for (int i = 1; i <= 4; i++)
+            Assert.Equal(i, await one.DequeueAsync(Stop));
         await fourth;
         Assert.Equal(0, await one.CountAsync(Stop));
     }
@@ -140,8 +152,11 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         await topics[0].PublishAsync(-1, Stop);
         var subscriptions = await Task.WhenAll(topics.Select(topic => topic.SubscribeAsync(Stop)));
         await Task.WhenAll(Enumerable.Range(0, 90).Select(i => topics[i % 3].PublishAsync(i, Stop)));
-        var received = await Task.WhenAll(subscriptions.Select(messages =>
-            messages.Select(message => message.Value).Where(value => value >= 0).Take(90).ToArrayAsync(Stop).AsTask()));
+        var received = await Task.WhenAll(
+            subscriptions.Select(messages =>
+                messages.Select(message => message.Value).Where(value => value >= 0).Take(90).ToArrayAsync(Stop).AsTask()
+            )
+        );
         Assert.Equal(Enumerable.Range(0, 90), received[0].Order());
         Assert.All(received, values => Assert.Equal(received[0], values));
     }
@@ -157,13 +172,20 @@ public sealed class QueuesTests(SharedCluster shared) : SharedClusterTest(shared
         await AssertLargestAsync(4_186_098, value => work.AddAsync(value, Stop), async () => (await work.TakeAsync(Stop)).Value);
         await AssertLargestAsync(4_186_107, value => topic.PublishAsync(value, Stop), async () => (await messages.FirstAsync(Stop)).Value);
         await AssertLargestAsync(
-            4_186_107, value => log.AppendAsync(value, Stop), async () => (await log.ReadAsync(1, Stop).FirstAsync(Stop)).Value);
+            4_186_107,
+            value => log.AppendAsync(value, Stop),
+            async () => (await log.ReadAsync(1, Stop).FirstAsync(Stop)).Value
+        );
         await queue.EnqueueAsync([], Stop);
-        await AssertLargestAsync(4_185_088, value => queue.EnqueueAsync(value, Stop), async () =>
-        {
-            await queue.DequeueAsync(Stop); // the large item has waited for this capacity
-            return await queue.DequeueAsync(Stop);
-        });
+        await AssertLargestAsync(
+            4_185_088,
+            value => queue.EnqueueAsync(value, Stop),
+            async () =>
+            {
+                await queue.DequeueAsync(Stop); // the large item has waited for this capacity
+                return await queue.DequeueAsync(Stop);
+            }
+        );
         await Task.WhenAll(work.DeleteAsync(Stop), log.DeleteAsync(Stop), topic.DeleteAsync(Stop));
 
         static async Task AssertLargestAsync(int bytes, Func<byte[], Task> add, Func<Task<byte[]>> take)

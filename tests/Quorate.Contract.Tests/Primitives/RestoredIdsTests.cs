@@ -17,7 +17,8 @@ public sealed class RestoredIdsTests
         string backup = member.Data + ".backup";
         Run("/bin/cp", "-a", member.Data, backup);
         member.Start();
-        long[] early = await NextIdsAsync(cluster, "early"), late = await NextIdsAsync(cluster, "late");
+        long[] early = await NextIdsAsync(cluster, "early"),
+            late = await NextIdsAsync(cluster, "late");
         Assert.All(early, id => Assert.True(id > 1)); // also in the memory group, which the restart has emptied
         Assert.All(late[..^1], id => Assert.Equal(1, id));
 
@@ -40,8 +41,16 @@ public sealed class RestoredIdsTests
     private static async Task<DateTimeOffset> ServingSinceAsync(QuorateMember member, string subject)
     {
         string? line = null;
-        await Wait.UntilAsync(() => (line = member.Child!.OutText.Split('\n').FirstOrDefault(l =>
-            l.Contains(subject, StringComparison.Ordinal) && l.Contains("serving clients", StringComparison.Ordinal))) is not null);
+        await Wait.UntilAsync(() =>
+            (
+                line = member
+                    .Child!.OutText.Split('\n')
+                    .FirstOrDefault(l =>
+                        l.Contains(subject, StringComparison.Ordinal) && l.Contains("serving clients", StringComparison.Ordinal)
+                    )
+            )
+                is not null
+        );
         return DateTimeOffset.Parse(line!.Split(' ')[0], CultureInfo.InvariantCulture);
     }
 

@@ -18,10 +18,10 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         var (map, variable, set) = (client.GetMap<int, int>(Name), client.GetVariable<int>(Other), client.GetSet<int>(Name));
         var (counter, queue) = (root.GetCounter(Name), client.GetWorkQueue<int>(Other));
         await Assert.ThrowsAsync<InvalidDataException>(() => WriteAsync(client, transaction =>
-        {
-            WriteAll(transaction);
-            throw new InvalidDataException();
-        }));
+            {
+                WriteAll(transaction);
+                throw new InvalidDataException();
+            }));
         Assert.Equal((0, null, false, 0, 0), await ReadAllAsync());
         await WriteAsync(client, WriteAll);
         Assert.Equal((1, 1, true, 1, 1), await ReadAllAsync());
@@ -35,8 +35,14 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
             transaction.Add(queue, 1);
         }
 
-        async Task<(long, int?, bool, long, long)> ReadAllAsync() => (await map.CountAsync(Stop), (await variable.GetAsync(Stop))?.Value,
-            await set.ContainsAsync(1, Stop), await counter.GetAsync(Stop), await queue.CountAsync(Stop));
+        async Task<(long, int?, bool, long, long)> ReadAllAsync() =>
+            (
+                await map.CountAsync(Stop),
+                (await variable.GetAsync(Stop))?.Value,
+                await set.ContainsAsync(1, Stop),
+                await counter.GetAsync(Stop),
+                await queue.CountAsync(Stop)
+            );
     }
 
     [Theory, MemberData(nameof(Groups))]
@@ -45,15 +51,20 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         var client = Connect(group);
         var (first, second) = (client.GetVariable<int>(Name), client.GetVariable<int>(Other));
         int runs = 0;
-        await client.TransactAsync(async (transaction, token) =>
-        {
-            int read = (await transaction.GetAsync(first, token))?.Value ?? 0;
-            await transaction.GetAsync(second, token);
-            if (++runs < 3) await first.SetAsync(runs, token);
-            if (runs == 1) throw new InvalidDataException();
-            transaction.Set(second, read);
-            return true;
-        }, Stop);
+        await client.TransactAsync(
+            async (transaction, token) =>
+            {
+                int read = (await transaction.GetAsync(first, token))?.Value ?? 0;
+                await transaction.GetAsync(second, token);
+                if (++runs < 3)
+                    await first.SetAsync(runs, token);
+                if (runs == 1)
+                    throw new InvalidDataException();
+                transaction.Set(second, read);
+                return true;
+            },
+            Stop
+        );
         Assert.Equal((3, 2), (runs, (await second.GetAsync(Stop))!.Value));
     }
 
@@ -63,13 +74,17 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         var client = Connect(group);
         var (map, counter) = (client.GetMap<int, int>(Name), client.GetCounter(Other));
         int runs = 0;
-        var read = await client.TransactAsync(async (transaction, token) =>
-        {
-            transaction.Set(map, 1, 7);
-            transaction.Add(counter, 10);
-            if (++runs == 1) await counter.IncrementAsync(token);
-            return await transaction.GetAsync(map, 1, token);
-        }, Stop);
+        var read = await client.TransactAsync(
+            async (transaction, token) =>
+            {
+                transaction.Set(map, 1, 7);
+                transaction.Add(counter, 10);
+                if (++runs == 1)
+                    await counter.IncrementAsync(token);
+                return await transaction.GetAsync(map, 1, token);
+            },
+            Stop
+        );
         Assert.Equal((new Entry<int, int>(1, 7, 0), 1, 11), (read, runs, await counter.GetAsync(Stop)));
     }
 
@@ -79,13 +94,17 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         var (client, first, second) = (Connect(group), Connect(), Connect());
         var counter = client.GetCounter(Name);
         var ids = new List<string>();
-        await client.TransactAsync(async (transaction, token) =>
-        {
-            ids.Add(await transaction.GetIdAsync(token));
-            if (ids.Count == 1) Assert.Equal(TransactionOutcome.Never, await first.GetOutcomeAsync(ids[0], token));
-            transaction.Add(counter, 1);
-            return true;
-        }, Stop);
+        await client.TransactAsync(
+            async (transaction, token) =>
+            {
+                ids.Add(await transaction.GetIdAsync(token));
+                if (ids.Count == 1)
+                    Assert.Equal(TransactionOutcome.Never, await first.GetOutcomeAsync(ids[0], token));
+                transaction.Add(counter, 1);
+                return true;
+            },
+            Stop
+        );
         Assert.Equal(1, await counter.GetAsync(Stop));
         foreach (var asker in new[] { first, second })
         {
@@ -100,14 +119,15 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         var client = Connect(group);
         var (fenced, plain) = (client.GetVariable<int>(Other), client.GetVariable<int>(Name));
         Fence stale;
-        await using (var old = await client.GetLock(Name).AcquireAsync(Stop)) stale = new Fence(old.Fence.Name, old.Fence.Token);
+        await using (var old = await client.GetLock(Name).AcquireAsync(Stop))
+            stale = new Fence(old.Fence.Name, old.Fence.Token);
         await using var current = await client.GetLock(Name).AcquireAsync(Stop);
         await fenced.FencedBy(current).GetAsync(Stop);
         await Assert.ThrowsAsync<QuorateLostException>(() => WriteAsync(client, transaction =>
-        {
-            transaction.Set(plain, 1);
-            transaction.Set(fenced.FencedBy(stale), 1);
-        }));
+            {
+                transaction.Set(plain, 1);
+                transaction.Set(fenced.FencedBy(stale), 1);
+            }));
         Assert.Equal((null, null), (await plain.GetAsync(Stop), await fenced.GetAsync(Stop)));
     }
 
@@ -118,8 +138,9 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         var variable = client.GetVariable<byte[]>(Name);
         int largest = 4_186_112 - Overhead(Name);
         await WriteAsync(client, transaction => transaction.Set(variable, new byte[largest]));
-        await Assert.ThrowsAsync<ArgumentException>(
-            () => WriteAsync(client, transaction => transaction.Set(variable, new byte[largest + 1])));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            WriteAsync(client, transaction => transaction.Set(variable, new byte[largest + 1]))
+        );
         Assert.Equal(largest, (await variable.GetAsync(Stop))!.Value.Length);
         await variable.DeleteAsync(Stop);
     }
@@ -135,10 +156,10 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         Assert.Equal((largest, 1), ((await large.GetAsync(Stop))!.Value.Length, await counter.GetAsync(Stop)));
 
         Task Write(int bytes) => WriteAsync(client, transaction =>
-        {
-            transaction.Set(large, new byte[bytes]);
-            transaction.Add(counter, 1);
-        });
+            {
+                transaction.Set(large, new byte[bytes]);
+                transaction.Add(counter, 1);
+            });
     }
 
     [Theory, MemberData(nameof(Groups))]
@@ -152,9 +173,10 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         Assert.Equal(9_000, await map.CountAsync(Stop));
 
         Task Write(int changes) => WriteAsync(client, transaction =>
-        {
-            for (int key = 0; key < changes; key++) transaction.Set(map, key, key);
-        });
+            {
+                for (int key = 0; key < changes; key++)
+                    transaction.Set(map, key, key);
+            });
     }
 
     [Theory, MemberData(nameof(Groups))]
@@ -168,18 +190,23 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
         Assert.Equal(1, await other.CountAsync(Stop));
 
         Task Add(int items) => WriteAsync(client, transaction =>
-        {
-            for (int i = 0; i < items; i++) transaction.Add(queue, i);
-            transaction.Add(other, 0);
-        });
+            {
+                for (int i = 0; i < items; i++)
+                    transaction.Add(queue, i);
+                transaction.Add(other, 0);
+            });
     }
 
     /// <summary>Gets the bytes of a transaction that sets one variable, without the value.</summary>
     private static int Overhead(string name) => 46 + name.Length;
 
-    private Task<bool> WriteAsync(QuorateGroup client, Action<QuorateTransaction> write) => client.TransactAsync((transaction, _) =>
-    {
-        write(transaction);
-        return Task.FromResult(true);
-    }, Stop);
+    private Task<bool> WriteAsync(QuorateGroup client, Action<QuorateTransaction> write) =>
+        client.TransactAsync(
+            (transaction, _) =>
+            {
+                write(transaction);
+                return Task.FromResult(true);
+            },
+            Stop
+        );
 }

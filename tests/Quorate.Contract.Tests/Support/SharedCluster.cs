@@ -8,6 +8,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     /// <summary>A group of <see cref="Partitions"/> partitions.</summary>
     public const string Group = "orders";
+
     /// <summary>A group of <see cref="Partitions"/> partitions that is partitioned by key.</summary>
     public const string KeyedGroup = "spread";
 

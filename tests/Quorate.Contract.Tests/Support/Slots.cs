@@ -14,6 +14,12 @@ internal static class Slots
     }
 
     /// <summary>Gets one string key for each partition, in the order of the partitions.</summary>
-    public static string[] KeyInEach(int partitions) => [.. Enumerable.Range(0, partitions).Select(
-        index => Enumerable.Range(0, int.MaxValue).Select(number => $"k{number}").First(key => PartitionOf(key, partitions) == index))];
+    public static string[] KeyInEach(int partitions) =>
+        [
+            .. Enumerable
+                .Range(0, partitions)
+                .Select(index =>
+                    Enumerable.Range(0, int.MaxValue).Select(number => $"k{number}").First(key => PartitionOf(key, partitions) == index)
+                ),
+        ];
 }

@@ -11,7 +11,8 @@ internal static class Wait
     public static async Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "")
     {
         for (var watch = Stopwatch.StartNew(); !await condition(); await Task.Delay(20))
-            if (watch.Elapsed > Timeout) throw new TimeoutException($"Still false after {Timeout.TotalSeconds} s: {what}");
+            if (watch.Elapsed > Timeout)
+                throw new TimeoutException($"Still false after {Timeout.TotalSeconds} s: {what}");
     }
 
     public static Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>

@@ -18,19 +18,24 @@ internal sealed class WireConnection : IDisposable
     }
 
     /// <summary>Encodes fields. A string or a byte array becomes a sized field, and a Memory stays as it is.</summary>
-    public static byte[] Encode(params object[] fields) => [.. fields.SelectMany(field => field switch
-    {
-        byte value => [value],
-        bool value => BitConverter.GetBytes(value),
-        ushort value => BitConverter.GetBytes(value),
-        int value => BitConverter.GetBytes(value),
-        long value => BitConverter.GetBytes(value),
-        string text => Encode(Encoding.UTF8.GetBytes(text)),
-        byte[] bytes => [.. BitConverter.GetBytes(bytes.Length), .. bytes],
-        Memory<byte> raw => raw.ToArray(),
-        object[] nested => Encode(nested),
-        _ => throw new ArgumentException($"The protocol has no field of type {field.GetType()}.", nameof(fields)),
-    })];
+    public static byte[] Encode(params object[] fields) =>
+        [
+            .. fields.SelectMany(field =>
+                field switch
+                {
+                    byte value => [value],
+                    bool value => BitConverter.GetBytes(value),
+                    ushort value => BitConverter.GetBytes(value),
+                    int value => BitConverter.GetBytes(value),
+                    long value => BitConverter.GetBytes(value),
+                    string text => Encode(Encoding.UTF8.GetBytes(text)),
+                    byte[] bytes => [.. BitConverter.GetBytes(bytes.Length), .. bytes],
+                    Memory<byte> raw => raw.ToArray(),
+                    object[] nested => Encode(nested),
+                    _ => throw new ArgumentException($"The protocol has no field of type {field.GetType()}.", nameof(fields)),
+                }
+            ),
+        ];
 
     public static byte[] Frame(byte kind, params object[] fields) => Encode(Encode(kind, fields));
 

@@ -28,12 +28,17 @@ public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
         await Assert.ThrowsAsync<InvalidOperationException>(() => texts.TryAddAsync("6", 3, Stop));
         await Assert.ThrowsAsync<InvalidOperationException>(() => texts.RegisterAsync("6", 3, Stop));
         var counter = client.GetCounter(Names.ApartFrom(Name));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => client.TransactAsync((transaction, _) =>
-        {
-            transaction.Add(counter, 1);
-            transaction.Set(texts, "6", 3);
-            return Task.CompletedTask;
-        }, Stop));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            client.TransactAsync(
+                (transaction, _) =>
+                {
+                    transaction.Add(counter, 1);
+                    transaction.Set(texts, "6", 3);
+                    return Task.CompletedTask;
+                },
+                Stop
+            )
+        );
         Assert.Equal((2, 0), (await texts.CountAsync(Stop), await counter.GetAsync(Stop)));
 
         await texts.DeleteAsync(Stop);
@@ -94,15 +99,24 @@ public sealed class KeyTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.Equal([key], (await map.FollowAsync(Stop).FirstAsync(Stop)).Keys);
     }
 
-    private Task CheckOrderAsync<T>(Gen<T> keys) where T : notnull
+    private Task CheckOrderAsync<T>(Gen<T> keys)
+        where T : notnull
     {
         var map = Connect().GetMap<T, int>(Name);
         var order = Comparer<T>.Default; // ordinal, because the tests run with invariant globalization
-        return keys.Array[1, 20].SampleAsync(async written =>
-        {
-            await map.DeleteAsync(Stop);
-            await Task.WhenAll(written.Select(key => map.SetAsync(key, 0, Stop)));
-            Assert.Equal(written.Distinct().Order(order), await map.ReadAllAsync(Stop).Select(entry => entry.Key).ToListAsync(Stop));
-        }, iter: 10, threads: 1);
+        return keys.Array[1, 20]
+            .SampleAsync(
+                async written =>
+                {
+                    await map.DeleteAsync(Stop);
+                    await Task.WhenAll(written.Select(key => map.SetAsync(key, 0, Stop)));
+                    Assert.Equal(
+                        written.Distinct().Order(order),
+                        await map.ReadAllAsync(Stop).Select(entry => entry.Key).ToListAsync(Stop)
+                    );
+                },
+                iter: 10,
+                threads: 1
+            );
     }
 }

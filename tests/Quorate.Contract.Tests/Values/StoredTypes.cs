@@ -4,7 +4,12 @@ using System.Text.Json.Serialization;
 
 namespace Quorate.Contract.Tests.Values;
 
-internal enum Color { Red = -1, Green, Blue = 70_000 }
+internal enum Color
+{
+    Red = -1,
+    Green,
+    Blue = 70_000,
+}
 
 internal sealed record Host(string Name);
 
@@ -30,7 +35,8 @@ internal sealed class Basket
         _lines.AddRange(texts);
         Tags.UnionWith(texts);
         Lazy.Add(seed);
-        foreach (string text in texts) Counts[text] = seed;
+        foreach (string text in texts)
+            Counts[text] = seed;
     }
 
     private Basket() { }
@@ -46,7 +52,15 @@ internal sealed class Basket
 }
 
 internal readonly record struct Mixed(
-    decimal Amount, double Ratio, Color Color, DateTime At, TimeSpan? Span, Guid Id, ImmutableArray<char> Letters, ulong Large);
+    decimal Amount,
+    double Ratio,
+    Color Color,
+    DateTime At,
+    TimeSpan? Span,
+    Guid Id,
+    ImmutableArray<char> Letters,
+    ulong Large
+);
 
 internal record Job(string Name);
 

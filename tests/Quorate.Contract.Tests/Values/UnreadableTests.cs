@@ -13,7 +13,8 @@ public sealed class UnreadableTests(SharedCluster shared) : SharedClusterTest(sh
     {
         var log = new ClientLog();
         var client = Connect(options => options.LoggerFactory = log).GetGroup(group);
-        for (int i = 0; i < 3; i++) await client.GetMap<string, object>(Name).SetAsync($"k{i}", s_values[i], Stop);
+        for (int i = 0; i < 3; i++)
+            await client.GetMap<string, object>(Name).SetAsync($"k{i}", s_values[i], Stop);
         var map = client.GetMap<string, int>(Name);
 
         var entries = await map.ReadAllAsync(Stop).ToListAsync(Stop);
@@ -56,7 +57,8 @@ public sealed class UnreadableTests(SharedCluster shared) : SharedClusterTest(sh
     public async Task A_set_returns_its_readable_items_first()
     {
         var client = Connect();
-        foreach (object value in new object[] { 1.5, "two", 3.5 }) await client.GetSet<object>(Name).AddAsync(value, Stop);
+        foreach (object value in new object[] { 1.5, "two", 3.5 })
+            await client.GetSet<object>(Name).AddAsync(value, Stop);
         var set = client.GetSet<double>(Name);
 
         await using var items = set.ReadAllAsync(Stop).GetAsyncEnumerator(Stop);
@@ -70,14 +72,16 @@ public sealed class UnreadableTests(SharedCluster shared) : SharedClusterTest(sh
     {
         var client = Connect();
         var any = client.GetQueue<object>(Name, 10);
-        foreach (object value in s_values) await any.EnqueueAsync(value, Stop);
+        foreach (object value in s_values)
+            await any.EnqueueAsync(value, Stop);
         var numbers = client.GetQueue<int>(Name, 10);
 
         Assert.Equal(1, await numbers.DequeueAsync(Stop));
         await Assert.ThrowsAsync<QuorateUnreadableException>(() => numbers.DequeueAsync(Stop));
         Assert.Equal(2, await any.CountAsync(Stop));
         await Wait.UntilAsync(async () =>
-            await Record.ExceptionAsync(async () => Assert.Equal(3, await numbers.DequeueAsync(Stop))) is null);
+            await Record.ExceptionAsync(async () => Assert.Equal(3, await numbers.DequeueAsync(Stop))) is null
+        );
         Assert.Equal("two", await client.GetQueue<string>(Name, 10).DequeueAsync(Stop));
     }
 

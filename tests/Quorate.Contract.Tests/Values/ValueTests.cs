@@ -6,7 +6,10 @@ namespace Quorate.Contract.Tests.Values;
 /// <summary>docs/values.md: values, and the items of sets.</summary>
 public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
 {
-    internal static readonly Gen<string> Texts = Gen.Int[0, 0x10FFFF].Where(Rune.IsValid).Select(char.ConvertFromUtf32).Array[0, 6]
+    internal static readonly Gen<string> Texts = Gen.Int[0, 0x10FFFF]
+        .Where(Rune.IsValid)
+        .Select(char.ConvertFromUtf32)
+        .Array[0, 6]
         .Select(string.Concat);
 
     private static readonly Gen<double> s_doubles = Gen.OneOf(Gen.Double, Gen.OneOfConst(double.NaN, double.NegativeInfinity, 0.1));
@@ -23,9 +26,19 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         await CheckAsync(Gen.Select(Gen.Int, Texts.Array[0, 4], (seed, texts) => new Basket(seed, texts)));
         await CheckAsync(Gen.Int.Select(amount => new Computed { Amount = amount }));
         await CheckAsync(Gen.Int.Select(radius => (Shape)new Circle(radius)));
-        await CheckAsync(Gen.Select(
-            Gen.Decimal, s_doubles, Gen.Enum<Color>(), Gen.DateTime, Gen.TimeSpan.Nullable(), Gen.Guid, Gen.Char['a', 'z'].Array[0, 3],
-            Gen.ULong, (a, b, c, d, e, f, letters, h) => new Mixed(a, b, c, d, e, f, [.. letters], h)));
+        await CheckAsync(
+            Gen.Select(
+                Gen.Decimal,
+                s_doubles,
+                Gen.Enum<Color>(),
+                Gen.DateTime,
+                Gen.TimeSpan.Nullable(),
+                Gen.Guid,
+                Gen.Char['a', 'z'].Array[0, 3],
+                Gen.ULong,
+                (a, b, c, d, e, f, letters, h) => new Mixed(a, b, c, d, e, f, [.. letters], h)
+            )
+        );
     }
 
     [Fact]
@@ -120,12 +133,15 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.False(await set.RemoveAsync(new("a", "north"), Stop));
 
         Assert.True(await set.RemoveAsync(read[0], Stop));
-        await client.TransactAsync((transaction, _) =>
-        {
-            transaction.Remove(set, read[1]);
-            transaction.Remove(multimap, 1, read[1]);
-            return Task.CompletedTask;
-        }, Stop);
+        await client.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Remove(set, read[1]);
+                transaction.Remove(multimap, 1, read[1]);
+                return Task.CompletedTask;
+            },
+            Stop
+        );
         Assert.True(await multimap.RemoveAsync(1, read[2], Stop));
         Assert.Equal([read[2]], await set.ReadAllAsync(Stop).ToListAsync(Stop));
         Assert.Equal([read[0]], await multimap.GetAsync(1, Stop));
@@ -145,11 +161,15 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
     private async Task CheckAsync<T>(Gen<T> values)
     {
         var (written, read) = (Connect().GetVariable<T>(Name), Connect().GetVariable<T>(Name));
-        await values.SampleAsync(async value =>
-        {
-            await written.SetAsync(value, Stop);
-            Assert.Equivalent(value, (await read.GetAsync(Stop))!.Value, strict: true);
-        }, iter: 40, threads: 1);
+        await values.SampleAsync(
+            async value =>
+            {
+                await written.SetAsync(value, Stop);
+                Assert.Equivalent(value, (await read.GetAsync(Stop))!.Value, strict: true);
+            },
+            iter: 40,
+            threads: 1
+        );
     }
 
     private async Task RefusedAsync<T>(T value, string member, string remedy)
@@ -161,7 +181,8 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.Null(await variable.GetAsync(Stop));
     }
 
-    private async Task StoredAsAsync<T>(T item, string json) where T : notnull
+    private async Task StoredAsAsync<T>(T item, string json)
+        where T : notnull
     {
         var client = Connect();
         await client.GetSet<T>(Name).AddAsync(item, Stop);

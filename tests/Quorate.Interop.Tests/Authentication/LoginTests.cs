@@ -41,8 +41,17 @@ public sealed class LoginTests : IDisposable
         string[] settings = ["x509=true", "requiredAuthSchemes=sasl,x509", "saslSuperUsers=root", "auditLog=" + In("audit")];
         using var cluster = Ensemble.Start(false, 1, With([.. Tls(secure), .. settings, "httpChanges=anyone"]) with { Record = true });
         var member = (QuorateMember)cluster[0];
-        Expect("OK", "/usr/bin/java", "-XX:TieredStopAtLevel=1", "-cp", ZooKeeperMember.ClassPath, Script("Logins.java"), _directory,
-            member.Address, secure);
+        Expect(
+            "OK",
+            "/usr/bin/java",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            ZooKeeperMember.ClassPath,
+            Script("Logins.java"),
+            _directory,
+            member.Address,
+            secure
+        );
         Expect("quorate user add", Mode.Quorate, "map", "get", "m", "k", "--servers", member.Address);
         Expect("quorate user add", Mode.Quorate, "backup", In("backup"), "--servers", member.Address);
         Shell($"{Mode.Quorate} status --servers {member.Address}");
@@ -66,8 +75,10 @@ public sealed class LoginTests : IDisposable
     {
         using var cluster = Ensemble.Make(false, members, With($"formWithQuorum={protocol != "pbft"}") with { Protocol = protocol });
         var running = cluster.Members[..^1];
-        foreach (var member in running) member.Start();
-        foreach (var member in running) member.WaitUntilServing(120);
+        foreach (var member in running)
+            member.Start();
+        foreach (var member in running)
+            member.WaitUntilServing(120);
         Kazoo("passwords", string.Join(',', running.Select(static m => m.Address)));
     }
 
@@ -104,8 +115,13 @@ public sealed class LoginTests : IDisposable
     private string[] Tls(string address)
     {
         Shell(Certificates);
-        return ["secureClientPort=" + address, "tlsCertificate=" + In("member.pem"), "tlsKey=" + In("member.key"),
-            "tlsAuthority=" + In("ca.pem")];
+        return
+        [
+            "secureClientPort=" + address,
+            "tlsCertificate=" + In("member.pem"),
+            "tlsKey=" + In("member.key"),
+            "tlsAuthority=" + In("ca.pem"),
+        ];
     }
 
     private Setting With(params string[] settings) =>

@@ -13,12 +13,23 @@ public sealed class BadPartitionsTests : IDisposable
     private const string Needle = "needle-";
 
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
-    private readonly Ensemble _all = Ensemble.Make(zookeeper: false, 3, new Setting
-    {
-        TickTime = 500,
-        More = ["--set", "segmentBytes=25165824", "--set", "maxSessionTimeout=2000",
-            "--set", "groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2"],
-    });
+    private readonly Ensemble _all = Ensemble.Make(
+        zookeeper: false,
+        3,
+        new Setting
+        {
+            TickTime = 500,
+            More =
+            [
+                "--set",
+                "segmentBytes=25165824",
+                "--set",
+                "maxSessionTimeout=2000",
+                "--set",
+                "groups=shop=3:replicas=1,beside=2,cache=1:primary-backup:replicas=2",
+            ],
+        }
+    );
 
     private QuorateMember _well = null!; // it holds no replica of cache, and runs all the time
     private int _written;
@@ -32,7 +43,8 @@ public sealed class BadPartitionsTests : IDisposable
     [InteropFact(Needs.Quorate)]
     public async Task Whatever_is_wrong_with_one_partition_is_named_and_the_group_beside_writes()
     {
-        foreach (var m in _all.Members) m.Start();
+        foreach (var m in _all.Members)
+            m.Start();
         _all.WaitUntilAllServe();
         _well = (QuorateMember)_all[0];
         await UntilAsync("cache\",\"state\":\"serving", "beside\",\"state\":\"serving", "shop\",\"state\":\"serving");
@@ -40,7 +52,8 @@ public sealed class BadPartitionsTests : IDisposable
         _well = (QuorateMember)_all.Members.Single(m => !holders.Contains(m.Id));
         var (first, second) = ((QuorateMember)_all[holders[0] - 1], (QuorateMember)_all[holders[1] - 1]);
         string[] shops = [.. Enumerable.Range(0, 12).Select(i => Needle + i)];
-        foreach (string name in shops) await PutAsync("shop", name, name);
+        foreach (string name in shops)
+            await PutAsync("shop", name, name);
         await PutAsync("cache", "stock", "old");
 
         await FloodAsync(shops[0]);
@@ -54,9 +67,12 @@ public sealed class BadPartitionsTests : IDisposable
         BreakRule(second.Data);
         second.Start();
         string promote = "quorate groups promote cache --partition ";
-        await UntilAsync($" waits for member {first.Id}, the only one with all committed data: start it", promote,
+        await UntilAsync(
+            $" waits for member {first.Id}, the only one with all committed data: start it",
+            promote,
             $" waits for member {first.Id}, which is unreachable: start it",
-            $" is closed at member {second.Id}: the invariant CommandReadable was violated");
+            $" is closed at member {second.Id}: the invariant CommandReadable was violated"
+        );
         await WriteBesideAsync();
 
         string trouble = await GroupsAsync();
@@ -76,10 +92,12 @@ public sealed class BadPartitionsTests : IDisposable
         int done = 0;
         async Task WriteAsync()
         {
-            for (; !over.IsCancellationRequested; Interlocked.Increment(ref done)) await PutAsync("shop", name, large);
+            for (; !over.IsCancellationRequested; Interlocked.Increment(ref done))
+                await PutAsync("shop", name, large);
         }
         Task[] flood = [WriteAsync(), WriteAsync(), WriteAsync(), WriteAsync()];
-        while (Volatile.Read(ref done) < flood.Length) await WriteBesideAsync();
+        while (Volatile.Read(ref done) < flood.Length)
+            await WriteBesideAsync();
         await over.CancelAsync();
         await Task.WhenAll(flood);
         await PutAsync("shop", name, name);
@@ -87,7 +105,8 @@ public sealed class BadPartitionsTests : IDisposable
 
     private async Task WriteBesideAsync()
     {
-        for (int i = 0; i < 8; i++) await PutAsync("beside", "map" + i, "v" + _written++);
+        for (int i = 0; i < 8; i++)
+            await PutAsync("beside", "map" + i, "v" + _written++);
     }
 
     private async Task PutAsync(string group, string name, string text)
@@ -126,7 +145,8 @@ public sealed class BadPartitionsTests : IDisposable
     private static void BreakRule(string data)
     {
         foreach (var (file, offset) in DataDirectoryTests.Find(data, Needle))
-            if (JournalRecord.TryChangeUnseen(file, offset)) return;
+            if (JournalRecord.TryChangeUnseen(file, offset))
+                return;
         Assert.Fail("this member has no record of the group");
     }
 }

@@ -37,7 +37,16 @@ public sealed class CommandLineTests
     [InteropFact(Needs.Quorate)]
     public void An_address_of_another_machine() =>
         // 192.0.2.0/24 is nobody's (RFC 5737): it cannot be bound here.
-        Refusals.Refused(["192.0.2.1"], "serve", "--data", Path.Combine(Refusals.Scratch(), "data"), "--zookeeper", "192.0.2.1:2181", "--http", "none");
+        Refusals.Refused(
+            ["192.0.2.1"],
+            "serve",
+            "--data",
+            Path.Combine(Refusals.Scratch(), "data"),
+            "--zookeeper",
+            "192.0.2.1:2181",
+            "--http",
+            "none"
+        );
 
     [InteropTheory(Needs.Quorate)]
     [InlineData("1=127.0.0.1:{a},1=127.0.0.1:{b}", "1")]
@@ -49,7 +58,10 @@ public sealed class CommandLineTests
     {
         var (a, b) = (Ports.Free().ToString(), Ports.Free().ToString());
         string Fill(string s) => s.Replace("{a}", a).Replace("{b}", b);
-        Refusals.Refused([Fill(mention)], Refusals.Serve(Path.Combine(Refusals.Scratch(), "data"), "--id", "1", "--members", Fill(members)));
+        Refusals.Refused(
+            [Fill(mention)],
+            Refusals.Serve(Path.Combine(Refusals.Scratch(), "data"), "--id", "1", "--members", Fill(members))
+        );
     }
 
     [InteropTheory(Needs.Quorate)]
@@ -62,8 +74,10 @@ public sealed class CommandLineTests
         held.Start();
         var port = ((IPEndPoint)held.LocalEndpoint).Port;
         var arguments = new List<string> { "serve", "--data", Path.Combine(Refusals.Scratch(), "data") };
-        foreach (var f in new[] { "--zookeeper", "--http" }) arguments.AddRange([f, "127.0.0.1:" + (f == flag ? port : Ports.Free())]);
-        if (flag == "--peer") arguments.AddRange(["--id", "1", "--members", $"1=127.0.0.1:{port},2=127.0.0.1:{Ports.Free()},3=127.0.0.1:{Ports.Free()}"]);
+        foreach (var f in new[] { "--zookeeper", "--http" })
+            arguments.AddRange([f, "127.0.0.1:" + (f == flag ? port : Ports.Free())]);
+        if (flag == "--peer")
+            arguments.AddRange(["--id", "1", "--members", $"1=127.0.0.1:{port},2=127.0.0.1:{Ports.Free()},3=127.0.0.1:{Ports.Free()}"]);
         Refusals.Refused([port.ToString()], [.. arguments]);
     }
 }

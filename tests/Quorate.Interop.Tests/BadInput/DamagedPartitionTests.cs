@@ -20,8 +20,11 @@ public sealed class DamagedPartitionTests : IDisposable
     {
         using var e = Ensemble.Start(false, 3, new Setting { TickTime = 1000, More = ["--set", "segmentBytes=25165824"] });
         var (member, other) = ((QuorateMember)e[0], (QuorateMember)e[1]);
-        var made = Child.Run(Refusals.Scratch(),
-            [Mode.Quorate, "groups", "create", "shop", "--partitions", "6", "--replicas", "1", "--servers", e.Servers], 60);
+        var made = Child.Run(
+            Refusals.Scratch(),
+            [Mode.Quorate, "groups", "create", "shop", "--partitions", "6", "--replicas", "1", "--servers", e.Servers],
+            60
+        );
         Assert.True(made.Code == 0, made.Out + made.Err);
         for (var i = 0; i < 2 * Maps; i++) // the later half stands behind what is damaged
             _ = (await _http.PutAsync(UriOf(other, i), new StringContent('"' + Text(i) + '"'))).EnsureSuccessStatusCode();
@@ -41,8 +44,14 @@ public sealed class DamagedPartitionTests : IDisposable
         _ = Enumerable.Range(0, Maps).Select(ReadAsync).ToList(); // those of the damaged one wait for longer than this test
         await UntilAsync(() => Task.FromResult(Enumerable.Range(0, Maps).Except(here).All(i => isRead[i])), "other members serve");
         await UntilAsync(() => Task.FromResult(here.Any(i => isRead[i])), "the other partition of this member serves");
-        await UntilAsync(async () => (await _http.GetStringAsync(new Uri($"http://127.0.0.1:{other.HttpPort}/api/groups")))
-            .Contains(" is closed at member 1: ", StringComparison.Ordinal), "the damaged one is named");
+        await UntilAsync(
+            async () =>
+                (await _http.GetStringAsync(new Uri($"http://127.0.0.1:{other.HttpPort}/api/groups"))).Contains(
+                    " is closed at member 1: ",
+                    StringComparison.Ordinal
+                ),
+            "the damaged one is named"
+        );
         Assert.False(isRead[here[0]]);
         using var s = new RawSession(member.Port);
         DataDirectoryTests.Write(s, "/after", "x"); // and the root

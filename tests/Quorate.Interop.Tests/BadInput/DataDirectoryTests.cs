@@ -17,7 +17,8 @@ public sealed class DataDirectoryTests
         var e = Ensemble.Start(false, 1, setting ?? Small);
         try
         {
-            using (var s = new RawSession(e[0].Port, 30000)) write(s);
+            using (var s = new RawSession(e[0].Port, 30000))
+                write(s);
             Thread.Sleep(idleMs);
             e[0].Kill();
             return (QuorateMember)e[0];
@@ -32,7 +33,8 @@ public sealed class DataDirectoryTests
     private static string[] Again(QuorateMember m, string? data = null, string id = "1") =>
         ["serve", "--id", id, "--data", data ?? m.Data, "--zookeeper", "127.0.0.1:" + Ports.Free(), "--http", "none", .. m.Setting.More];
 
-    internal static void Write(RawSession s, string path, string data) => _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
+    internal static void Write(RawSession s, string path, string data) =>
+        _ = s.Must(Op.Create, Op.CreateBody(path, Encoding.ASCII.GetBytes(data), Acl.Open, 0));
 
     /// <summary>Where a text stands in the files below a directory.</summary>
     internal static List<(string File, long Offset)> Find(string directory, string text)
@@ -42,7 +44,8 @@ public sealed class DataDirectoryTests
         foreach (var f in Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal))
         {
             var bytes = File.ReadAllBytes(f);
-            for (var at = 0; (at = bytes.AsSpan(at).IndexOf(needle) is var i and >= 0 ? at + i : -1) >= 0; at++) found.Add((f, at));
+            for (var at = 0; (at = bytes.AsSpan(at).IndexOf(needle) is var i and >= 0 ? at + i : -1) >= 0; at++)
+                found.Add((f, at));
         }
         return found;
     }
@@ -105,7 +108,8 @@ public sealed class DataDirectoryTests
         File.Delete(identity);
         Refusals.Refused(["identity"], Again(m));
         var bad = (byte[])good.Clone();
-        for (var at = 16; at < bad.Length; at += 4096) bad[at] ^= 1;
+        for (var at = 16; at < bad.Length; at += 4096)
+            bad[at] ^= 1;
         File.WriteAllBytes(identity, bad);
         Refusals.Refused([identity], Again(m));
         // One slot of two is enough, and is mended.
@@ -123,12 +127,16 @@ public sealed class DataDirectoryTests
     {
         for (var round = 0; round < 3; round++)
         {
-            using var m = Made(s =>
-            {
-                for (var i = 0; i < 50; i++) Write(s, "/n" + i, "whole-" + i);
-                Thread.Sleep(300);
-                Write(s, "/last", "torn-torn-torn-" + new string('t', 9000));
-            }, 0);
+            using var m = Made(
+                s =>
+                {
+                    for (var i = 0; i < 50; i++)
+                        Write(s, "/n" + i, "whole-" + i);
+                    Thread.Sleep(300);
+                    Write(s, "/last", "torn-torn-torn-" + new string('t', 9000));
+                },
+                0
+            );
             var at = Find(m.Data, "torn-torn-torn-").MaxBy(f => f.Offset);
             using (var f = new FileStream(at.File, FileMode.Open, FileAccess.ReadWrite))
             {
@@ -140,14 +148,16 @@ public sealed class DataDirectoryTests
             m.Start();
             m.WaitUntilServing(30);
             using (var s = new RawSession(m.Port))
-                for (var i = 0; i < 50; i++) _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
+                for (var i = 0; i < 50; i++)
+                    _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
             // A second start finds the same.
             m.Kill();
             m.Start();
             m.WaitUntilServing(30);
             using (var s = new RawSession(m.Port))
             {
-                for (var i = 0; i < 50; i++) _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
+                for (var i = 0; i < 50; i++)
+                    _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
                 Write(s, "/after", "x");
             }
         }
@@ -158,7 +168,8 @@ public sealed class DataDirectoryTests
     {
         using var m = Made(s =>
         {
-            for (var i = 0; i < 200; i++) Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
+            for (var i = 0; i < 200; i++)
+                Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
         });
         var at = Find(m.Data, "needle-100-").Single();
         FlipBit(at.File, at.Offset + 3);
@@ -168,25 +179,38 @@ public sealed class DataDirectoryTests
         m.Start();
         m.WaitUntilServing(30);
         using var s = new RawSession(m.Port);
-        for (var i = 0; i < 200; i++) _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
+        for (var i = 0; i < 200; i++)
+            _ = s.Must(Op.Exists, Op.PathWatch("/n" + i, false));
     }
 
     [InteropFact(Needs.Quorate)]
     public void A_flipped_bit_in_the_snapshot_is_named_and_a_lone_member_refuses()
     {
         var small = new Setting { More = ["--set", "segmentBytes=20971520", "--set", "snapshotDueBytes=16777216"] };
-        using var m = Made(s =>
-        {
-            Write(s, "/needle", "needle-in-the-snapshot");
-            Write(s, "/fat", "");
-            for (var i = 0; i < 120; i++) _ = s.Must(Op.SetData, Op.SetDataBody("/fat", new byte[900_000], -1));
-            Thread.Sleep(2000);
-        }, 400, small);
+        using var m = Made(
+            s =>
+            {
+                Write(s, "/needle", "needle-in-the-snapshot");
+                Write(s, "/fat", "");
+                for (var i = 0; i < 120; i++)
+                    _ = s.Must(Op.SetData, Op.SetDataBody("/fat", new byte[900_000], -1));
+                Thread.Sleep(2000);
+            },
+            400,
+            small
+        );
         var found = Find(m.Data, "needle-in-the-snapshot");
-        var at = found.Where(f => Path.GetFileName(f.File).EndsWith(".snapshot", StringComparison.Ordinal)).Select(f => ((string File, long Offset)?)f).LastOrDefault()
-            ?? throw new InvalidOperationException("no snapshot holds the node after 108 MB of log: " + string.Join(' ', Directory.EnumerateFiles(m.Data, "*", SearchOption.AllDirectories)));
+        var at = found
+            .Where(f => Path.GetFileName(f.File).EndsWith(".snapshot", StringComparison.Ordinal))
+            .Select(f => ((string File, long Offset)?)f)
+            .LastOrDefault()
+            ?? throw new InvalidOperationException(
+                "no snapshot holds the node after 108 MB of log: "
+                    + string.Join(' ', Directory.EnumerateFiles(m.Data, "*", SearchOption.AllDirectories))
+            );
         // Every snapshot that is left holds it; all are spoilt, so that there is nothing whole to fall back on: the log begins behind them (freed segments still hold old bytes, which count for nothing).
-        foreach (var f in found.Where(f => Path.GetFileName(f.File).EndsWith(".snapshot", StringComparison.Ordinal))) FlipBit(f.File, f.Offset + 3);
+        foreach (var f in found.Where(f => Path.GetFileName(f.File).EndsWith(".snapshot", StringComparison.Ordinal)))
+            FlipBit(f.File, f.Offset + 3);
         RefusesDamage(m, at);
     }
 
@@ -195,7 +219,8 @@ public sealed class DataDirectoryTests
     {
         using var e = Ensemble.Start(false, 3, new Setting { More = ["--set", "segmentBytes=25165824"] }); // three windows of 4 MiB are half of it
         using (var s = new RawSession(e.Leader().Port, 30000))
-            for (var i = 0; i < 200; i++) Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
+            for (var i = 0; i < 200; i++)
+                Write(s, "/n" + i, "needle-" + i.ToString("000") + "-" + new string('n', 300));
         Thread.Sleep(400);
         var m = (QuorateMember)e.Follower();
         m.Kill();

@@ -12,7 +12,10 @@ namespace Quorate.Interop.Tests.BadInput;
 /// </summary>
 public sealed class DemandingClientsTests(ITestOutputHelper output)
 {
-    private const int Nodes = 60, Children = 100_000, EachMulti = 2_000, SlowAnswers = 1_000;
+    private const int Nodes = 60,
+        Children = 100_000,
+        EachMulti = 2_000,
+        SlowAnswers = 1_000;
 
     private static string Term(Member member) =>
         member.Word("mntr", 30).Split('\n').Single(l => l.StartsWith("zk_term\t", StringComparison.Ordinal));
@@ -21,7 +24,8 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
 
     private static void Plant(RawSession s)
     {
-        for (var i = 0; i < Nodes; i++) _ = s.Must(Op.Create, Op.CreateBody(Big(i), new byte[1_000_000], Acl.Open, 0));
+        for (var i = 0; i < Nodes; i++)
+            _ = s.Must(Op.Create, Op.CreateBody(Big(i), new byte[1_000_000], Acl.Open, 0));
         _ = s.Must(Op.Create, Op.CreateBody("/many", [], Acl.Open, 0));
         for (var i = 0; i < Children; i += EachMulti)
         {
@@ -37,7 +41,8 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
     private static byte[] ReadAll()
     {
         var w = new JuteWriter();
-        for (var i = 0; i < Nodes; i++) w.Int(Op.GetData).Bool(false).Int(-1).Raw(Op.PathWatch(Big(i), false));
+        for (var i = 0; i < Nodes; i++)
+            w.Int(Op.GetData).Bool(false).Int(-1).Raw(Op.PathWatch(Big(i), false));
         return w.Int(-1).Bool(true).Int(-1).ToArray();
     }
 
@@ -60,7 +65,8 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         void Tell(string what, Stopwatch watch) => output.WriteLine($"{what}: {watch.Elapsed.TotalMilliseconds:0} ms");
 
         var clock = Stopwatch.StartNew();
-        for (var i = 0; i < 4; i++) Assert.Equal(Nodes, client.Must(Op.MultiRead, ReadAll(), 60).Body.Length / 1_000_000);
+        for (var i = 0; i < 4; i++)
+            Assert.Equal(Nodes, client.Must(Op.MultiRead, ReadAll(), 60).Body.Length / 1_000_000);
         Tell("4 multi-reads of 60 MB", clock);
 
         clock.Restart();
@@ -69,7 +75,8 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         Tell("100,000 children", clock);
 
         clock.Restart();
-        for (var i = 0; i < Children; i += 10_000) _ = client.Must(Op.SetWatches, WatchAll(i, 10_000), 60);
+        for (var i = 0; i < Children; i += 10_000)
+            _ = client.Must(Op.SetWatches, WatchAll(i, 10_000), 60);
         Tell("100,000 watches set again", clock);
 
         clock.Restart();
@@ -97,7 +104,8 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
             stranger.Send("GET / HTTP/1.1\r\n\r\n"u8);
             Assert.Empty(stranger.ReadToEnd());
         }
-        for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(leader, "GET / HTTP/1.1");) Thread.Sleep(20);
+        for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(leader, "GET / HTTP/1.1"); )
+            Thread.Sleep(20);
         Assert.True(Said(leader, "was disconnected: it does not speak ZooKeeper's protocol: it sent 'GET / HTTP/1.1'"), leader.Words());
         Assert.False(Said(leader, "it is not reading"), leader.Words());
     }
@@ -113,11 +121,13 @@ public sealed class DemandingClientsTests(ITestOutputHelper output)
         clock.Restart();
         s.Connection.Socket.ReceiveBufferSize = 64 * 1024;
         var question = Op.PathWatch("/hundred", false);
-        for (var i = 0; i < SlowAnswers; i++) s.Connection.Send(RawConnection.Request(1000 + i, Op.GetData, question));
+        for (var i = 0; i < SlowAnswers; i++)
+            s.Connection.Send(RawConnection.Request(1000 + i, Op.GetData, question));
         for (var i = 0; i < SlowAnswers; i++)
         {
             Assert.Equal(0, s.Read(1000 + i, 30).Err);
-            if (i % 5 == 0) Thread.Sleep(10); // the link, not a wait for the server
+            if (i % 5 == 0)
+                Thread.Sleep(10); // the link, not a wait for the server
         }
         s.Close();
     }

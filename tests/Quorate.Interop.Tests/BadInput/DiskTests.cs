@@ -14,7 +14,12 @@ public sealed class DiskTests(ITestOutputHelper output)
     public void A_full_disk_refuses_writes_keeps_everything_and_recovers_by_itself()
     {
         using var disk = TinyDisk.Mount(400);
-        using var e = Ensemble.Make(false, 1, new Setting { More = ["--set", "segmentBytes=20971520", "--set", "snapshotDueBytes=33554432"] }, disk.Path);
+        using var e = Ensemble.Make(
+            false,
+            1,
+            new Setting { More = ["--set", "segmentBytes=20971520", "--set", "snapshotDueBytes=33554432"] },
+            disk.Path
+        );
         e[0].Start();
         e[0].WaitUntilServing(120);
         var ballast = disk.Fill(24 << 20);
@@ -24,7 +29,8 @@ public sealed class DiskTests(ITestOutputHelper output)
         for (; held < 1500 && refused == 0; held++)
         {
             refused = s.Call(Op.Create, Op.CreateBody("/n" + held, new byte[Piece], Acl.Open, 0), 20).Err;
-            if (refused != 0) break;
+            if (refused != 0)
+                break;
         }
         output.WriteLine($"{held} nodes of {Piece} bytes were taken, then {refused}; {disk.Free} bytes free");
         Assert.True(refused < 0, "600 MB went onto a disk with 24 MB of room");
@@ -41,9 +47,11 @@ public sealed class DiskTests(ITestOutputHelper output)
         // Until there is room again no session begins (sessions.md §4.4).
         using var again = Patiently(e[0].Port);
         var taken = -1;
-        for (var end = DateTime.UtcNow.AddSeconds(30); DateTime.UtcNow < end && taken != 0; Thread.Sleep(200)) taken = again.Call(Op.Create, Op.CreateBody("/after", new byte[Piece], Acl.Open, 0), 20).Err;
+        for (var end = DateTime.UtcNow.AddSeconds(30); DateTime.UtcNow < end && taken != 0; Thread.Sleep(200))
+            taken = again.Call(Op.Create, Op.CreateBody("/after", new byte[Piece], Acl.Open, 0), 20).Err;
         Assert.True(taken == 0, "there is room again, and writes are still refused: " + taken);
-        for (var i = 1; i < held; i++) Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");
+        for (var i = 1; i < held; i++)
+            Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");
     }
 
     private static RawSession Patiently(int port)
@@ -68,14 +76,37 @@ public sealed class DiskTests(ITestOutputHelper output)
         Missing.Demand(Needs.Strace);
         using var e = Ensemble.Start(false, 1);
         using var s = new RawSession(e[0].Port, 30000);
-        for (var i = 0; i < 50; i++) _ = s.Must(Op.Create, Op.CreateBody("/n" + i, Encoding.ASCII.GetBytes("x"), Acl.Open, 0));
-        using var strace = new Child(Refusals.Scratch(), ["/usr/bin/strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fsync,fdatasync,pwritev2,io_uring_enter", "-e", "inject=fsync,fdatasync,pwritev2:error=EIO", "-p", e[0].Child!.Pid.ToString()], null, 60);
+        for (var i = 0; i < 50; i++)
+            _ = s.Must(Op.Create, Op.CreateBody("/n" + i, Encoding.ASCII.GetBytes("x"), Acl.Open, 0));
+        using var strace = new Child(
+            Refusals.Scratch(),
+            [
+                "/usr/bin/strace",
+                "-f",
+                "-qq",
+                "-o",
+                "/dev/null",
+                "-e",
+                "trace=fsync,fdatasync,pwritev2,io_uring_enter",
+                "-e",
+                "inject=fsync,fdatasync,pwritev2:error=EIO",
+                "-p",
+                e[0].Child!.Pid.ToString(),
+            ],
+            null,
+            60
+        );
         var end = DateTime.UtcNow.AddSeconds(20);
-        while (File.ReadAllText($"/proc/{e[0].Child!.Pid}/status").Contains("TracerPid:\t0\n", StringComparison.Ordinal) && DateTime.UtcNow < end) Thread.Sleep(20);
+        while (
+            File.ReadAllText($"/proc/{e[0].Child!.Pid}/status").Contains("TracerPid:\t0\n", StringComparison.Ordinal)
+            && DateTime.UtcNow < end
+        )
+            Thread.Sleep(20);
         var acknowledged = 50;
         try
         {
-            for (; acknowledged < 400; acknowledged++) _ = s.Must(Op.Create, Op.CreateBody("/n" + acknowledged, Encoding.ASCII.GetBytes("x"), Acl.Open, 0), 5);
+            for (; acknowledged < 400; acknowledged++)
+                _ = s.Must(Op.Create, Op.CreateBody("/n" + acknowledged, Encoding.ASCII.GetBytes("x"), Acl.Open, 0), 5);
         }
         catch (Exception x) when (x is IOException or TimeoutException or System.Net.Sockets.SocketException or InvalidDataException)
         {
@@ -88,6 +119,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         e[0].Start();
         e[0].WaitUntilServing(30);
         using var again = new RawSession(e[0].Port);
-        for (var i = 0; i < acknowledged; i++) Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");
+        for (var i = 0; i < acknowledged; i++)
+            Assert.True(again.Call(Op.Exists, Op.PathWatch("/n" + i, false)).Err == 0, "/n" + i + " was acknowledged and is lost");
     }
 }

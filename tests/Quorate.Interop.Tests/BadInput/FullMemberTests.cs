@@ -13,13 +13,15 @@ public sealed class FullMemberTests(ITestOutputHelper output)
     public async Task A_member_without_room_hands_its_partitions_over_and_catches_up_when_it_has_some()
     {
         using var disk = TinyDisk.Mount(400);
-        using var all = Ensemble.Make(zookeeper: false, 3, new Setting
-        {
-            More = ["--set", "segmentBytes=25165824", "--set", "groups=films=1,shop=3"],
-        });
+        using var all = Ensemble.Make(
+            zookeeper: false,
+            3,
+            new Setting { More = ["--set", "segmentBytes=25165824", "--set", "groups=films=1,shop=3"] }
+        );
         var (well, full) = ((QuorateMember)all[0], (QuorateMember)all[2]);
         full.DataDirectory = Path.Combine(disk.Path, "data");
-        foreach (var m in all.Members) m.Start();
+        foreach (var m in all.Members)
+            m.Start();
         all.WaitUntilAllServe();
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
         await UntilAsync("it leads", IsWellAsync);
@@ -43,7 +45,8 @@ public sealed class FullMemberTests(ITestOutputHelper output)
         File.Delete(ballast);
         await UntilAsync("it leads again", IsWellAsync);
         well.Kill();
-        for (int i = 0; i < written; i++) Assert.Equal($"\"v{i}\"", await http.GetStringAsync(UriOf(full, "shop", "map" + i)));
+        for (int i = 0; i < written; i++)
+            Assert.Equal($"\"v{i}\"", await http.GetStringAsync(UriOf(full, "shop", "map" + i)));
 
         async Task<bool> IsWellAsync() => await CountAsync("leader", full.Id) > 0 && await CountAsync("serving", 1) == 4;
 
@@ -52,20 +55,25 @@ public sealed class FullMemberTests(ITestOutputHelper output)
             long began = Stopwatch.GetTimestamp();
             await PutAsync("shop", "map" + written, "v" + written);
             written++;
-            if (Stopwatch.GetElapsedTime(began) is var took && took > longest) longest = took;
+            if (Stopwatch.GetElapsedTime(began) is var took && took > longest)
+                longest = took;
         }
 
         async Task PutAsync(string group, string name, string text) => await UntilAsync($"{name} is written", async () =>
-        {
-            using var answer = await http.PutAsync(UriOf(well, group, name), new StringContent('"' + text + '"'));
-            return answer.IsSuccessStatusCode; // refused while its leader has no room
-        });
+            {
+                using var answer = await http.PutAsync(UriOf(well, group, name), new StringContent('"' + text + '"'));
+                return answer.IsSuccessStatusCode; // refused while its leader has no room
+            });
 
         async Task<int> CountAsync(string what, int value)
         {
             string metrics = await http.GetStringAsync(new Uri($"http://127.0.0.1:{full.HttpPort}/metrics"));
-            return metrics.Split('\n').Count(l => l.StartsWith($"quorate_partition_{what}{{", StringComparison.Ordinal)
-                && l.EndsWith($" {value}", StringComparison.Ordinal));
+            return metrics
+                .Split('\n')
+                .Count(l =>
+                    l.StartsWith($"quorate_partition_{what}{{", StringComparison.Ordinal)
+                    && l.EndsWith($" {value}", StringComparison.Ordinal)
+                );
         }
 
         async Task UntilAsync(string what, Func<Task<bool>> isSo)

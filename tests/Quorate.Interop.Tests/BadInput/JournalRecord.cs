@@ -26,10 +26,13 @@ internal static class JournalRecord
         for (int at = (int)((offset & -8) - from); at >= 0; at -= 8)
         {
             int length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(at));
-            if (length < Unseen.Length || length > read - at - HeadBytes || at + HeadBytes + length <= offset - from) continue;
+            if (length < Unseen.Length || length > read - at - HeadBytes || at + HeadBytes + length <= offset - from)
+                continue;
             var payload = bytes.AsSpan(at + HeadBytes, length);
-            if (Checksum(payload) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(at + 4))) continue;
-            for (int i = 0; i < Unseen.Length; i++) payload[i] ^= Unseen[i];
+            if (Checksum(payload) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(at + 4)))
+                continue;
+            for (int i = 0; i < Unseen.Length; i++)
+                payload[i] ^= Unseen[i];
             f.Position = from + at + HeadBytes;
             f.Write(payload[..Unseen.Length]);
             return true;
@@ -40,7 +43,8 @@ internal static class JournalRecord
     private static uint Checksum(ReadOnlySpan<byte> bytes)
     {
         uint state = ~0u;
-        foreach (byte b in bytes) state = BitOperations.Crc32C(state, b);
+        foreach (byte b in bytes)
+            state = BitOperations.Crc32C(state, b);
         return ~state;
     }
 }

@@ -6,9 +6,11 @@ namespace Quorate.Interop.Tests.BadInput;
 /// <summary>jute.maxbuffer, raised as far as it goes: a request becomes one log entry.</summary>
 public sealed class LargeRequestsTests
 {
-    private const int Largest = 4_186_112, EightMebibytes = 8_388_608;
-    private static readonly byte[] s_large =
-        System.Security.Cryptography.RandomNumberGenerator.GetBytes(EightMebibytes - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length);
+    private const int Largest = 4_186_112,
+        EightMebibytes = 8_388_608;
+    private static readonly byte[] s_large = System.Security.Cryptography.RandomNumberGenerator.GetBytes(
+        EightMebibytes - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length
+    );
 
     [InteropFact(Needs.Quorate)]
     public void The_largest_request_is_kept_over_a_kill_in_log_and_snapshot()
@@ -20,18 +22,21 @@ public sealed class LargeRequestsTests
         new Random(5).NextBytes(data);
         using (var s = new RawSession(member.Port))
         {
-            for (var i = 0; i < 5; i++) _ = s.Must(Op.Create, Op.CreateBody("/n" + i, data, Acl.Open, 0));
+            for (var i = 0; i < 5; i++)
+                _ = s.Must(Op.Create, Op.CreateBody("/n" + i, data, Acl.Open, 0));
             // One byte more, and the log says what to do. The member disconnects on reading the length, so sending the rest could fail.
             s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. data, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
         }
-        for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(member, "Raise jute.maxbuffer");) Thread.Sleep(20);
+        for (var end = DateTime.UtcNow.AddSeconds(20); DateTime.UtcNow < end && !Said(member, "Raise jute.maxbuffer"); )
+            Thread.Sleep(20);
         Assert.True(Said(member, "larger than jute.maxbuffer allows: 4,186,113 bytes; the limit is 4,186,112. Raise"), member.Words());
         member.Kill();
         member.Start();
         member.WaitUntilServing(60);
         using var again = new RawSession(member.Port);
-        for (var i = 0; i < 5; i++) Assert.Equal(data, new JuteReader(again.Must(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer());
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(data, new JuteReader(again.Must(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer());
         again.Close();
     }
 
@@ -46,7 +51,8 @@ public sealed class LargeRequestsTests
         late.Kill();
         using (var s = new RawSession(ensemble.Follower().Port))
         {
-            for (var i = 0; i < 3; i++) _ = s.Must(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0));
+            for (var i = 0; i < 3; i++)
+                _ = s.Must(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0));
             s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. s_large, 1], Acl.Open, 0)).AsSpan(0, 64));
             Assert.Empty(s.Connection.ReadToEnd());
         }
@@ -63,7 +69,8 @@ public sealed class LargeRequestsTests
         Refusals.Refused(["formed with jute.maxbuffer of at most 4186112"], Refusals.Serve(member.Data, Limit(Largest + 1)));
         member.More = Limit(EightMebibytes);
         Restore(member, "small.qbk");
-        using (var s = new RawSession(member.Port)) _ = s.Must(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
+        using (var s = new RawSession(member.Port))
+            _ = s.Must(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
         BackUp(member, "large.qbk");
         Run(member, "recover", "--data", member.Data, "--yes");
         Refusals.Refused(["formed with jute.maxbuffer above 4186112"], Refusals.Serve(member.Data, Limit(Largest)));

@@ -27,7 +27,11 @@ public sealed class StrangersTests
                 Assert.Equal(2, c.ExitCode);
                 return;
             }
-            using var s = new System.Net.Sockets.Socket(System.Net.Sockets.AddressFamily.InterNetwork, System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp);
+            using var s = new System.Net.Sockets.Socket(
+                System.Net.Sockets.AddressFamily.InterNetwork,
+                System.Net.Sockets.SocketType.Stream,
+                System.Net.Sockets.ProtocolType.Tcp
+            );
             try
             {
                 s.Connect("127.0.0.1", port);
@@ -60,13 +64,35 @@ public sealed class StrangersTests
         Serves(theirs[0]);
         var (mine, other) = ((QuorateMember)ours[2], (QuorateMember)theirs[2]);
         mine.Kill();
-        foreach (var m in theirs.Members) m.Kill(); // else it would find them, and serve with them
+        foreach (var m in theirs.Members)
+            m.Kill(); // else it would find them, and serve with them
         // Their third member, with their data, is told to join our two.
         var port = Ports.Free();
-        using var stranger = new Child(Refusals.Scratch(), [Mode.Quorate, "serve", "--id", "3", "--data", other.Data, "--zookeeper", "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture), "--http", "none",
-            "--members", string.Join(',', ours.Members.Cast<QuorateMember>().Select(m => $"{m.Id}=127.0.0.1:{m.PeerPort}"))], null, 120);
+        using var stranger = new Child(
+            Refusals.Scratch(),
+            [
+                Mode.Quorate,
+                "serve",
+                "--id",
+                "3",
+                "--data",
+                other.Data,
+                "--zookeeper",
+                "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
+                "--http",
+                "none",
+                "--members",
+                string.Join(',', ours.Members.Cast<QuorateMember>().Select(m => $"{m.Id}=127.0.0.1:{m.PeerPort}")),
+            ],
+            null,
+            120
+        );
         NeverServes(stranger, port, 6);
-        Assert.Contains("cluster", stranger.OutText + stranger.ErrText + Words(ours[0]) + Words(ours[1]), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(
+            "cluster",
+            stranger.OutText + stranger.ErrText + Words(ours[0]) + Words(ours[1]),
+            StringComparison.OrdinalIgnoreCase
+        );
         Serves(ours[0]);
         Serves(ours[1]);
         stranger.Dispose();
@@ -83,16 +109,37 @@ public sealed class StrangersTests
         var port = Ports.Free();
         var peer = Ports.Free();
         // Same id, empty directory, beside the living member.
-        using var child = new Child(Refusals.Scratch(), [Mode.Quorate, "serve", "--id", "2", "--data", Path.Combine(Refusals.Scratch(), "data"), "--zookeeper", "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture), "--http", "none", "--peer", "127.0.0.1:" + peer.ToString(CultureInfo.InvariantCulture),
-            "--members", string.Join(',', e.Members.Cast<QuorateMember>().Select(m => $"{m.Id}=127.0.0.1:{(m == twin ? peer : m.PeerPort)}"))], null, 120);
+        using var child = new Child(
+            Refusals.Scratch(),
+            [
+                Mode.Quorate,
+                "serve",
+                "--id",
+                "2",
+                "--data",
+                Path.Combine(Refusals.Scratch(), "data"),
+                "--zookeeper",
+                "127.0.0.1:" + port.ToString(CultureInfo.InvariantCulture),
+                "--http",
+                "none",
+                "--peer",
+                "127.0.0.1:" + peer.ToString(CultureInfo.InvariantCulture),
+                "--members",
+                string.Join(',', e.Members.Cast<QuorateMember>().Select(m => $"{m.Id}=127.0.0.1:{(m == twin ? peer : m.PeerPort)}")),
+            ],
+            null,
+            120
+        );
         NeverServes(child, port, 6);
         foreach (var m in e.Members)
         {
             Assert.True(m.Runs, "member " + m.Id + " ended\n" + m.Words());
             Serves(m);
         }
-        Assert.Matches("a second member 2, with a different data directory",
-            child.OutText + child.ErrText + string.Join('\n', e.Members.Select(Words)));
+        Assert.Matches(
+            "a second member 2, with a different data directory",
+            child.OutText + child.ErrText + string.Join('\n', e.Members.Select(Words))
+        );
     }
 
     [InteropFact(Needs.Quorate)]
@@ -109,7 +156,8 @@ public sealed class StrangersTests
             try
             {
                 c.Send(i % 4 == 0 ? new Hello().ToFrame() : junk);
-                if (i % 10 == 0) _ = c.ReadToEnd(0.05);
+                if (i % 10 == 0)
+                    _ = c.ReadToEnd(0.05);
             }
             catch (Exception x) when (x is System.Net.Sockets.SocketException or TimeoutException)
             {
@@ -117,6 +165,7 @@ public sealed class StrangersTests
             }
         }
         Assert.Equal(leader, e.Leader());
-        foreach (var m in e.Members) Serves(m);
+        foreach (var m in e.Members)
+            Serves(m);
     }
 }

@@ -29,19 +29,22 @@ internal sealed class TinyDisk : IDisposable
         var ballast = System.IO.Path.Combine(Path, "ballast");
         using var f = new FileStream(ballast, FileMode.Create);
         var block = new byte[1 << 20];
-        while (Free - leave is > 0 and var n) f.Write(block, 0, (int)Math.Min(n, block.Length)); // a member may take room meanwhile
+        while (Free - leave is > 0 and var n)
+            f.Write(block, 0, (int)Math.Min(n, block.Length)); // a member may take room meanwhile
         return ballast;
     }
 
     public void Dispose()
     {
         var (code, _, error) = Child.Run(Refusals.Scratch(), ["/bin/umount", "-l", Path], 10);
-        if (code != 0) throw new InvalidOperationException("umount: " + error);
+        if (code != 0)
+            throw new InvalidOperationException("umount: " + error);
     }
 
     private static void Run(params string[] command)
     {
         var (code, _, error) = Child.Run(Refusals.Scratch(), command, 10);
-        if (code != 0) throw new InvalidOperationException(string.Join(' ', command) + ": " + error);
+        if (code != 0)
+            throw new InvalidOperationException(string.Join(' ', command) + ": " + error);
     }
 }

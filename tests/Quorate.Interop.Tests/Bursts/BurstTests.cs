@@ -12,7 +12,8 @@ namespace Quorate.Interop.Tests.Bursts;
 /// </summary>
 public sealed class BurstTests(ITestOutputHelper output)
 {
-    private const int Writes = 30, Bytes = 900_000;
+    private const int Writes = 30,
+        Bytes = 900_000;
 
     [InteropTheory(Needs.Quorate)]
     [InlineData("raft")]
@@ -25,15 +26,18 @@ public sealed class BurstTests(ITestOutputHelper output)
         using var members = Ensemble.Start(false, protocol == "pbft" ? 4 : 3, new Setting { Protocol = protocol });
         var writers = members.Members.Select(m => new RawSession(m.Port)).ToArray();
         var idle = members.Members.Select(m => new RawSession(m.Port)).ToArray();
-        foreach (var w in writers) _ = w.Must(Op.Create, Op.CreateBody(PathOf(w), [], Acl.Open, 0));
+        foreach (var w in writers)
+            _ = w.Must(Op.Create, Op.CreateBody(PathOf(w), [], Acl.Open, 0));
 
         var clock = Stopwatch.StartNew();
-        var writing = writers.Select((w, i) =>
-            Task.Factory.StartNew(() => Write(w, (Writes + i) / writers.Length), TaskCreationOptions.LongRunning)).ToArray();
+        var writing = writers
+            .Select((w, i) => Task.Factory.StartNew(() => Write(w, (Writes + i) / writers.Length), TaskCreationOptions.LongRunning))
+            .ToArray();
         try
         {
             while (!Task.WhenAll(writing).Wait(100))
-                foreach (var i in idle) _ = i.Must(Op.Ping, [], 20);
+                foreach (var i in idle)
+                    _ = i.Must(Op.Ping, [], 20);
         }
         catch (Exception cut)
         {
@@ -57,11 +61,16 @@ public sealed class BurstTests(ITestOutputHelper output)
         var data = new byte[Bytes];
         Random.Shared.NextBytes(data);
         byte[] body = Op.SetDataBody(PathOf(session), data, -1);
-        var sending = Task.Factory.StartNew(() =>
-        {
-            for (int i = 0; i < writes; i++) session.Connection.Send(RawConnection.Request(first + i, Op.SetData, body));
-        }, TaskCreationOptions.LongRunning);
-        for (int i = 0; i < writes; i++) Assert.Equal(0, session.Read(first + i, 30).Err);
+        var sending = Task.Factory.StartNew(
+            () =>
+            {
+                for (int i = 0; i < writes; i++)
+                    session.Connection.Send(RawConnection.Request(first + i, Op.SetData, body));
+            },
+            TaskCreationOptions.LongRunning
+        );
+        for (int i = 0; i < writes; i++)
+            Assert.Equal(0, session.Read(first + i, 30).Err);
         sending.Wait();
     }
 

@@ -9,9 +9,16 @@ namespace Quorate.Interop.Tests.Chaos;
 public sealed partial class ChaosTests(ITestOutputHelper output)
 {
     /// <summary>The other protocols with ./test --full; OutagesTests kill members of each in every run.</summary>
-    public static TheoryData<string, int> Kills => Amounts.Full
-        ? new() { { "raft", 200 }, { "multi-paxos", 80 }, { "zab", 80 }, { "totem", 80 } }
-        : new() { { "raft", 5 } };
+    public static TheoryData<string, int> Kills =>
+        Amounts.Full
+            ? new()
+            {
+                { "raft", 200 },
+                { "multi-paxos", 80 },
+                { "zab", 80 },
+                { "totem", 80 },
+            }
+            : new() { { "raft", 5 } };
 
     [InteropTheory(Needs.Quorate)]
     [MemberData(nameof(Kills))]
@@ -19,7 +26,22 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
     {
         string directory = Path.Combine(Mode.Scratch, "chaos-" + protocol);
         Directory.CreateDirectory(directory);
-        var (code, text, error) = Child.Run(directory, [Mode.Quorate, "chaos", "--protocol", protocol, "--kills", kills.ToString(CultureInfo.InvariantCulture), "--seed", Amounts.Full ? "2" : "1", "--data", Path.Combine(directory, "members")], Amounts.Full ? 1500 : 300);
+        var (code, text, error) = Child.Run(
+            directory,
+            [
+                Mode.Quorate,
+                "chaos",
+                "--protocol",
+                protocol,
+                "--kills",
+                kills.ToString(CultureInfo.InvariantCulture),
+                "--seed",
+                Amounts.Full ? "2" : "1",
+                "--data",
+                Path.Combine(directory, "members"),
+            ],
+            Amounts.Full ? 1500 : 300
+        );
         output.WriteLine(text + error);
         Assert.True(code == 0, text + error);
         Assert.Contains("violations", text, StringComparison.Ordinal);
@@ -31,7 +53,8 @@ public sealed partial class ChaosTests(ITestOutputHelper output)
         Assert.False(Directory.Exists(Path.Combine(directory, "members")), "data is kept only after a breach");
     }
 
-    private static long Number(Regex line, string text) => long.Parse(line.Match(text).Groups[1].Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
+    private static long Number(Regex line, string text) =>
+        long.Parse(line.Match(text).Groups[1].Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
 
     [GeneratedRegex(@"kills and pauses\W+([0-9,]+) ")]
     private static partial Regex KillsLine();

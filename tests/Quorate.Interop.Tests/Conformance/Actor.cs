@@ -14,14 +14,17 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
     private bool _ended;
 
     public string Name { get; } = name;
+
     /// <summary>The answer to the last ConnectRequest.</summary>
     public Step? Connected { get; private set; }
+
     /// <summary>The body of the last reply.</summary>
     public byte[] Body { get; private set; } = [];
     public Welcome? Welcome { get; private set; }
     public long SessionId { get; private set; }
     public byte[] Password { get; private set; } = new byte[16];
     public int TimeOut { get; private set; }
+
     /// <summary>The highest zxid that this connection was told.</summary>
     public long Seen { get; private set; }
     public RawConnection Connection => _connection;
@@ -45,20 +48,41 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
         {
             return s.Add("outcome", "silent");
         }
-        if (frame is null) return s.Add("outcome", "closed");
+        if (frame is null)
+            return s.Add("outcome", "closed");
         var w = Welcome.Parse(frame);
         if (w.TimeOut > 0)
         {
-            if (SessionId == 0) stage.Know(w.SessionId, Name);
+            if (SessionId == 0)
+                stage.Know(w.SessionId, Name);
             (Welcome, SessionId, Password, TimeOut) = (w, w.SessionId, w.Password, w.TimeOut);
         }
-        return s.Add("outcome", "reply").Add("length", w.Length).Add("version", w.Version).Add("timeOut", w.TimeOut)
-            .Add("session", w.SessionId == 0 ? "0" : w.SessionId >>> 56 == at.Id ? "its own server's" : "server " + (w.SessionId >>> 56)).Add("password", w.Password.All(b => b == 0) ? w.Password.Length + " zeros" : w.Password.Length + " bytes").Add("readOnly", w.ReadOnly);
+        return s.Add("outcome", "reply")
+            .Add("length", w.Length)
+            .Add("version", w.Version)
+            .Add("timeOut", w.TimeOut)
+            .Add(
+                "session",
+                w.SessionId == 0 ? "0"
+                    : w.SessionId >>> 56 == at.Id ? "its own server's"
+                    : "server " + (w.SessionId >>> 56)
+            )
+            .Add("password", w.Password.All(b => b == 0) ? w.Password.Length + " zeros" : w.Password.Length + " bytes")
+            .Add("readOnly", w.ReadOnly);
     }
 
     /// <summary>The same session on a new connection, at another member if given; the old one is left open.</summary>
     public Actor Again(Member? where = null, byte[]? password = null, long? lastZxid = null, int? timeOut = null) =>
-        stage.Connect(new Hello { SessionId = SessionId, Password = password ?? Password, TimeOut = timeOut ?? TimeOut, LastZxid = lastZxid ?? 0 }, where);
+        stage.Connect(
+            new Hello
+            {
+                SessionId = SessionId,
+                Password = password ?? Password,
+                TimeOut = timeOut ?? TimeOut,
+                LastZxid = lastZxid ?? 0,
+            },
+            where
+        );
 
     public void Send(ReadOnlySpan<byte> bytes)
     {
@@ -98,7 +122,8 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
             while (true)
             {
                 var frame = _connection.ReadFrame(seconds);
-                if (frame is null) return Finish(s.Add("outcome", "closed"));
+                if (frame is null)
+                    return Finish(s.Add("outcome", "closed"));
                 var reply = Reply.Parse(frame);
                 if (reply.Xid == -1 && reply.Body.Length >= 12)
                 {
@@ -106,12 +131,16 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
                     continue;
                 }
                 Body = reply.Body;
-                if (reply.Zxid > 0) Seen = Math.Max(Seen, reply.Zxid);
+                if (reply.Zxid > 0)
+                    Seen = Math.Max(Seen, reply.Zxid);
                 s.Add("outcome", "reply").Add("xid", reply.Xid).Add("zxid", stage.Zxid(reply.Zxid)).Add("err", reply.Err);
-                if (reply.Err == 0) Answer.Tell(stage, s, op, reply.Body);
+                if (reply.Err == 0)
+                    Answer.Tell(stage, s, op, reply.Body);
                 // After an error ZooKeeper may leave the tail of a body behind; §7 masks it for -5.
-                else if (reply.Err != -5) s.Add("rest", Convert.ToHexStringLower(reply.Body));
-                if (op == Op.CloseSession) _ended = true;
+                else if (reply.Err != -5)
+                    s.Add("rest", Convert.ToHexStringLower(reply.Body));
+                if (op == Op.CloseSession)
+                    _ended = true;
                 return Finish(s);
             }
         }
@@ -128,9 +157,11 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
         try
         {
             var frame = _connection.ReadFrame(seconds);
-            if (frame is null) return Finish(s.Add("outcome", "closed"));
+            if (frame is null)
+                return Finish(s.Add("outcome", "closed"));
             var reply = Reply.Parse(frame);
-            if (reply.Xid == -1) Hear(reply);
+            if (reply.Xid == -1)
+                Hear(reply);
             return Finish(s.Add("outcome", reply.Xid == -1 ? "event" : "reply"));
         }
         catch (TimeoutException)
@@ -164,7 +195,8 @@ internal sealed partial class Actor(Stage stage, string name, Member at)
     public void End()
     {
         _connection.Dispose();
-        if (SessionId == 0 || _ended || !at.Runs) return;
+        if (SessionId == 0 || _ended || !at.Runs)
+            return;
         try
         {
             using var s = new RawSession(at.Port, TimeOut, SessionId, Password, 0, 3);

@@ -13,7 +13,8 @@ internal static class Answer
         try
         {
             Fields(stage, s, op, r);
-            if (r.Left > 0) s.Add("rest", Convert.ToHexStringLower(r.Rest()));
+            if (r.Left > 0)
+                s.Add("rest", Convert.ToHexStringLower(r.Rest()));
         }
         catch (InvalidDataException e)
         {
@@ -21,19 +22,30 @@ internal static class Answer
         }
     }
 
-    public static string Text(byte[]? data) => data is null ? "null" : data.Length > 64 ? data.Length + " bytes" : "'" + Encoding.UTF8.GetString(data) + "'";
+    public static string Text(byte[]? data) =>
+        data is null ? "null"
+        : data.Length > 64 ? data.Length + " bytes"
+        : "'" + Encoding.UTF8.GetString(data) + "'";
 
     public static void Stat(Stage stage, Step s, string prefix, Stat v)
     {
-        s.Add(prefix + "czxid", stage.Zxid(v.Czxid)).Add(prefix + "mzxid", stage.Zxid(v.Mzxid)).Add(prefix + "ctime", Stage.Time(v.Ctime)).Add(prefix + "mtime", Stage.Time(v.Mtime));
-        s.Add(prefix + "version", v.Version).Add(prefix + "cversion", v.Cversion).Add(prefix + "aversion", v.Aversion).Add(prefix + "ephemeralOwner", stage.Owner(v.EphemeralOwner));
+        s.Add(prefix + "czxid", stage.Zxid(v.Czxid))
+            .Add(prefix + "mzxid", stage.Zxid(v.Mzxid))
+            .Add(prefix + "ctime", Stage.Time(v.Ctime))
+            .Add(prefix + "mtime", Stage.Time(v.Mtime));
+        s.Add(prefix + "version", v.Version)
+            .Add(prefix + "cversion", v.Cversion)
+            .Add(prefix + "aversion", v.Aversion)
+            .Add(prefix + "ephemeralOwner", stage.Owner(v.EphemeralOwner));
         s.Add(prefix + "dataLength", v.DataLength).Add(prefix + "numChildren", v.NumChildren).Add(prefix + "pzxid", stage.Zxid(v.Pzxid));
     }
 
-    public static string Acls(Acl[] acls) => string.Join(' ', acls.Select(a => a.Scheme + ":" + a.Id + ":" + a.Perms.ToString(CultureInfo.InvariantCulture)));
+    public static string Acls(Acl[] acls) =>
+        string.Join(' ', acls.Select(a => a.Scheme + ":" + a.Id + ":" + a.Perms.ToString(CultureInfo.InvariantCulture)));
 
     // Names come in the order of a hash table there and sorted here: order is masked.
-    private static string Names(string?[] names) => names.Length > 40 ? names.Length + " names" : string.Join(' ', names.Order(StringComparer.Ordinal));
+    private static string Names(string?[] names) =>
+        names.Length > 40 ? names.Length + " names" : string.Join(' ', names.Order(StringComparer.Ordinal));
 
     private static void Fields(Stage stage, Step s, int op, JuteReader r)
     {
@@ -69,7 +81,10 @@ internal static class Answer
                 break;
             case Op.WhoAmI:
                 var n = r.Int();
-                s.Add("ids", string.Join(' ', Enumerable.Range(0, n).Select(_ => r.String() + ":" + r.String()).Order(StringComparer.Ordinal)));
+                s.Add(
+                    "ids",
+                    string.Join(' ', Enumerable.Range(0, n).Select(_ => r.String() + ":" + r.String()).Order(StringComparer.Ordinal))
+                );
                 break;
             case Op.Multi or Op.MultiRead:
                 Multi(stage, s, r, op == Op.MultiRead);
@@ -91,20 +106,30 @@ internal static class Answer
             s.Add(p + "type", type).Add(p + "err", err);
             switch (type)
             {
-                case -1: s.Add(p + "code", r.Int()); break;
-                case Op.Create: s.Add(p + "path", r.String()); break;
+                case -1:
+                    s.Add(p + "code", r.Int());
+                    break;
+                case Op.Create:
+                    s.Add(p + "path", r.String());
+                    break;
                 case Op.Create2:
                     s.Add(p + "path", r.String());
                     Stat(stage, s, p + "stat.", r.Stat());
                     break;
-                case Op.SetData: Stat(stage, s, p + "stat.", r.Stat()); break;
+                case Op.SetData:
+                    Stat(stage, s, p + "stat.", r.Stat());
+                    break;
                 case Op.GetData when reads:
                     s.Add(p + "data", Text(r.Buffer()));
                     Stat(stage, s, p + "stat.", r.Stat());
                     break;
-                case Op.GetChildren when reads: s.Add(p + "names", Names(r.Strings())); break;
-                case Op.Delete or Op.Check: break;
-                default: throw new InvalidDataException("multi result of type " + type);
+                case Op.GetChildren when reads:
+                    s.Add(p + "names", Names(r.Strings()));
+                    break;
+                case Op.Delete or Op.Check:
+                    break;
+                default:
+                    throw new InvalidDataException("multi result of type " + type);
             }
         }
     }

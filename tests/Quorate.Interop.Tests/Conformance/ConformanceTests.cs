@@ -26,7 +26,8 @@ public sealed class ConformanceTests(Theatre theatre) : IClassFixture<Theatre>
     }
 
     [Fact]
-    public void Every_entry_of_the_table_names_a_row() => Assert.All(ExpectedDifferences.All, d => Assert.Contains(Rows.All, r => r.Id == d.Row));
+    public void Every_entry_of_the_table_names_a_row() =>
+        Assert.All(ExpectedDifferences.All, d => Assert.Contains(Rows.All, r => r.Id == d.Row));
 
     private static void Holds(House house, string row)
     {

@@ -5,12 +5,16 @@ internal enum Venue
 {
     /// <summary>Standalone, tick 2000; rows run one after the other, so that each step of the zxid counts.</summary>
     Shared,
+
     /// <summary>As Shared, but before any other row has touched the tree.</summary>
     Fresh,
+
     /// <summary>Standalone, tick 1000, sweep 1000 ms; all rows at once in the background, because they wait.</summary>
     Slow,
+
     /// <summary>Three servers.</summary>
     Quorum,
+
     /// <summary>A server of its own, which the row may stop.</summary>
     Own,
 }

@@ -8,9 +8,23 @@ internal static partial class Rows
 {
     public static readonly Row[] All =
     [
-        .. Handshake, .. Frames, .. Paths, .. CreateModes, .. Containers, .. Versions, .. Children, .. Multis, .. MultiReads,
-        .. OneShots, .. Persistent, .. SetWatchesRows, .. AccessLists, .. Auths,
-        .. Quotas, .. Sessions, .. Words,
+        .. Handshake,
+        .. Frames,
+        .. Paths,
+        .. CreateModes,
+        .. Containers,
+        .. Versions,
+        .. Children,
+        .. Multis,
+        .. MultiReads,
+        .. OneShots,
+        .. Persistent,
+        .. SetWatchesRows,
+        .. AccessLists,
+        .. Auths,
+        .. Quotas,
+        .. Sessions,
+        .. Words,
     ];
 
     public static Row Of(string id) => All.Single(r => r.Id == id);
@@ -21,7 +35,8 @@ internal static partial class Rows
 
     // SHA1 is what the digest scheme is made of (zookeeper.md §2.5); there is no choice.
 #pragma warning disable CA5350
-    private static string Digest(string user, string password) => user + ":" + Convert.ToBase64String(SHA1.HashData(Bytes(user + ":" + password)));
+    private static string Digest(string user, string password) =>
+        user + ":" + Convert.ToBase64String(SHA1.HashData(Bytes(user + ":" + password)));
 #pragma warning restore CA5350
 
     private static byte[] Joined(params byte[][] parts) => [.. parts.SelectMany(p => p)];

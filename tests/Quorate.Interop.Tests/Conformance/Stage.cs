@@ -20,7 +20,8 @@ internal sealed class Stage : IDisposable
         Root = "/r" + row.Id.Replace(' ', '-');
         _admin = new RawSession(Target.Port, 30000);
         // Row 65 wants a tree in which nobody has been.
-        _base = row.Venue == Venue.Fresh ? _admin.Must(Op.Ping, []).Zxid : _admin.Must(Op.Create, Op.CreateBody(Root, [], Acl.Open, 0)).Zxid;
+        _base =
+            row.Venue == Venue.Fresh ? _admin.Must(Op.Ping, []).Zxid : _admin.Must(Op.Create, Op.CreateBody(Root, [], Acl.Open, 0)).Zxid;
     }
 
     public Row Row { get; }
@@ -56,14 +57,16 @@ internal sealed class Stage : IDisposable
     public Actor Session(int timeOut = 30000, Member? at = null)
     {
         var a = Connect(new Hello { TimeOut = timeOut }, at);
-        if (a.Welcome is null) throw new InvalidOperationException("no session");
+        if (a.Welcome is null)
+            throw new InvalidOperationException("no session");
         return a;
     }
 
     /// <summary>A connection with the given first frame; its answer is a step.</summary>
     public Actor Connect(Hello hello, Member? at = null)
     {
-        if (at is not null) AwaitReplication();
+        if (at is not null)
+            AwaitReplication();
         var a = new Actor(this, ((char)('a' + _actors.Count)).ToString(), at ?? Target);
         _actors.Add(a);
         a.Shake(hello);
@@ -78,7 +81,8 @@ internal sealed class Stage : IDisposable
     {
         var running = Ensemble.Members.Where(m => m.Runs).ToList();
         long newest = running.Max(m => m.AppliedZxid());
-        foreach (var member in running) member.WaitUntilItHas(newest);
+        foreach (var member in running)
+            member.WaitUntilItHas(newest);
     }
 
     /// <summary>A connection on which nothing was said.</summary>
@@ -92,21 +96,29 @@ internal sealed class Stage : IDisposable
     public void Know(long sessionId, string name) => _sessions.TryAdd(sessionId, name);
 
     /// <summary>Zxids are told as steps since the row began; on a server that others use at the same time only as real or not.</summary>
-    public string Zxid(long z) => z <= 0 ? z.ToString(CultureInfo.InvariantCulture)
+    public string Zxid(long z) =>
+        z <= 0 ? z.ToString(CultureInfo.InvariantCulture)
         : Row.Venue is Venue.Slow ? "z"
-        : z < _base ? "earlier" : "z+" + (z - _base).ToString(CultureInfo.InvariantCulture);
+        : z < _base ? "earlier"
+        : "z+" + (z - _base).ToString(CultureInfo.InvariantCulture);
 
-    public string Owner(long id) => id == 0 ? "0" : _sessions.TryGetValue(id, out var n) ? "session " + n : "0x" + id.ToString("x", CultureInfo.InvariantCulture);
+    public string Owner(long id) =>
+        id == 0 ? "0"
+        : _sessions.TryGetValue(id, out var n) ? "session " + n
+        : "0x" + id.ToString("x", CultureInfo.InvariantCulture);
 
     public static string Time(long t) => t > 0 ? "time" : t.ToString(CultureInfo.InvariantCulture);
 
     public void Dispose()
     {
-        foreach (var a in _actors) a.End();
-        if (!Target.Runs) return;
+        foreach (var a in _actors)
+            a.End();
+        if (!Target.Runs)
+            return;
         try
         {
-            if (Row.Venue != Venue.Fresh) Remove(Root);
+            if (Row.Venue != Venue.Fresh)
+                Remove(Root);
             _admin.Close();
         }
         catch (Exception e) when (e is IOException or TimeoutException or System.Net.Sockets.SocketException or InvalidDataException)
@@ -125,8 +137,10 @@ internal sealed class Stage : IDisposable
     private void RemoveBelow(string path)
     {
         var r = _admin.Call(Op.GetChildren, Op.PathWatch(path, false));
-        if (r.Err != 0) return;
-        foreach (var c in new JuteReader(r.Body).Strings()) RemoveBelow(path + "/" + c);
+        if (r.Err != 0)
+            return;
+        foreach (var c in new JuteReader(r.Body).Strings())
+            RemoveBelow(path + "/" + c);
         _ = _admin.Call(Op.Delete, Op.PathVersion(path, -1));
     }
 }

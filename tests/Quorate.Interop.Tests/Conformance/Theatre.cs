@@ -8,7 +8,9 @@ namespace Quorate.Interop.Tests.Conformance;
 internal sealed class House : IDisposable
 {
     private readonly ConcurrentDictionary<string, Task<Transcript>> _done = new();
-    private readonly Lazy<Ensemble> _shared, _slow, _quorum;
+    private readonly Lazy<Ensemble> _shared,
+        _slow,
+        _quorum;
     private readonly bool _zookeeper;
     private readonly Lock _one = new();
 
@@ -18,23 +20,30 @@ internal sealed class House : IDisposable
         _shared = new(() => Ensemble.Start(zookeeper, 1, new Setting { EnforceQuota = true }));
         _slow = new(() => Ensemble.Start(zookeeper, 1, new Setting { TickTime = 1000, SweepMs = 1000 }));
         _quorum = new(() => Ensemble.Start(zookeeper, 3));
-        foreach (var row in Rows.All.Where(r => r.Venue == Venue.Slow)) _done[row.Id] = Background(() => Run(row, _slow.Value));
-        var alone = Rows.All.Where(r => r.Venue == Venue.Own).ToDictionary(r => r.Id, r => new TaskCompletionSource<Transcript>(TaskCreationOptions.RunContinuationsAsynchronously));
-        foreach (var (id, t) in alone) _done[id] = t.Task;
+        foreach (var row in Rows.All.Where(r => r.Venue == Venue.Slow))
+            _done[row.Id] = Background(() => Run(row, _slow.Value));
+        var alone = Rows
+            .All.Where(r => r.Venue == Venue.Own)
+            .ToDictionary(r => r.Id, r => new TaskCompletionSource<Transcript>(TaskCreationOptions.RunContinuationsAsynchronously));
+        foreach (var (id, t) in alone)
+            _done[id] = t.Task;
         _ = Background(() =>
         {
-            foreach (var (id, t) in alone) t.SetResult(RunAlone(Rows.Of(id)));
+            foreach (var (id, t) in alone)
+                t.SetResult(RunAlone(Rows.Of(id)));
             return true;
         });
     }
 
     public Transcript Of(Row row)
     {
-        if (row.Venue is Venue.Slow or Venue.Own) return _done[row.Id].GetAwaiter().GetResult();
+        if (row.Venue is Venue.Slow or Venue.Own)
+            return _done[row.Id].GetAwaiter().GetResult();
         lock (_one)
         {
             if (row.Venue is Venue.Shared or Venue.Fresh && !_shared.IsValueCreated)
-                foreach (var fresh in Rows.All.Where(r => r.Venue == Venue.Fresh)) _done[fresh.Id] = Task.FromResult(Run(fresh, _shared.Value));
+                foreach (var fresh in Rows.All.Where(r => r.Venue == Venue.Fresh))
+                    _done[fresh.Id] = Task.FromResult(Run(fresh, _shared.Value));
             return _done.GetOrAdd(row.Id, _ => Task.FromResult(Run(row, row.Venue == Venue.Quorum ? _quorum.Value : _shared.Value))).Result;
         }
     }
@@ -42,10 +51,12 @@ internal sealed class House : IDisposable
     public void Dispose()
     {
         foreach (var e in new[] { _shared, _slow, _quorum })
-            if (e.IsValueCreated) e.Value.Dispose();
+            if (e.IsValueCreated)
+                e.Value.Dispose();
     }
 
-    private static Task<T> Background<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private static Task<T> Background<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private Transcript RunAlone(Row row)
     {
@@ -76,7 +87,9 @@ internal sealed class House : IDisposable
         {
             // A row that could not be played to its end is broken, with the reason; the next row still runs.
             t ??= new Transcript();
-            t.Broken.Add("the row ended early: " + x.GetType().Name + ": " + x.Message + (e.Members.All(m => m.Runs) ? "" : "\n" + e.Words()));
+            t.Broken.Add(
+                "the row ended early: " + x.GetType().Name + ": " + x.Message + (e.Members.All(m => m.Runs) ? "" : "\n" + e.Words())
+            );
         }
         return t;
     }
@@ -90,8 +103,10 @@ public sealed class Theatre : IDisposable
     public Theatre()
     {
         // Both at once, so that the rows that wait wait together.
-        if (!Mode.ZooKeeperOnly) _ = _quorate.Value;
-        if (!Mode.QuorateOnly && Missing.Thing(Needs.ZooKeeper) is null) _ = _zookeeper.Value;
+        if (!Mode.ZooKeeperOnly)
+            _ = _quorate.Value;
+        if (!Mode.QuorateOnly && Missing.Thing(Needs.ZooKeeper) is null)
+            _ = _zookeeper.Value;
     }
 
     internal House ZooKeeper => _zookeeper.Value;
@@ -99,7 +114,9 @@ public sealed class Theatre : IDisposable
 
     public void Dispose()
     {
-        if (_zookeeper.IsValueCreated) _zookeeper.Value.Dispose();
-        if (_quorate.IsValueCreated) _quorate.Value.Dispose();
+        if (_zookeeper.IsValueCreated)
+            _zookeeper.Value.Dispose();
+        if (_quorate.IsValueCreated)
+            _quorate.Value.Dispose();
     }
 }

@@ -4,10 +4,12 @@ namespace Quorate.Interop.Tests.Conformance;
 internal sealed class Transcript
 {
     public List<Step> Steps { get; } = [];
+
     /// <summary>Expectations of §7 that did not hold.</summary>
     public List<string> Broken { get; } = [];
 
-    public override string ToString() => string.Join('\n', Steps.Select(s => s.Label + ": " + string.Join(' ', s.Fields.Select(f => f.Key + "=" + f.Value))));
+    public override string ToString() =>
+        string.Join('\n', Steps.Select(s => s.Label + ": " + string.Join(' ', s.Fields.Select(f => f.Key + "=" + f.Value))));
 
     /// <summary>Every field in which two servers differ and that the table does not explain, and every entry of the table that is not seen.</summary>
     public static List<string> Compare(string row, Transcript zookeeper, Transcript quorate)
@@ -19,16 +21,23 @@ internal sealed class Transcript
         foreach (var key in z.Keys.Union(q.Keys))
         {
             var (a, b) = (z.GetValueOrDefault(key, "absent"), q.GetValueOrDefault(key, "absent"));
-            if (a == b) continue;
+            if (a == b)
+                continue;
             var d = table.FirstOrDefault(t => t.Covers(key));
-            if (d is { IsWide: true }) seen.Add(d);
-            else if (d is null) wrong.Add($"{key}: ZooKeeper 3.8.0 says {a}, Quorate says {b}");
-            else if (d.ZooKeeper != a || d.Quorate != b) wrong.Add($"{key}: the table expects {d.ZooKeeper} and {d.Quorate}; ZooKeeper says {a}, Quorate says {b}");
-            else seen.Add(d);
+            if (d is { IsWide: true })
+                seen.Add(d);
+            else if (d is null)
+                wrong.Add($"{key}: ZooKeeper 3.8.0 says {a}, Quorate says {b}");
+            else if (d.ZooKeeper != a || d.Quorate != b)
+                wrong.Add($"{key}: the table expects {d.ZooKeeper} and {d.Quorate}; ZooKeeper says {a}, Quorate says {b}");
+            else
+                seen.Add(d);
         }
-        foreach (var d in table.Where(d => !seen.Contains(d))) wrong.Add($"{d.Field}: the table's difference ({d.Issue}) is not there any more");
+        foreach (var d in table.Where(d => !seen.Contains(d)))
+            wrong.Add($"{d.Field}: the table's difference ({d.Issue}) is not there any more");
         var (zs, qs) = (string.Join(' ', zookeeper.Steps.Select(s => s.Label)), string.Join(' ', quorate.Steps.Select(s => s.Label)));
-        if (zs != qs) wrong.Add("steps: ZooKeeper [" + zs + "], Quorate [" + qs + "]");
+        if (zs != qs)
+            wrong.Add("steps: ZooKeeper [" + zs + "], Quorate [" + qs + "]");
         return wrong;
     }
 
@@ -36,8 +45,8 @@ internal sealed class Transcript
     {
         var d = new Dictionary<string, string>();
         foreach (var s in Steps)
-            foreach (var (k, v) in s.Fields)
-                d[s.Label + "." + k] = v;
+        foreach (var (k, v) in s.Fields)
+            d[s.Label + "." + k] = v;
         return d;
     }
 }
@@ -63,18 +72,25 @@ internal sealed class Step(Stage stage, string label)
         var key = Label + "." + field;
         if (stage.Target.IsZooKeeper && ExpectedDifferences.Of(stage.Row.Id).FirstOrDefault(d => d.Covers(key)) is { } d)
         {
-            if (d.IsWide) return this;
-            if (d.Quorate != want) stage.Transcript.Broken.Add($"{key}: the row expects {want} of us, the table says {d.Quorate}");
+            if (d.IsWide)
+                return this;
+            if (d.Quorate != want)
+                stage.Transcript.Broken.Add($"{key}: the row expects {want} of us, the table says {d.Quorate}");
             want = d.ZooKeeper;
         }
-        if (this[field] != want) stage.Transcript.Broken.Add($"{key}: expected {want}, got {this[field]}");
+        if (this[field] != want)
+            stage.Transcript.Broken.Add($"{key}: expected {want}, got {this[field]}");
         return this;
     }
 
     public Step Err(int err) => Has("err", err);
+
     public Step Closed() => Has("outcome", "closed");
+
     public Step Path(string path) => Has("path", path);
+
     public Step Version(int v) => Has("stat.version", v);
+
     /// <summary>Exactly these events came before this reply, in this order, each as `type path`.</summary>
     public Step Events(params string[] events) => Has("events", string.Join("; ", events));
 }

@@ -43,8 +43,11 @@ internal sealed class Chart(params string[] options)
             var secret = PodSpec["volumes"].Named(mount["name"])?["secret"]["secretName"];
             mounts.Add((secret?.ToString() ?? $"{mount["name"]}-{index}", mount["mountPath"].ToString()));
         }
-        return new Container($"{_set["metadata"]["name"]}-{index}.{_set["spec"]["serviceName"]}.prod.svc.cluster.local",
+        return new Container(
+            $"{_set["metadata"]["name"]}-{index}.{_set["spec"]["serviceName"]}.prod.svc.cluster.local",
             [.. environment.Select(static v => $"{v.Key}={v.Value}")],
-            ContainerSpec.Fields().TryGetValue("args", out var arguments) ? arguments.Strings() : [], [.. mounts]);
+            ContainerSpec.Fields().TryGetValue("args", out var arguments) ? arguments.Strings() : [],
+            [.. mounts]
+        );
     }
 }

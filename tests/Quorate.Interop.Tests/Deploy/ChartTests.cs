@@ -40,7 +40,8 @@ public sealed class ChartTests
     public void The_default_chart_serves_and_grows_by_a_member()
     {
         var chart = new Chart();
-        Container[] pods = chart.Pods, grown = new Chart("--set", "replicas=4", "--set-json", "settings.memoryBudget=400000000").Pods;
+        Container[] pods = chart.Pods,
+            grown = new Chart("--set", "replicas=4", "--set-json", "settings.memoryBudget=400000000").Pods;
         using var containers = new Containers(grown);
         containers.Start(pods);
         containers.Exec(Containers.Outsider, "quorate", "map", "put", "colors", "sky", "blue", "--servers", pods[0].Host);
@@ -49,7 +50,8 @@ public sealed class ChartTests
 
         // Only the leader's pod can read the key that the change needs.
         Assert.Contains(pods, pod => containers.TryExec(pod, "quorate", "members", "add", "4", grown[3].Host + ":7101").Code == 0);
-        foreach (var pod in grown.Reverse()) containers.Start(pod);
+        foreach (var pod in grown.Reverse())
+            containers.Start(pod);
         Assert.Contains(grown, pod => containers.TryExec(pod, "quorate", "members", "promote", "4").Code == 0);
         Assert.Equal("blue", containers.Exec(grown[3], "quorate", "map", "get", "colors", "sky"));
     }
@@ -87,8 +89,10 @@ public sealed class ChartTests
         containers.Start(pods);
         containers.Exec(pods[1], "quorate", "map", "put", "colors", "sky", "blue");
         containers.Exec(pods[0], "sh", "-c", "quorate backup - >/var/lib/quorate/saved");
-        foreach (var pod in pods) containers.Stop(pod);
-        foreach (var pod in idle) containers.Exec(pod, "rm", "-r", "/var/lib/quorate/data");
+        foreach (var pod in pods)
+            containers.Stop(pod);
+        foreach (var pod in idle)
+            containers.Exec(pod, "rm", "-r", "/var/lib/quorate/data");
 
         containers.Exec(idle[0], "sh", "-c", "quorate restore - --data /var/lib/quorate/data </var/lib/quorate/saved");
         containers.Start(pods);

@@ -61,12 +61,14 @@ internal sealed class Containers : IDisposable
             string[] command = [.. Words("ENTRYPOINT"), .. container.Arguments.Length > 0 ? container.Arguments : Words("CMD")];
             _running[container.Host] = new Child(Path.Combine(_directory, container.Host), Inside(container, command));
         }
-        foreach (var container in containers) WaitUntilReady(_running[container.Host]);
+        foreach (var container in containers)
+            WaitUntilReady(_running[container.Host]);
     }
 
     public void Stop(Container container)
     {
-        if (_running.Remove(container.Host, out var child)) child.Dispose();
+        if (_running.Remove(container.Host, out var child))
+            child.Dispose();
     }
 
     public (int Code, string Text) TryExec(Container container, params string[] command)
@@ -87,7 +89,8 @@ internal sealed class Containers : IDisposable
 
     public void Dispose()
     {
-        foreach (var child in _running.Values) child.Dispose();
+        foreach (var child in _running.Values)
+            child.Dispose();
         _network.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
@@ -108,11 +111,25 @@ internal sealed class Containers : IDisposable
         string built = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Path.Combine(Mode.Root, ".build", "current", "Quorate.Cli");
         return
         [
-            "nsenter", "--target", $"{_network.Pid}", "--mount", "ip", "netns", "exec", $"host{_hosts.IndexOf(container.Host) + 1}",
-            "sh", Path.Combine(Mode.Root, "tests", "Quorate.Interop.Tests", "Deploy", "container.sh"),
-            Path.GetDirectoryName(built)!, Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."), HostsFile, User,
-            .. container.Mounts.Select(mount => $"{Volume(mount.Volume)}:{mount.Path}"), "--",
-            .. Instructions("ENV"), .. container.Environment, .. command,
+            "nsenter",
+            "--target",
+            $"{_network.Pid}",
+            "--mount",
+            "ip",
+            "netns",
+            "exec",
+            $"host{_hosts.IndexOf(container.Host) + 1}",
+            "sh",
+            Path.Combine(Mode.Root, "tests", "Quorate.Interop.Tests", "Deploy", "container.sh"),
+            Path.GetDirectoryName(built)!,
+            Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."),
+            HostsFile,
+            User,
+            .. container.Mounts.Select(mount => $"{Volume(mount.Volume)}:{mount.Path}"),
+            "--",
+            .. Instructions("ENV"),
+            .. container.Environment,
+            .. command,
         ];
     }
 }

@@ -39,16 +39,19 @@ public sealed class MonitoredCluster : IDisposable
     internal string Send(int index, string path, string? body = null)
     {
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Put, $"http://{HttpOf(index)}{path}");
-        if (body is not null) request.Content = new StringContent(body);
+        if (body is not null)
+            request.Content = new StringContent(body);
         using var response = _http.Send(request);
         using var reader = new StreamReader(response.EnsureSuccessStatusCode().Content.ReadAsStream());
         return reader.ReadToEnd();
     }
 
     /// <summary>Returns the sum of the series that have the specified name and labels.</summary>
-    internal double Metric(int index, string name, string labels = "") => Send(index, "/metrics").Split('\n')
-        .Where(line => line.StartsWith(name + "{", StringComparison.Ordinal) && line.Contains(labels, StringComparison.Ordinal))
-        .Sum(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
+    internal double Metric(int index, string name, string labels = "") =>
+        Send(index, "/metrics")
+            .Split('\n')
+            .Where(line => line.StartsWith(name + "{", StringComparison.Ordinal) && line.Contains(labels, StringComparison.Ordinal))
+            .Sum(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
     /// <summary>Returns the metrics of the first member, once it has sampled its groups and its disk.</summary>
     internal string Scrape()
@@ -65,8 +68,16 @@ public sealed class MonitoredCluster : IDisposable
         {
             member.More =
             [
-                "--tls-certificate", Authority.Give($"member{member.Id}"), "--tls-authority", Authority.File, "--tls-members", "true",
-                "--set", "snapshotDueBytes=1MiB", "--set", "backupDirectory=" + Path.Combine(member.Directory, "backups"),
+                "--tls-certificate",
+                Authority.Give($"member{member.Id}"),
+                "--tls-authority",
+                Authority.File,
+                "--tls-members",
+                "true",
+                "--set",
+                "snapshotDueBytes=1MiB",
+                "--set",
+                "backupDirectory=" + Path.Combine(member.Directory, "backups"),
             ];
             member.Start();
         }

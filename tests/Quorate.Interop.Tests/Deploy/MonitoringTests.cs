@@ -36,8 +36,11 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
     [InteropFact(Needs.Promtool)]
     public void Every_dashboard_query_parses()
     {
-        var rules = DashboardQueries().Select(static (query, i) =>
-            new { record = $"query{i}", expr = query.Expression.Replace("$__rate_interval", "1m", StringComparison.Ordinal) });
+        var rules = DashboardQueries()
+            .Select(
+                static (query, i) =>
+                    new { record = $"query{i}", expr = query.Expression.Replace("$__rate_interval", "1m", StringComparison.Ordinal) }
+            );
         string file = JsonSerializer.Serialize(new { groups = new[] { new { name = "dashboard", rules } } });
         Run(Missing.Promtool, "check", "rules", cluster.Authority.Write("dashboard.yml", file));
     }
@@ -55,7 +58,9 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
             string[] used =
             [
                 .. Find(text, @"\b(?:by|on|without|ignoring) \((.*?)\)").SelectMany(static list => list.Split(", ")),
-                .. Find(text, "(\\w+)(?:=|!=|=~|!~)\""), .. Find(text, @"\$labels\.(\w+)"), .. Find(text, @"\{\{(\w+)\}\}"),
+                .. Find(text, "(\\w+)(?:=|!=|=~|!~)\""),
+                .. Find(text, @"\$labels\.(\w+)"),
+                .. Find(text, @"\{\{(\w+)\}\}"),
             ];
             Assert.Empty(used.Except(exported).Except(s_targetLabels));
         });
@@ -66,7 +71,8 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
     {
         using var session = new RawSession(cluster.Members[0].Port, 30_000);
         session.Must(Op.Ping, []);
-        for (int i = 0; i < 3; i++) session.Must(Op.GetData, Op.PathWatch("/", false));
+        for (int i = 0; i < 3; i++)
+            session.Must(Op.GetData, Op.PathWatch("/", false));
         session.Must(Op.Create, Op.CreateBody("/measured", [], Acl.Open, 0));
         WaitFor(() => Requests("zookeeper", "write") == 1, "the write is counted");
         Assert.Equal(3, Requests("zookeeper", "read"));
@@ -88,15 +94,19 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
     {
         string[] groups = ["default", "solo"];
         foreach (string group in groups)
-            for (int i = 0; i < 4; i++) cluster.Send(0, $"/api/maps/large/{i}?group={group}", $"\"{new string('x', 500_000)}\"");
+            for (int i = 0; i < 4; i++)
+                cluster.Send(0, $"/api/maps/large/{i}?group={group}", $"\"{new string('x', 500_000)}\"");
         for (int i = 0; i < 2; i++)
         {
             WaitFor(() => groups.All(g => cluster.Metric(i, "quorate_group_size_bytes", $"\"{g}\"") > 2e6), "the sizes are reported");
             string status = Run(Mode.Quorate, "status", "--http", cluster.HttpOf(i));
             Assert.Matches("data .* 4 MB, 2 MB of it in the default group", status);
             Assert.Matches("solo .* 2 MB", status);
-            WaitFor(() => cluster.Metric(i, "quorate_snapshots_written_total") > 0
-                && cluster.Metric(i, "quorate_snapshots_size_bytes") > 500_000, "a snapshot of the data is counted");
+            WaitFor(
+                () =>
+                    cluster.Metric(i, "quorate_snapshots_written_total") > 0 && cluster.Metric(i, "quorate_snapshots_size_bytes") > 500_000,
+                "a snapshot of the data is counted"
+            );
         }
     }
 
@@ -109,10 +119,17 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         cluster.Authority.Give("member1", days: 90);
         WaitFor(() => DaysLeft() == 90 && !Warns(), "the certificate is renewed");
 
-        double DaysLeft() => Math.Round((cluster.Metric(0, "quorate_certificate_expiry_timestamp_seconds", "\"member\"")
-            - DateTimeOffset.UtcNow.ToUnixTimeSeconds()) / 86_400);
-        bool Warns() => JsonNode.Parse(cluster.Send(1, "/api/status"))!["summary"]!.ToString()
-            .Contains("a TLS certificate of member 1 expires at", StringComparison.Ordinal);
+        double DaysLeft() =>
+            Math.Round(
+                (
+                    cluster.Metric(0, "quorate_certificate_expiry_timestamp_seconds", "\"member\"")
+                    - DateTimeOffset.UtcNow.ToUnixTimeSeconds()
+                ) / 86_400
+            );
+        bool Warns() =>
+            JsonNode.Parse(cluster.Send(1, "/api/status"))!["summary"]!
+                .ToString()
+                .Contains("a TLS certificate of member 1 expires at", StringComparison.Ordinal);
     }
 
     private static IEnumerable<(string Expression, string Legend)> DashboardQueries()
@@ -121,7 +138,8 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
         foreach (var target in dashboard["panels"]!.AsArray().SelectMany(static panel => panel!["targets"]?.AsArray() ?? []))
             yield return (target!["expr"]!.ToString(), target["legendFormat"]?.ToString() ?? "");
         foreach (var variable in dashboard["templating"]!["list"]!.AsArray())
-            foreach (string selector in Find(variable!["query"]!.ToString(), @"label_values\((.*), \w+\)")) yield return (selector, "");
+        foreach (string selector in Find(variable!["query"]!.ToString(), @"label_values\((.*), \w+\)"))
+            yield return (selector, "");
     }
 
     private static string Read(string path) => File.ReadAllText(Path.Combine(Mode.Root, path));

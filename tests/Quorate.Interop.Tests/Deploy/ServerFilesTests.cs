@@ -11,14 +11,18 @@ public sealed class ServerFilesTests
         var services = Yaml.PrintedBy("docker-compose", "-f", PathOf("compose.yaml"), "config")[0]["services"].Fields();
         Container[] members =
         [
-            .. services.Select(static service => new Container($"{service.Key}",
-                [.. service.Value["environment"].Fields().Select(static v => $"{v.Key}={v.Value}")], [],
-                [($"{service.Key}", "/var/lib/quorate")])),
+            .. services.Select(static service => new Container(
+                $"{service.Key}",
+                [.. service.Value["environment"].Fields().Select(static v => $"{v.Key}={v.Value}")],
+                [],
+                [($"{service.Key}", "/var/lib/quorate")]
+            )),
         ];
         using var containers = new Containers(members);
         containers.Start(members);
 
-        foreach (var member in members) containers.Exec(member, services[member.Host]["healthcheck"]["test"].Strings()[1..]);
+        foreach (var member in members)
+            containers.Exec(member, services[member.Host]["healthcheck"]["test"].Strings()[1..]);
         containers.Exec(members[1], "quorate", "map", "put", "colors", "sky", "blue");
         Assert.Equal("blue", containers.Exec(Containers.Outsider, "quorate", "map", "get", "colors", "sky", "--servers", "quorate-3:2183"));
         containers.Exec(Containers.Outsider, "quorate", "status", "--servers", "quorate-3:2183");
@@ -30,20 +34,28 @@ public sealed class ServerFilesTests
     {
         Container[] members =
         [
-            .. Enumerable.Range(1, 3).Select(static id => new Container($"server{id}", [], [], [($"{id}", "/var/lib/quorate")])
-            {
-                // Unsets the image's variables, which a server does not have.
-                Environment = ["env", "-i", "DOTNET_ROOT=/run/dotnet", Unit("Environment")],
-                Arguments = Unit("ExecStart").Replace("/etc/quorate", "/var/lib/quorate", StringComparison.Ordinal).Split(' ')[1..],
-            }),
+            .. Enumerable
+                .Range(1, 3)
+                .Select(static id => new Container($"server{id}", [], [], [($"{id}", "/var/lib/quorate")])
+                {
+                    // Unsets the image's variables, which a server does not have.
+                    Environment = ["env", "-i", "DOTNET_ROOT=/run/dotnet", Unit("Environment")],
+                    Arguments = Unit("ExecStart").Replace("/etc/quorate", "/var/lib/quorate", StringComparison.Ordinal).Split(' ')[1..],
+                }),
         ];
         using var containers = new Containers(members);
         for (int id = 1; id <= members.Length; id++)
         {
-            File.WriteAllLines(Path.Combine(containers.Volume($"{id}"), "quorate.json"), File.ReadLines(PathOf("systemd/quorate.json"))
-                .Select(line => line.Replace("\"id\": 1", $"\"id\": {id}", StringComparison.Ordinal))
-                .Select(line => line.Contains("members", StringComparison.Ordinal) ? line
-                    : line.Replace("10.0.0.1", $"10.0.0.{id}", StringComparison.Ordinal)));
+            File.WriteAllLines(
+                Path.Combine(containers.Volume($"{id}"), "quorate.json"),
+                File.ReadLines(PathOf("systemd/quorate.json"))
+                    .Select(line => line.Replace("\"id\": 1", $"\"id\": {id}", StringComparison.Ordinal))
+                    .Select(line =>
+                        line.Contains("members", StringComparison.Ordinal)
+                            ? line
+                            : line.Replace("10.0.0.1", $"10.0.0.{id}", StringComparison.Ordinal)
+                    )
+            );
         }
         File.Copy(PathOf("systemd/quorate.service"), Path.Combine(containers.Volume("1"), "quorate.service"));
         string[] verify = ["systemd-analyze", "verify", "--recursive-errors=no", "/var/lib/quorate/quorate.service"];

@@ -26,9 +26,11 @@ internal sealed class Ensemble : IDisposable
         var e = Make(zookeeper, n, setting);
         try
         {
-            foreach (var m in e.Members) m.Start();
+            foreach (var m in e.Members)
+                m.Start();
             // The first start of a clean clone builds (DESIGN §8).
-            foreach (var m in e.Members) m.WaitUntilServing(zookeeper ? 60 : 120);
+            foreach (var m in e.Members)
+                m.WaitUntilServing(zookeeper ? 60 : 120);
             return e;
         }
         catch
@@ -45,20 +47,38 @@ internal sealed class Ensemble : IDisposable
     public static Ensemble Make(bool zookeeper, int n, Setting? setting = null, string? below = null)
     {
         var s = setting ?? new Setting();
-        var directory = Path.Combine(Mode.Scratch, (zookeeper ? "zookeeper" : "quorate") + Interlocked.Increment(ref _made).ToString(CultureInfo.InvariantCulture));
+        var directory = Path.Combine(
+            Mode.Scratch,
+            (zookeeper ? "zookeeper" : "quorate") + Interlocked.Increment(ref _made).ToString(CultureInfo.InvariantCulture)
+        );
         var p = Ports.Free(3 * n);
         var ports = Enumerable.Range(0, n).Select(i => (p[3 * i], p[3 * i + 1], p[3 * i + 2])).ToArray();
-        var ensemble = new Ensemble(zookeeper, [.. Enumerable.Range(1, n).Select(id =>
-        {
-            var d = Path.Combine(directory, id.ToString(CultureInfo.InvariantCulture));
-            Directory.CreateDirectory(d);
-            return zookeeper ? (Member)new ZooKeeperMember(d, id, s, ports) : new QuorateMember(d, id, s, ports) { DataDirectory = below is null ? "" : Path.Combine(below, "data" + id.ToString(CultureInfo.InvariantCulture)) };
-        })]);
+        var ensemble = new Ensemble(
+            zookeeper,
+            [
+                .. Enumerable
+                    .Range(1, n)
+                    .Select(id =>
+                    {
+                        var d = Path.Combine(directory, id.ToString(CultureInfo.InvariantCulture));
+                        Directory.CreateDirectory(d);
+                        return zookeeper
+                            ? (Member)new ZooKeeperMember(d, id, s, ports)
+                            : new QuorateMember(d, id, s, ports)
+                            {
+                                DataDirectory = below is null
+                                    ? ""
+                                    : Path.Combine(below, "data" + id.ToString(CultureInfo.InvariantCulture)),
+                            };
+                    }),
+            ]
+        );
         if (s.Protocol == "pbft")
         {
             var keys = Path.Combine(directory, "group.keys");
             File.WriteAllLines(keys, ensemble.Members.Cast<QuorateMember>().Select(m => m.NewKey()));
-            foreach (var m in ensemble.Members.Cast<QuorateMember>()) m.Keys = keys;
+            foreach (var m in ensemble.Members.Cast<QuorateMember>())
+                m.Keys = keys;
         }
         return ensemble;
     }
@@ -67,7 +87,8 @@ internal sealed class Ensemble : IDisposable
     {
         for (var end = DateTime.UtcNow.AddSeconds(seconds); DateTime.UtcNow < end; Thread.Sleep(50))
             foreach (var m in Members)
-                if (m.Runs && m.Role() is "leader" or "standalone") return m;
+                if (m.Runs && m.Role() is "leader" or "standalone")
+                    return m;
         throw new InvalidOperationException("no leader after " + seconds + " s\n" + Words());
     }
 
@@ -75,7 +96,9 @@ internal sealed class Ensemble : IDisposable
 
     public void WaitUntilAllServe(double seconds = 30)
     {
-        foreach (var m in Members) if (m.Runs) m.WaitUntilServing(seconds);
+        foreach (var m in Members)
+            if (m.Runs)
+                m.WaitUntilServing(seconds);
         _ = Leader(seconds);
     }
 
@@ -84,7 +107,12 @@ internal sealed class Ensemble : IDisposable
     public void Dispose()
     {
         // All at once: three orderly ends one after the other would cost three times the wait.
-        foreach (var m in Members) { m.Child?.Signal(Child.SigCont); m.Child?.Signal(Child.SigTerm); }
-        foreach (var m in Members) m.Dispose();
+        foreach (var m in Members)
+        {
+            m.Child?.Signal(Child.SigCont);
+            m.Child?.Signal(Child.SigTerm);
+        }
+        foreach (var m in Members)
+            m.Dispose();
     }
 }

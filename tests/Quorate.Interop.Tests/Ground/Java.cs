@@ -11,8 +11,13 @@ internal static class Java
     public static string FlinkHome => Path.Join(s_systems, "pyflink");
 
     /// <summary>Gets the class path of ZooKeeper 3.9.4, which is part of Spark.</summary>
-    public static string ZooKeeper39 => string.Join(':', "zookeeper netty metrics-core snappy commons-io commons-cli slf4j-api".Split(' ')
-        .SelectMany(static name => Directory.GetFiles(Path.Join(SparkHome, "jars"), name + "-*.jar")));
+    public static string ZooKeeper39 =>
+        string.Join(
+            ':',
+            "zookeeper netty metrics-core snappy commons-io commons-cli slf4j-api"
+                .Split(' ')
+                .SelectMany(static name => Directory.GetFiles(Path.Join(SparkHome, "jars"), name + "-*.jar"))
+        );
 
     /// <summary>Returns the start of a command line, with options that suit short runs.</summary>
     public static string[] Command(string classPath) =>

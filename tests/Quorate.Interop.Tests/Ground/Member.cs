@@ -9,23 +9,30 @@ namespace Quorate.Interop.Tests.Ground;
 internal sealed record Setting
 {
     public int TickTime { get; init; } = 2000;
+
     /// <summary>Container and TTL sweep, ms; 0 leaves the default of a minute.</summary>
     public int SweepMs { get; init; }
+
     /// <summary>Password of the super user, whose digest both servers are given.</summary>
     public const string SuperPassword = "test";
     public const string SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
     public bool ExtendedTypes { get; init; } = true;
     public bool EnforceQuota { get; init; }
+
     /// <summary>Our members keep a record of what they hear.</summary>
     public bool Record { get; init; }
+
     /// <summary>Each of our members has a wall clock of its own, which <see cref="QuorateMember.SetClock"/> sets.</summary>
     public bool OwnClocks { get; init; }
+
     /// <summary>How our members agree; with pbft they get keys.</summary>
     public string Protocol { get; init; } = "raft";
     public IReadOnlyList<string> More { get; init; } = [];
     public int FileLimit { get; init; }
+
     /// <summary>DOTNET_GCHeapHardLimit of our members, in bytes; 0 for none.</summary>
     public long HeapLimit { get; init; }
+
     /// <summary>Additional environment variables of our members.</summary>
     public IReadOnlyList<(string, string)> Variables { get; init; } = [];
 }
@@ -45,7 +52,8 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
 
     public void Start()
     {
-        if (Runs) throw new InvalidOperationException("member runs already");
+        if (Runs)
+            throw new InvalidOperationException("member runs already");
         Child?.Dispose();
         Child = Spawn(Path.Combine(Directory, "run" + (++Starts).ToString(CultureInfo.InvariantCulture)));
     }
@@ -53,14 +61,17 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
     protected abstract Child Spawn(string directory);
 
     public void Kill() => Child!.KillHard();
+
     public void Pause() => Child!.Signal(Ground.Child.SigStop);
+
     public void Continue() => Child!.Signal(Ground.Child.SigCont);
 
     /// <summary>SIGTERM and its exit code.</summary>
     public int Stop(double seconds = 10)
     {
         Child!.Signal(Ground.Child.SigTerm);
-        if (!Child.WaitForExit(seconds)) throw new InvalidOperationException("SIGTERM did not end member " + Id + " in " + seconds + " s\n" + Words());
+        if (!Child.WaitForExit(seconds))
+            throw new InvalidOperationException("SIGTERM did not end member " + Id + " in " + seconds + " s\n" + Words());
         return Child.ExitCode;
     }
 
@@ -68,7 +79,8 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
     {
         Child?.Dispose();
         // Here and not at the end of the run: the host of the tests gives that too little time for gigabytes of segments.
-        if (Environment.GetEnvironmentVariable("QUORATE_INTEROP_KEEP") is null && System.IO.Directory.Exists(Directory)) System.IO.Directory.Delete(Directory, true);
+        if (Environment.GetEnvironmentVariable("QUORATE_INTEROP_KEEP") is null && System.IO.Directory.Exists(Directory))
+            System.IO.Directory.Delete(Directory, true);
     }
 
     public string Words() => Child is null ? "" : "--- out\n" + Tail(Child.OutText) + "\n--- err\n" + Tail(Child.ErrText);
@@ -78,14 +90,20 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
     /// <summary>Sends raw bytes on a fresh connection and returns all text until the end of the stream.</summary>
     public string Word(string word, double seconds = 5)
     {
-        using var s = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = (int)(seconds * 1000), SendTimeout = (int)(seconds * 1000) };
+        using var s = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = (int)(seconds * 1000),
+            SendTimeout = (int)(seconds * 1000),
+        };
         s.Connect(IPAddress.Loopback, Port);
         s.Send(Encoding.ASCII.GetBytes(word));
         var all = new MemoryStream();
         var buffer = new byte[65536];
         try
         {
-            for (int n; (n = s.Receive(buffer)) > 0;) all.Write(buffer, 0, n);
+            for (int n; (n = s.Receive(buffer)) > 0; )
+                all.Write(buffer, 0, n);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
         {
@@ -113,7 +131,8 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
     public void WaitUntilItHas(long zxid)
     {
         for (var end = DateTime.UtcNow.AddSeconds(30); AppliedZxid() < zxid; Thread.Sleep(10))
-            if (DateTime.UtcNow > end) throw new InvalidOperationException($"member {Id} does not come to 0x{zxid:x}:\n{Word("srvr")}");
+            if (DateTime.UtcNow > end)
+                throw new InvalidOperationException($"member {Id} does not come to 0x{zxid:x}:\n{Word("srvr")}");
     }
 
     /// <summary>Gets the zxid of the last applied transaction, or -1 while the member does not serve.</summary>
@@ -124,8 +143,10 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
         var end = DateTime.UtcNow.AddSeconds(seconds);
         while (Role().Length == 0)
         {
-            if (Child is null || Child.HasExited) throw new InvalidOperationException("member " + Id + " ended, exit code " + Child?.ExitCode + "\n" + Words());
-            if (DateTime.UtcNow > end) throw new InvalidOperationException("member " + Id + " does not serve after " + seconds + " s\n" + Words());
+            if (Child is null || Child.HasExited)
+                throw new InvalidOperationException("member " + Id + " ended, exit code " + Child?.ExitCode + "\n" + Words());
+            if (DateTime.UtcNow > end)
+                throw new InvalidOperationException("member " + Id + " does not serve after " + seconds + " s\n" + Words());
             Thread.Sleep(30);
         }
     }
@@ -134,13 +155,16 @@ internal abstract class Member(string directory, int id, Setting setting) : IDis
 /// <summary>Debian's ZooKeeper 3.8.0.</summary>
 internal sealed class ZooKeeperMember : Member
 {
-    private static readonly string[] Jars = ("zookeeper zookeeper-jute slf4j-api slf4j-nop logback-classic logback-core log4j-1.2-api commons-cli commons-io commons-lang commons-lang3 metrics-core snappy-java snappy "
+    private static readonly string[] Jars = (
+        "zookeeper zookeeper-jute slf4j-api slf4j-nop logback-classic logback-core log4j-1.2-api commons-cli commons-io commons-lang commons-lang3 metrics-core snappy-java snappy "
         + "netty-handler netty-all netty-buffer netty-common netty-transport netty-codec netty-resolver netty jetty-server jetty-servlet jetty-http jetty-io jetty-util jetty-util-ajax jetty-security servlet-api "
-        + "jackson-core jackson-databind jackson-annotations jline2 jline audience-annotations").Split(' ');
+        + "jackson-core jackson-databind jackson-annotations jline2 jline audience-annotations"
+    ).Split(' ');
 
     private readonly (int Client, int Peer, int Election)[] _ports;
 
-    public ZooKeeperMember(string directory, int id, Setting setting, (int Client, int Peer, int Election)[] ports) : base(directory, id, setting)
+    public ZooKeeperMember(string directory, int id, Setting setting, (int Client, int Peer, int Election)[] ports)
+        : base(directory, id, setting)
     {
         _ports = ports;
         Port = ports[id - 1].Client;
@@ -156,8 +180,11 @@ internal sealed class ZooKeeperMember : Member
         var data = Path.Combine(Directory, "data");
         System.IO.Directory.CreateDirectory(data);
         File.WriteAllText(Path.Combine(data, "myid"), Id.ToString(CultureInfo.InvariantCulture));
-        var cfg = new StringBuilder($"tickTime={Setting.TickTime}\ninitLimit=10\nsyncLimit=5\nclientPort={Port}\nclientPortAddress=127.0.0.1\ndataDir={data}\nadmin.enableServer=false\n4lw.commands.whitelist=*\nmaxClientCnxns=0\nextendedTypesEnabled={(Setting.ExtendedTypes ? "true" : "false")}\n");
-        if (Setting.EnforceQuota) cfg.Append("enforceQuota=true\n");
+        var cfg = new StringBuilder(
+            $"tickTime={Setting.TickTime}\ninitLimit=10\nsyncLimit=5\nclientPort={Port}\nclientPortAddress=127.0.0.1\ndataDir={data}\nadmin.enableServer=false\n4lw.commands.whitelist=*\nmaxClientCnxns=0\nextendedTypesEnabled={(Setting.ExtendedTypes ? "true" : "false")}\n"
+        );
+        if (Setting.EnforceQuota)
+            cfg.Append("enforceQuota=true\n");
         if (_ports.Length > 1)
             for (var i = 0; i < _ports.Length; i++)
                 cfg.Append($"server.{i + 1}=127.0.0.1:{_ports[i].Peer}:{_ports[i].Election}\n");
@@ -165,10 +192,17 @@ internal sealed class ZooKeeperMember : Member
         File.WriteAllText(file, cfg.ToString());
         var command = new List<string>
         {
-            "/usr/bin/java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ClassPath, "-Dzookeeper.admin.enableServer=false",
+            "/usr/bin/java",
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            ClassPath,
+            "-Dzookeeper.admin.enableServer=false",
             "-Dzookeeper.DigestAuthenticationProvider.superDigest=" + Setting.SuperDigest,
         };
-        if (Setting.SweepMs > 0) command.Add("-Dznode.container.checkIntervalMs=" + Setting.SweepMs.ToString(CultureInfo.InvariantCulture));
+        if (Setting.SweepMs > 0)
+            command.Add("-Dznode.container.checkIntervalMs=" + Setting.SweepMs.ToString(CultureInfo.InvariantCulture));
         command.AddRange(["org.apache.zookeeper.server.quorum.QuorumPeerMain", file]);
         return new Child(directory, command, null, 900, Setting.FileLimit);
     }
@@ -179,7 +213,8 @@ internal sealed class QuorateMember : Member
 {
     private readonly (int Client, int Peer, int Http)[] _ports;
 
-    public QuorateMember(string directory, int id, Setting setting, (int Client, int Peer, int Http)[] ports) : base(directory, id, setting)
+    public QuorateMember(string directory, int id, Setting setting, (int Client, int Peer, int Http)[] ports)
+        : base(directory, id, setting)
     {
         _ports = ports;
         Port = ports[id - 1].Client;
@@ -206,22 +241,43 @@ internal sealed class QuorateMember : Member
 
     public List<string> Command()
     {
-        var command = new List<string> { Program, "serve", "--data", Data, "--zookeeper", Address, "--http", "127.0.0.1:" + HttpPort.ToString(CultureInfo.InvariantCulture), "--pid-file", PidFile };
-        if (_ports.Length > 1) command.AddRange(["--id", Id.ToString(CultureInfo.InvariantCulture)]);
-        if (Keys.Length > 0) command.AddRange(["--keys", Keys]);
+        var command = new List<string>
+        {
+            Program,
+            "serve",
+            "--data",
+            Data,
+            "--zookeeper",
+            Address,
+            "--http",
+            "127.0.0.1:" + HttpPort.ToString(CultureInfo.InvariantCulture),
+            "--pid-file",
+            PidFile,
+        };
+        if (_ports.Length > 1)
+            command.AddRange(["--id", Id.ToString(CultureInfo.InvariantCulture)]);
+        if (Keys.Length > 0)
+            command.AddRange(["--keys", Keys]);
         else if (_ports.Length > 1)
         {
             var others = _ports.Select((p, i) => $"{i + 1}=127.0.0.1:{Relays?.PortOf(i + 1) ?? p.Peer}");
             command.AddRange(["--members", string.Join(',', others)]);
         }
-        if (Relays is not null) command.AddRange(["--peer", "127.0.0.1:" + PeerPort.ToString(CultureInfo.InvariantCulture)]);
+        if (Relays is not null)
+            command.AddRange(["--peer", "127.0.0.1:" + PeerPort.ToString(CultureInfo.InvariantCulture)]);
         command.AddRange(["--set", "tickTime=" + Setting.TickTime.ToString(CultureInfo.InvariantCulture)]);
-        if (Setting.Protocol != "pbft") command.AddRange(["--set", "DigestAuthenticationProvider.superDigest=" + Setting.SuperDigest]);
-        if (Setting.SweepMs > 0) command.AddRange(["--set", "znode.container.checkIntervalMs=" + Setting.SweepMs.ToString(CultureInfo.InvariantCulture)]);
-        if (!Setting.ExtendedTypes) command.AddRange(["--set", "extendedTypesEnabled=false"]);
-        if (Setting.EnforceQuota) command.AddRange(["--set", "enforceQuota=true"]);
-        if (Setting.Record) command.AddRange(["--record", RecordDirectory]);
-        if (Setting.Protocol != "raft") command.AddRange(["--protocol", Setting.Protocol]);
+        if (Setting.Protocol != "pbft")
+            command.AddRange(["--set", "DigestAuthenticationProvider.superDigest=" + Setting.SuperDigest]);
+        if (Setting.SweepMs > 0)
+            command.AddRange(["--set", "znode.container.checkIntervalMs=" + Setting.SweepMs.ToString(CultureInfo.InvariantCulture)]);
+        if (!Setting.ExtendedTypes)
+            command.AddRange(["--set", "extendedTypesEnabled=false"]);
+        if (Setting.EnforceQuota)
+            command.AddRange(["--set", "enforceQuota=true"]);
+        if (Setting.Record)
+            command.AddRange(["--record", RecordDirectory]);
+        if (Setting.Protocol != "raft")
+            command.AddRange(["--protocol", Setting.Protocol]);
         command.AddRange([.. Setting.More, .. More]);
         return command;
     }
@@ -229,7 +285,21 @@ internal sealed class QuorateMember : Member
     /// <summary>Makes this member's key and its directory's id, and gives its line of the keys file.</summary>
     public string NewKey()
     {
-        var (code, line, error) = Child.Run(Path.Combine(Directory, "key"), [Program, "keys", "new", "--id", Id.ToString(CultureInfo.InvariantCulture), "--data", Data, "--peer", "127.0.0.1:" + PeerPort.ToString(CultureInfo.InvariantCulture)], 120);
+        var (code, line, error) = Child.Run(
+            Path.Combine(Directory, "key"),
+            [
+                Program,
+                "keys",
+                "new",
+                "--id",
+                Id.ToString(CultureInfo.InvariantCulture),
+                "--data",
+                Data,
+                "--peer",
+                "127.0.0.1:" + PeerPort.ToString(CultureInfo.InvariantCulture),
+            ],
+            120
+        );
         return code == 0 ? line.Trim() : throw new InvalidOperationException("no key for member " + Id + ": " + error);
     }
 
@@ -238,10 +308,17 @@ internal sealed class QuorateMember : Member
 
     protected override Child Spawn(string directory)
     {
-        if (!File.Exists(Program)) throw new InvalidOperationException("there is no " + Program);
+        if (!File.Exists(Program))
+            throw new InvalidOperationException("there is no " + Program);
         (string, string)[] heap = Setting.HeapLimit > 0 ? [("DOTNET_GCHeapHardLimit", $"0x{Setting.HeapLimit:x}")] : [];
-        return new Child(directory, Command(), PidFile, 900, Setting.FileLimit,
-            [.. heap, .. Setting.Variables, .. Setting.OwnClocks ? OwnClock() : []]);
+        return new Child(
+            directory,
+            Command(),
+            PidFile,
+            900,
+            Setting.FileLimit,
+            [.. heap, .. Setting.Variables, .. Setting.OwnClocks ? OwnClock() : []]
+        );
     }
 
     /// <summary>Sets this member's wall clock, now: so many seconds before or behind the machine's. Its monotone clock goes on.</summary>
@@ -252,11 +329,15 @@ internal sealed class QuorateMember : Member
     private (string, string)[] OwnClock()
     {
         Missing.Demand(Needs.FakeTime);
-        if (!File.Exists(ClockFile)) SetClock(0);
+        if (!File.Exists(ClockFile))
+            SetClock(0);
         return
         [
-            ("LD_PRELOAD", Missing.FakeTime!), ("FAKETIME_TIMESTAMP_FILE", ClockFile), ("FAKETIME_CACHE_DURATION", "1"),
-            ("FAKETIME_DONT_FAKE_MONOTONIC", "1"), ("FAKETIME_FORCE_MONOTONIC_FIX", "0"), // or timers of the runtime spin
+            ("LD_PRELOAD", Missing.FakeTime!),
+            ("FAKETIME_TIMESTAMP_FILE", ClockFile),
+            ("FAKETIME_CACHE_DURATION", "1"),
+            ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+            ("FAKETIME_FORCE_MONOTONIC_FIX", "0"), // or timers of the runtime spin
         ];
     }
 

@@ -24,7 +24,8 @@ internal static class Mode
     private static string FindRoot()
     {
         for (var d = new DirectoryInfo(AppContext.BaseDirectory); d is not null; d = d.Parent)
-            if (File.Exists(Path.Combine(d.FullName, "Quorate.slnx"))) return d.FullName;
+            if (File.Exists(Path.Combine(d.FullName, "Quorate.slnx")))
+                return d.FullName;
         throw new InvalidOperationException("no Quorate.slnx above " + AppContext.BaseDirectory);
     }
 }

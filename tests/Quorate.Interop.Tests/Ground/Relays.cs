@@ -37,14 +37,16 @@ internal sealed class Relays : IDisposable
     /// <summary>Nothing that one sends comes to the other until <see cref="Heal"/>.</summary>
     public void Cut(int from, int to)
     {
-        lock (_cuts) _cuts[from, to] ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_cuts)
+            _cuts[from, to] ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     public void Heal()
     {
         lock (_cuts)
         {
-            foreach (var cut in _cuts) cut?.TrySetResult();
+            foreach (var cut in _cuts)
+                cut?.TrySetResult();
             Array.Clear(_cuts);
         }
     }
@@ -52,7 +54,8 @@ internal sealed class Relays : IDisposable
     public void Dispose()
     {
         _over.Cancel();
-        foreach (var listener in _listeners) listener.Dispose();
+        foreach (var listener in _listeners)
+            listener.Dispose();
         Heal();
         _over.Dispose();
     }
@@ -80,14 +83,16 @@ internal sealed class Relays : IDisposable
         try
         {
             byte[] greeting = new byte[IdAt + 1];
-            for (int n = 0; n < greeting.Length;)
+            for (int n = 0; n < greeting.Length; )
             {
                 int read = await dialler.ReceiveAsync(greeting.AsMemory(n), _over.Token);
-                if (read == 0) return;
+                if (read == 0)
+                    return;
                 n += read;
             }
             int from = greeting[IdAt];
-            if (!greeting.AsSpan(9, 4).SequenceEqual("QRM1"u8) || from > _members.Length) return; // nobody's
+            if (!greeting.AsSpan(9, 4).SequenceEqual("QRM1"u8) || from > _members.Length)
+                return; // nobody's
             await PassAsync(from, to.Id);
             await target.ConnectAsync(IPAddress.Loopback, to.PeerPort, _over.Token);
             await target.SendAsync(greeting, _over.Token);
@@ -107,16 +112,18 @@ internal sealed class Relays : IDisposable
         {
             n = await source.ReceiveAsync(buffer, _over.Token);
             await PassAsync(from, to);
-            for (int sent = 0; sent < n;) sent += await target.SendAsync(buffer.AsMemory(sent, n - sent), _over.Token);
-        }
-        while (n > 0);
+            for (int sent = 0; sent < n; )
+                sent += await target.SendAsync(buffer.AsMemory(sent, n - sent), _over.Token);
+        } while (n > 0);
     }
 
     /// <summary>Waits while this direction is cut.</summary>
     private async Task PassAsync(int from, int to)
     {
         Task? cut;
-        lock (_cuts) cut = _cuts[from, to]?.Task;
-        if (cut is not null) await cut;
+        lock (_cuts)
+            cut = _cuts[from, to]?.Task;
+        if (cut is not null)
+            await cut;
     }
 }

@@ -24,7 +24,14 @@ public sealed class KazooTests(ThreeMembers three)
     {
         Missing.Demand(Needs.Kazoo);
         var scripts = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts");
-        var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, "kazoo-" + name), [Missing.Python, "-B", Path.Combine(scripts, name + ".py"), three.Ensemble.Servers], 90);
-        Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), "exit code " + code + "\n" + output + "\n" + error);
+        var (code, output, error) = Child.Run(
+            Path.Combine(Mode.Scratch, "kazoo-" + name),
+            [Missing.Python, "-B", Path.Combine(scripts, name + ".py"), three.Ensemble.Servers],
+            90
+        );
+        Assert.True(
+            code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal),
+            "exit code " + code + "\n" + output + "\n" + error
+        );
     }
 }

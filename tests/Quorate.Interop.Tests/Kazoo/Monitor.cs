@@ -40,8 +40,10 @@ internal static partial class Monitor
         foreach (var line in member.Word("conf").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             var parts = line.Split('=');
-            if (parts.Length >= 2) seen[parts[0]] = parts[1];
-            else Assert.StartsWith("membership:", line, StringComparison.Ordinal);
+            if (parts.Length >= 2)
+                seen[parts[0]] = parts[1];
+            else
+                Assert.StartsWith("membership:", line, StringComparison.Ordinal);
         }
         Assert.Equal(3, seen.Keys.Count(k => k.StartsWith("server.", StringComparison.Ordinal)));
         return seen;

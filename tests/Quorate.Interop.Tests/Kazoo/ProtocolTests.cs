@@ -26,9 +26,17 @@ public sealed class ProtocolTests
         {
             foreach (string name in scripts)
             {
-                string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name + ".py"), servers = string.Join(',', three.Members.Where(m => m.Runs).Select(m => m.Address));
-                var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, protocol + "-" + name), [Missing.Python, "-B", script, servers], 90);
-                Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), $"{name} over {protocol}: exit code {code}\n{output}\n{error}\n{three.Words()}");
+                string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name + ".py"),
+                    servers = string.Join(',', three.Members.Where(m => m.Runs).Select(m => m.Address));
+                var (code, output, error) = Child.Run(
+                    Path.Combine(Mode.Scratch, protocol + "-" + name),
+                    [Missing.Python, "-B", script, servers],
+                    90
+                );
+                Assert.True(
+                    code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal),
+                    $"{name} over {protocol}: exit code {code}\n{output}\n{error}\n{three.Words()}"
+                );
             }
         }
     }

@@ -11,7 +11,8 @@ public sealed class ThreeMembers : IDisposable
 
     public void Dispose()
     {
-        if (_ensemble.IsValueCreated) _ensemble.Value.Dispose();
+        if (_ensemble.IsValueCreated)
+            _ensemble.Value.Dispose();
     }
 }
 

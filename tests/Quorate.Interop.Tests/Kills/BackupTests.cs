@@ -47,10 +47,12 @@ public sealed class BackupTests
         var member = (QuorateMember)all[0];
         string[] keys = ["a", "b", "c", "d", "e", "f"];
         Ask(all, "groups", "create", "carts", "--partitions", "3", "--partition-by", "key");
-        foreach (string key in keys[..3]) Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
+        foreach (string key in keys[..3])
+            Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
         Restore(member, BackUp(member));
         _ = Token(all, "carts", "night"); // waits until the group serves
-        foreach (string key in keys[3..]) Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
+        foreach (string key in keys[3..])
+            Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
         Assert.Equal(keys, Ask(all, "map", "list", "stock", "--group", "carts").Split('\n').Select(line => line[..1]));
     }
 
@@ -76,8 +78,11 @@ public sealed class BackupTests
         _ = Token(all, "raft", "night");
         string backup = BackUp(member);
         Assert.Contains("add --accept-high-token", Refusal(backup, "--above", "2305843009213693952"), StringComparison.Ordinal);
-        Assert.Contains("must be from 0 to 4593671619917905919", Refusal(backup, "--above", "4593671619917905920", "--accept-high-token"),
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "must be from 0 to 4593671619917905919",
+            Refusal(backup, "--above", "4593671619917905920", "--accept-high-token"),
+            StringComparison.Ordinal
+        );
         Restore(member, backup, "--above", "2305843009213693951");
         Assert.InRange(Token(all, "raft", "night"), 1L << 61, 4593671619917905919);
         Restore(member, backup, "--above", "4593671619917905919", "--accept-high-token");
@@ -92,8 +97,7 @@ public sealed class BackupTests
     }
 
     /// <summary>Takes locks in the default group and in every other one.</summary>
-    private static long[] Tokens(Ensemble all) =>
-        [.. s_groups.Select(group => Token(all, group, "night")), Token(all, "raft", "token")];
+    private static long[] Tokens(Ensemble all) => [.. s_groups.Select(group => Token(all, group, "night")), Token(all, "raft", "token")];
 
     private static long Token(Ensemble all, string group, string name)
     {
@@ -106,7 +110,8 @@ public sealed class BackupTests
             using var answer = http.Send(take);
             using var reader = new StreamReader(answer.Content.ReadAsStream());
             string body = reader.ReadToEnd();
-            if (answer.IsSuccessStatusCode) return long.Parse(body.Split('"')[3], CultureInfo.InvariantCulture);
+            if (answer.IsSuccessStatusCode)
+                return long.Parse(body.Split('"')[3], CultureInfo.InvariantCulture);
             Assert.True(DateTime.UtcNow < end, $"{url}: {body}\n{member.Words()}");
         }
     }

@@ -21,8 +21,10 @@ public sealed class BreakLockTests
         Assert.Matches(@"typed "".*, process \d+"" from .*\n  holds lock job", listed.Out);
 
         follower.Pause(); // so the holder is not notified
-        using var breaker = new Child(Path.Combine(_scratch, "break"),
-            [Mode.Quorate, "break", "lock", "job", "--yes", "--servers", leader.Address]);
+        using var breaker = new Child(
+            Path.Combine(_scratch, "break"),
+            [Mode.Quorate, "break", "lock", "job", "--yes", "--servers", leader.Address]
+        );
         WaitFor(() => breaker.OutText.Contains("is revoked", StringComparison.Ordinal) || breaker.HasExited, "the session is revoked");
         leader.Kill();
         follower.Continue();
@@ -31,9 +33,22 @@ public sealed class BreakLockTests
             Assert.True(child.WaitForExit(60) && child.ExitCode == code, child.OutText + child.ErrText + members.Words());
     }
 
-    private Child Lock(string name, string servers, string script) => new(Path.Combine(_scratch, name),
-    [
-        Path.Combine(Mode.Release, "Quorate.Cli"), "lock", "job", "--servers", servers, "--",
-        "flock", "--nonblock", Path.Combine(_scratch, "resource"), "sh", "-c", script,
-    ]);
+    private Child Lock(string name, string servers, string script) =>
+        new(
+            Path.Combine(_scratch, name),
+            [
+                Path.Combine(Mode.Release, "Quorate.Cli"),
+                "lock",
+                "job",
+                "--servers",
+                servers,
+                "--",
+                "flock",
+                "--nonblock",
+                Path.Combine(_scratch, "resource"),
+                "sh",
+                "-c",
+                script,
+            ]
+        );
 }

@@ -21,11 +21,15 @@ internal sealed class History
     public ConcurrentQueue<string> Log { get; } = new();
     public ConcurrentQueue<Held> Lock { get; } = new();
     public ConcurrentQueue<Fault> Faults { get; } = new();
+
     /// <summary>What a client saw that no server may show: wrong order of zxids, a resumed session without its ephemeral, a value that goes back.</summary>
     public ConcurrentQueue<string> Breaches { get; } = new();
     private readonly Lock _marked = new();
-    private double _mark = double.PositiveInfinity, _first = double.PositiveInfinity;
-    private int _unknown, _resumed, _lost;
+    private double _mark = double.PositiveInfinity,
+        _first = double.PositiveInfinity;
+    private int _unknown,
+        _resumed,
+        _lost;
 
     public double Now => _clock.Elapsed.TotalSeconds;
     public int Unknown => _unknown;
@@ -35,14 +39,16 @@ internal sealed class History
     /// <summary>From now on the first acknowledgement is waited for.</summary>
     public void Mark(double at)
     {
-        lock (_marked) (_mark, _first) = (at, double.PositiveInfinity);
+        lock (_marked)
+            (_mark, _first) = (at, double.PositiveInfinity);
     }
 
     public void Acknowledge()
     {
         var now = Now;
         lock (_marked)
-            if (now > _mark && _first > now) _first = now;
+            if (now > _mark && _first > now)
+                _first = now;
     }
 
     /// <summary>When the first acknowledgement behind the mark came; infinite while none has.</summary>
@@ -50,7 +56,8 @@ internal sealed class History
     {
         get
         {
-            lock (_marked) return _first;
+            lock (_marked)
+                return _first;
         }
     }
 
@@ -61,13 +68,17 @@ internal sealed class History
         {
             var last = register.MaxBy(w => w.Version)!;
             var (version, data) = shown.Nodes[register.Key];
-            if (version < last.Version || (version == last.Version && data != last.Value)) yield return $"{register.Key}: acknowledged up to {last.Version} ({last.Value}), found {version} ({data})";
+            if (version < last.Version || (version == last.Version && data != last.Value))
+                yield return $"{register.Key}: acknowledged up to {last.Version} ({last.Value}), found {version} ({data})";
         }
         foreach (var name in Log)
-            if (!shown.Log.Contains(name)) yield return name;
+            if (!shown.Log.Contains(name))
+                yield return name;
     }
 
     public void Doubt() => Interlocked.Increment(ref _unknown);
+
     public void Resume() => Interlocked.Increment(ref _resumed);
+
     public void Lose() => Interlocked.Increment(ref _lost);
 }

@@ -10,15 +10,21 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
     public void Service_comes_back_after_each_fault()
     {
         var s = storm.Played;
-        var text = string.Join('\n', s.History.Faults.Select(f => $"{f.At,6:0.0} s  {f.What,-28} next acknowledgement after {f.BackAfter * 1000:0} ms"));
+        var text = string.Join(
+            '\n',
+            s.History.Faults.Select(f => $"{f.At, 6:0.0} s  {f.What, -28} next acknowledgement after {f.BackAfter * 1000:0} ms")
+        );
         output.WriteLine(text);
-        output.WriteLine($"registers {s.History.Registers.Count}, counter {s.History.Counter.Count}, log {s.History.Log.Count}, locks {s.History.Lock.Count}; in doubt {s.History.Unknown}, sessions resumed {s.History.Resumed}, sessions lost {s.History.Lost}");
+        output.WriteLine(
+            $"registers {s.History.Registers.Count}, counter {s.History.Counter.Count}, log {s.History.Log.Count}, locks {s.History.Lock.Count}; in doubt {s.History.Unknown}, sessions resumed {s.History.Resumed}, sessions lost {s.History.Lost}"
+        );
         Assert.Equal(7, s.History.Faults.Count);
         Assert.All(s.History.Faults, f => Assert.True(f.BackAfter < 30, text));
     }
 
     [InteropFact(Needs.Ensemble)]
-    public void No_client_saw_what_may_not_be() => Assert.True(storm.Played.History.Breaches.IsEmpty, string.Join('\n', storm.Played.History.Breaches.Take(30)));
+    public void No_client_saw_what_may_not_be() =>
+        Assert.True(storm.Played.History.Breaches.IsEmpty, string.Join('\n', storm.Played.History.Breaches.Take(30)));
 
     [InteropFact(Needs.Ensemble)]
     public void Nothing_acknowledged_is_lost()
@@ -63,7 +69,10 @@ public sealed class KillsTests(Storm storm, ITestOutputHelper output) : IClassFi
         Assert.True(held.Count > 20, "too few to say anything: " + held.Count);
         foreach (var (a, b) in held.Zip(held.Skip(1)))
         {
-            Assert.True(a.To <= b.From, $"client {a.Client} held from {a.From:0.000} to {a.To:0.000}, client {b.Client} from {b.From:0.000} to {b.To:0.000}");
+            Assert.True(
+                a.To <= b.From,
+                $"client {a.Client} held from {a.From:0.000} to {a.To:0.000}, client {b.Client} from {b.From:0.000} to {b.To:0.000}"
+            );
             Assert.True(a.Czxid < b.Czxid || (a.Czxid == b.Czxid && a.Client == b.Client), "an older lock was given later");
         }
     }

@@ -13,10 +13,7 @@ public sealed class MemoryGroupTests
     [InteropFact(Needs.Quorate)]
     public void A_group_in_memory_begins_again_when_all_members_are_killed_and_a_mapped_one_goes_on()
     {
-        using var all = Ensemble.Start(zookeeper: false, 3, new Setting
-        {
-            TickTime = 500, More = ["--set", "maxSessionTimeout=2000"],
-        });
+        using var all = Ensemble.Start(zookeeper: false, 3, new Setting { TickTime = 500, More = ["--set", "maxSessionTimeout=2000"] });
         try
         {
             Ask(all, 0, "groups", "create", "cache", "--partitions", "1", "--storage", "memory");
@@ -27,9 +24,12 @@ public sealed class MemoryGroupTests
             all.Leader().Kill();
             Assert.Equal("17", Ask(all, 0, "map", "get", "stock", "bolts", "--group", "cache"));
             ulong second = Token(all);
-            foreach (var member in all.Members) member.Child!.Signal(Child.SigKill);
-            foreach (var member in all.Members) member.Kill();
-            foreach (var member in all.Members) member.Start();
+            foreach (var member in all.Members)
+                member.Child!.Signal(Child.SigKill);
+            foreach (var member in all.Members)
+                member.Kill();
+            foreach (var member in all.Members)
+                member.Start();
             Assert.Equal("18", Ask(all, 0, "map", "get", "stock", "nuts", "--group", "kept"));
             ulong third = Token(all);
             Assert.True(first < second && second < third, $"tokens {first:x}, {second:x}, {third:x}");
@@ -42,8 +42,11 @@ public sealed class MemoryGroupTests
     }
 
     /// <summary>Takes the lock in one attempt: a client that holds nothing waits while the group begins again.</summary>
-    private static ulong Token(Ensemble all) => ulong.Parse(
-        Ask(all, 0, "lock", "night", "--group", "cache", "--", "/bin/sh", "-c", "echo $QUORATE_FENCE"), CultureInfo.InvariantCulture);
+    private static ulong Token(Ensemble all) =>
+        ulong.Parse(
+            Ask(all, 0, "lock", "night", "--group", "cache", "--", "/bin/sh", "-c", "echo $QUORATE_FENCE"),
+            CultureInfo.InvariantCulture
+        );
 
     private static string Ask(Ensemble all, int expected, params string[] words)
     {

@@ -12,7 +12,14 @@ public sealed class OutagesTests(ITestOutputHelper output)
     private readonly History _history = new();
 
     public static TheoryData<string, int> Protocols =>
-        new() { { "raft", 3 }, { "multi-paxos", 3 }, { "zab", 3 }, { "totem", 3 }, { "pbft", 4 } };
+        new()
+        {
+            { "raft", 3 },
+            { "multi-paxos", 3 },
+            { "zab", 3 },
+            { "totem", 3 },
+            { "pbft", 4 },
+        };
 
     [InteropTheory(Needs.Quorate)]
     [MemberData(nameof(Protocols))]
@@ -33,18 +40,30 @@ public sealed class OutagesTests(ITestOutputHelper output)
     {
         using (var s = new RawSession(all[0].Port, 30000))
         {
-            foreach (var path in new[] { "/register-0", "/register-1", "/log" }) _ = s.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
+            foreach (var path in new[] { "/register-0", "/register-1", "/log" })
+                _ = s.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
             s.Close();
         }
-        Worker[] workers = [new Registrar(0, all, _history), new Registrar(1, all, _history), new Logger(2, all, _history), new Logger(3, all, _history), new Locker(4, all, _history)];
-        foreach (var w in workers) w.Start();
+        Worker[] workers =
+        [
+            new Registrar(0, all, _history),
+            new Registrar(1, all, _history),
+            new Logger(2, all, _history),
+            new Logger(3, all, _history),
+            new Locker(4, all, _history),
+        ];
+        foreach (var w in workers)
+            w.Start();
         try
         {
             Step("the power goes", all, () =>
             {
-                foreach (var m in all.Members) m.Child!.Signal(Child.SigKill);
-                foreach (var m in all.Members) m.Kill();
-                foreach (var m in all.Members) m.Start();
+                foreach (var m in all.Members)
+                    m.Child!.Signal(Child.SigKill);
+                foreach (var m in all.Members)
+                    m.Kill();
+                foreach (var m in all.Members)
+                    m.Start();
             });
             Step("one after the other is started anew", all, () =>
             {
@@ -60,8 +79,10 @@ public sealed class OutagesTests(ITestOutputHelper output)
         }
         finally
         {
-            foreach (var w in workers) w.Stop();
-            foreach (var w in workers) w.Join();
+            foreach (var w in workers)
+                w.Stop();
+            foreach (var w in workers)
+                w.Join();
         }
         all[0].Start();
         all.WaitUntilAllServe();
@@ -75,16 +96,29 @@ public sealed class OutagesTests(ITestOutputHelper output)
     /// <summary>Everything asked of the members, then as much time as it takes until a write is acknowledged that was asked for behind it.</summary>
     private void Step(string what, Ensemble all, Action harm)
     {
-        for (var (began, before) = (_history.Now, _history.Registers.Count); _history.Registers.Count < before + 50 && _history.Now - began < 20;) Thread.Sleep(10);
+        for (
+            var (began, before) = (_history.Now, _history.Registers.Count);
+            _history.Registers.Count < before + 50 && _history.Now - began < 20;
+
+        )
+            Thread.Sleep(10);
         var (at, written, resumed) = (_history.Now, _history.Registers.Count, _history.Resumed);
         Assert.True(written >= 50, "too little load to say anything");
         harm();
         var done = _history.Now;
         _history.Mark(done + 0.005);
-        while (double.IsInfinity(_history.First) && _history.Now - done < 30) Thread.Sleep(5);
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{at,6:0.0} s  {what,-36} {done - at:0.0} s, next write acknowledged after {(_history.First - done) * 1000:0} ms; {_history.Registers.Count - written} meanwhile, {_history.Resumed - resumed} sessions moved, {_history.Lost} lost"));
+        while (double.IsInfinity(_history.First) && _history.Now - done < 30)
+            Thread.Sleep(5);
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{at, 6:0.0} s  {what, -36} {done - at:0.0} s, next write acknowledged after {(_history.First - done) * 1000:0} ms; {_history.Registers.Count - written} meanwhile, {_history.Resumed - resumed} sessions moved, {_history.Lost} lost"
+            )
+        );
         Assert.True(_history.First < double.PositiveInfinity, what + ": no service after 30 s");
-        foreach (var m in all.Members) if (m.Runs) m.WaitUntilServing(30);
+        foreach (var m in all.Members)
+            if (m.Runs)
+                m.WaitUntilServing(30);
     }
 
     /// <summary>An empty directory and the same command; where members have keys, a new one, of which more operators approve than members may lie.</summary>
@@ -94,7 +128,10 @@ public sealed class OutagesTests(ITestOutputHelper output)
         Directory.Delete(member.Data, true);
         if (member.Keys.Length > 0)
         {
-            var others = string.Join(',', all.Members.Take(2).Cast<QuorateMember>().Select(m => "127.0.0.1:" + m.HttpPort.ToString(CultureInfo.InvariantCulture)));
+            var others = string.Join(
+                ',',
+                all.Members.Take(2).Cast<QuorateMember>().Select(m => "127.0.0.1:" + m.HttpPort.ToString(CultureInfo.InvariantCulture))
+            );
             _ = Members(["approve", "--http", others, .. member.NewKey().Split(' ')]);
             member.Keys += ".new";
             File.WriteAllText(member.Keys, Members(["keys", "--http", others]));
@@ -102,7 +139,8 @@ public sealed class OutagesTests(ITestOutputHelper output)
         member.Start();
         member.WaitUntilServing(30);
         var end = DateTime.UtcNow.AddSeconds(30);
-        while (!Votes(member)) Assert.True(DateTime.UtcNow < end, "a member with a new disk has no vote after 30 s");
+        while (!Votes(member))
+            Assert.True(DateTime.UtcNow < end, "a member with a new disk has no vote after 30 s");
 
         string Members(string[] words)
         {
@@ -113,9 +151,17 @@ public sealed class OutagesTests(ITestOutputHelper output)
 
     private static bool Votes(QuorateMember member)
     {
-        var (code, said, _) = Child.Run(Path.Combine(member.Directory, "status"), [Mode.Quorate, "status", "--json", "--http", "127.0.0.1:" + member.HttpPort.ToString(CultureInfo.InvariantCulture)], 30);
-        if (code != 0) return false;
+        var (code, said, _) = Child.Run(
+            Path.Combine(member.Directory, "status"),
+            [Mode.Quorate, "status", "--json", "--http", "127.0.0.1:" + member.HttpPort.ToString(CultureInfo.InvariantCulture)],
+            30
+        );
+        if (code != 0)
+            return false;
         using var status = JsonDocument.Parse(said);
-        return status.RootElement.GetProperty("members").EnumerateArray().Any(m => m.GetProperty("id").GetInt32() == member.Id && m.GetProperty("voter").GetBoolean());
+        return status
+            .RootElement.GetProperty("members")
+            .EnumerateArray()
+            .Any(m => m.GetProperty("id").GetInt32() == member.Id && m.GetProperty("voter").GetBoolean());
     }
 }

@@ -28,8 +28,10 @@ public sealed class PartitionRecoveryTests
         last.WaitUntilServing(60);
 
         holders[1].Kill();
-        foreach (var lost in holders[1..]) Directory.Delete(lost.Data, recursive: true);
-        foreach (var lost in holders[1..]) lost.Start();
+        foreach (var lost in holders[1..])
+            Directory.Delete(lost.Data, recursive: true);
+        foreach (var lost in holders[1..])
+            lost.Start();
         all.WaitUntilAllServe(60);
         // After this write the last holder knows the new directories, which are its evidence of the loss.
         last.WaitUntilItHas(long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture));
@@ -57,38 +59,56 @@ public sealed class PartitionRecoveryTests
         Ask(all, "groups", "create", "orders", "--partitions", "1", "--replicas", "4");
         var holders = HoldersOf(all);
         long before = Put(all, "bolts");
-        foreach (var lost in holders[2..]) lost.Kill();
-        foreach (var lost in holders[2..]) Directory.Delete(lost.Data, recursive: true);
-        foreach (var lost in holders[2..]) lost.Start();
+        foreach (var lost in holders[2..])
+            lost.Kill();
+        foreach (var lost in holders[2..])
+            Directory.Delete(lost.Data, recursive: true);
+        foreach (var lost in holders[2..])
+            lost.Start();
         all.WaitUntilAllServe(60);
         long known = long.Parse(Ask(all, "map", "put", "root", "k", "0"), CultureInfo.InvariantCulture);
-        foreach (var left in holders[..2]) left.WaitUntilItHas(known);
-        foreach (var left in holders[..2]) Assert.Equal(0, left.Stop());
+        foreach (var left in holders[..2])
+            left.WaitUntilItHas(known);
+        foreach (var left in holders[..2])
+            Assert.Equal(0, left.Stop());
 
         var (code, said) = Recover(holders[0], "--partition", "1");
         Assert.True(code == 0, said);
         (code, said) = Recover(holders[1], "--partition", "1");
         Assert.True(code == 2 && said.Contains("only that member may recover the partition", StringComparison.Ordinal), said);
-        foreach (var left in holders[..2]) left.Start();
+        foreach (var left in holders[..2])
+            left.Start();
         Assert.True(Put(all, "nuts") > before);
     }
 
     private static QuorateMember[] HoldersOf(Ensemble all)
     {
         using var listed = JsonDocument.Parse(Get((QuorateMember)all[0], "/api/groups"));
-        return [.. listed.RootElement.GetProperty("groups")[0].GetProperty("members").EnumerateArray()
-            .Select(static id => id.GetInt32()).Order().Select(id => (QuorateMember)all[id - 1])];
+        return
+        [
+            .. listed
+                .RootElement.GetProperty("groups")[0]
+                .GetProperty("members")
+                .EnumerateArray()
+                .Select(static id => id.GetInt32())
+                .Order()
+                .Select(id => (QuorateMember)all[id - 1]),
+        ];
     }
 
     /// <summary>The log of a recovered partition continues at position 2^30, which is 1073741824.</summary>
     private static bool HasThreeVotersAfterRecovery(string line) =>
-        line.Contains("group orders", StringComparison.Ordinal) && line.Contains("configuration at index 10737", StringComparison.Ordinal)
+        line.Contains("group orders", StringComparison.Ordinal)
+        && line.Contains("configuration at index 10737", StringComparison.Ordinal)
         && !line.Contains("learner", StringComparison.Ordinal);
 
     private static (int Code, string Said) Recover(QuorateMember member, params string[] more)
     {
-        var (code, said, error) =
-            Child.Run(Mode.Scratch, [Mode.Quorate, "recover", "--data", member.Data, "--group", "orders", "--yes", .. more], 60);
+        var (code, said, error) = Child.Run(
+            Mode.Scratch,
+            [Mode.Quorate, "recover", "--data", member.Data, "--group", "orders", "--yes", .. more],
+            60
+        );
         return (code, said + error);
     }
 
@@ -115,6 +135,7 @@ public sealed class PartitionRecoveryTests
     private static void WaitFor(Ensemble all, Func<bool> condition)
     {
         for (var end = DateTime.UtcNow.AddSeconds(60); !condition(); Thread.Sleep(50))
-            if (DateTime.UtcNow > end) Assert.Fail(all.Words());
+            if (DateTime.UtcNow > end)
+                Assert.Fail(all.Words());
     }
 }

@@ -16,7 +16,8 @@ public sealed class PaymentsTests
     public void Payments_whose_clients_are_killed_happen_whole_or_not_at_all()
     {
         using var members = Ensemble.Start(zookeeper: false, 3, new Setting { TickTime = 1000 });
-        string scratch = Path.Combine(Mode.Scratch, "payments"), connection = members.Servers + ";sessionTimeout=00:00:03";
+        string scratch = Path.Combine(Mode.Scratch, "payments"),
+            connection = members.Servers + ";sessionTimeout=00:00:03";
         var made = Child.Run(scratch, [Mode.Quorate, "groups", "create", "pay", "--partitions", "4", "--servers", members.Servers], 60);
         Assert.True(made.Code == 0, made.Err);
         var chance = new Random(1);
@@ -25,15 +26,20 @@ public sealed class PaymentsTests
         {
             using var payers = Start(scratch, $"payers{kill}", connection, "pay", kill * 10);
             WaitFor(() => Lines(payers, "paid").Any(), "somebody pays:\n" + payers.ErrText);
-            if (kill == s_kills / 2) members[0].Kill();
+            if (kill == s_kills / 2)
+                members[0].Kill();
             Thread.Sleep(chance.Next(200));
             payers.KillHard();
-            if (kill == s_kills / 2) members[0].Start();
-            foreach (string[] line in Lines(payers, "paid")) paid[line[1]] = Number(line[2]);
+            if (kill == s_kills / 2)
+                members[0].Start();
+            foreach (string[] line in Lines(payers, "paid"))
+                paid[line[1]] = Number(line[2]);
         }
         using var sum = Start(scratch, "sum", connection, "paid", 0);
-        Assert.True(sum.WaitForExit(60) && sum.ExitCode == 0,
-            "the accounts cannot be read:\n" + sum.OutText + sum.ErrText + members.Words());
+        Assert.True(
+            sum.WaitForExit(60) && sum.ExitCode == 0,
+            "the accounts cannot be read:\n" + sum.OutText + sum.ErrText + members.Words()
+        );
         Assert.Equal("0", Lines(sum, "sum").Single()[1]);
         var receipts = Lines(sum, "receipt").ToDictionary(static line => line[1], static line => Number(line[2]));
         Assert.NotEmpty(paid);

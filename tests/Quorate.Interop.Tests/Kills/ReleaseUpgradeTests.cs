@@ -53,7 +53,8 @@ public sealed partial class ReleaseUpgradeTests
         AssertOldClientFindsItsData(members, "default");
 
         // Each member replays its log, which has entries of both levels, and must arrive at the same state as the others.
-        foreach (var member in members.Members) Restart(member, Mode.Quorate);
+        foreach (var member in members.Members)
+            Restart(member, Mode.Quorate);
         WaitFor(() => members.Members.Select(StateOf).Distinct().Count() == 1, "all members have the same state");
         AssertOldReleaseIsRefused((QuorateMember)members[0]);
     }
@@ -66,7 +67,8 @@ public sealed partial class ReleaseUpgradeTests
             member.Program = s_oldCommand;
             member.Start();
         }
-        foreach (var member in members.Members) member.WaitUntilServing(60);
+        foreach (var member in members.Members)
+            member.WaitUntilServing(60);
         return members;
     }
 
@@ -116,7 +118,10 @@ public sealed partial class ReleaseUpgradeTests
     {
         string recorded = Path.Combine(Mode.Root, "tests/Quorate.Release.Tests/Released/a2f511f/typed/typed-groups.typed");
         using var facts = JsonDocument.Parse(File.ReadAllText(recorded));
-        var expected = facts.RootElement.GetProperty("lines").EnumerateArray().Select(line => line.GetString()!)
+        var expected = facts
+            .RootElement.GetProperty("lines")
+            .EnumerateArray()
+            .Select(line => line.GetString()!)
             .Where(line => line.Split(' ')[0] is var group && (groups.Contains(group) || group == "cookie:"));
         string[] printed = RunOldClient(members, "show", groups).TrimEnd('\n').Split('\n');
         Assert.Equal(expected.Select(WithoutVersion), printed.Select(WithoutVersion));
@@ -144,8 +149,11 @@ public sealed partial class ReleaseUpgradeTests
     }
 
     /// <summary>Returns the state digest, which a2f511f prints in hexadecimal.</summary>
-    private static long StateOf(Member member) => Convert.ToInt64(
-        member.Word("mntr").Split("zk_state_digest\t")[1].Split('\n')[0], ((QuorateMember)member).Program == s_oldCommand ? 16 : 10);
+    private static long StateOf(Member member) =>
+        Convert.ToInt64(
+            member.Word("mntr").Split("zk_state_digest\t")[1].Split('\n')[0],
+            ((QuorateMember)member).Program == s_oldCommand ? 16 : 10
+        );
 
     private string RunOldClient(Ensemble members, string verb, params string[] groups) =>
         Run([Path.Combine(Mode.Release, "stored", "Stored"), verb, members.Servers, .. groups]);

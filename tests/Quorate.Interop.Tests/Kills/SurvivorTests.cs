@@ -22,9 +22,14 @@ public sealed class SurvivorTests(ITestOutputHelper output)
         PutOlderCopyBack(all, (QuorateMember)all[2]);
         all.WaitUntilAllServe();
         Write(all[0], "/later", "2");
-        foreach (var (group, options) in s_groups) Ask(all, ["groups", "create", group, "--partitions", "1", .. options]);
-        ulong[] tokens = [.. s_groups.Select(g => ulong.Parse(Ask(all, "map", "put", "stock", "bolts", "17", "--group", g.Name),
-            CultureInfo.InvariantCulture))];
+        foreach (var (group, options) in s_groups)
+            Ask(all, ["groups", "create", group, "--partitions", "1", .. options]);
+        ulong[] tokens =
+        [
+            .. s_groups.Select(g =>
+                ulong.Parse(Ask(all, "map", "put", "stock", "bolts", "17", "--group", g.Name), CultureInfo.InvariantCulture)
+            ),
+        ];
 
         foreach (int lost in new[] { 1, 2 })
         {
@@ -45,9 +50,11 @@ public sealed class SurvivorTests(ITestOutputHelper output)
             Assert.Equal(0, all[lost].Stop());
             Directory.Delete(((QuorateMember)all[lost]).Data, recursive: true);
         }
-        foreach (var m in all.Members) m.Start();
+        foreach (var m in all.Members)
+            m.Start();
         all.WaitUntilAllServe();
-        foreach (var m in all.Members) Assert.Equal("1 2", Read(m, "/precious") + " " + Read(m, "/later"));
+        foreach (var m in all.Members)
+            Assert.Equal("1 2", Read(m, "/precious") + " " + Read(m, "/later"));
         foreach (var ((group, _), before) in s_groups.Zip(tokens))
         {
             Assert.Equal("17", Ask(all, "map", "get", "stock", "bolts", "--group", group));
@@ -58,16 +65,19 @@ public sealed class SurvivorTests(ITestOutputHelper output)
 
     private static readonly (string Name, string[] Options)[] s_groups =
     [
-        ("raft", []), ("backed", ["--protocol", "primary-backup"]), ("mapped", ["--storage", "mapped"]),
+        ("raft", []),
+        ("backed", ["--protocol", "primary-backup"]),
+        ("mapped", ["--storage", "mapped"]),
     ];
 
     /// <summary>Where no client is let in yet, the same question is asked again: nothing has happened.</summary>
     private static string Ask(Ensemble all, params string[] words)
     {
-        for (var end = DateTime.UtcNow.AddSeconds(40); ;)
+        for (var end = DateTime.UtcNow.AddSeconds(40); ; )
         {
             var (code, said, error) = Child.Run(Mode.Scratch, [Mode.Quorate, .. words, "--servers", all.Servers], 60);
-            if (code == 0) return said.Trim();
+            if (code == 0)
+                return said.Trim();
             Assert.True(DateTime.UtcNow < end, $"{string.Join(' ', words)}: exit code {code}, {said}{error}");
         }
     }
@@ -94,16 +104,21 @@ public sealed class SurvivorTests(ITestOutputHelper output)
     public void A_leader_whose_disk_is_full_hands_over_and_everybody_names_it()
     {
         using var disk = TinyDisk.Mount(400);
-        using var all = Ensemble.Make(false, 3, new Setting { More =
-            ["--set", "segmentBytes=25165824", "--set", "snapshotDueBytes=33554432"] });
+        using var all = Ensemble.Make(
+            false,
+            3,
+            new Setting { More = ["--set", "segmentBytes=25165824", "--set", "snapshotDueBytes=33554432"] }
+        );
         var first = (QuorateMember)all[0];
         Directory.CreateSymbolicLink(first.Data, disk.Path);
-        foreach (var m in all.Members) m.Start();
+        foreach (var m in all.Members)
+            m.Start();
         all.WaitUntilAllServe();
         Lead(all, first);
         disk.Fill(24 << 20);
         using var s = new RawSession(all[1].Port, 30000);
-        int refused = 0, kept = 0;
+        int refused = 0,
+            kept = 0;
         for (; kept < 300; kept++)
             while (s.Call(Op.Create, Op.CreateBody("/n" + kept, new byte[400_000], Acl.Open, 0), 20).Err is not 0 and var err)
             {
@@ -142,9 +157,7 @@ public sealed class SurvivorTests(ITestOutputHelper output)
             {
                 return ReadOnce(member, path);
             }
-            catch (IOException) when (DateTime.UtcNow < end)
-            {
-            }
+            catch (IOException) when (DateTime.UtcNow < end) { }
         }
     }
 
@@ -167,23 +180,26 @@ public sealed class SurvivorTests(ITestOutputHelper output)
             {
                 return new RawSession(member.Port, 2000);
             }
-            catch (IOException) when (DateTime.UtcNow < end)
-            {
-            }
+            catch (IOException) when (DateTime.UtcNow < end) { }
         }
     }
 
     private static void WaitForWords(Member member, params string[] words)
     {
-        for (var end = DateTime.UtcNow.AddSeconds(40);
-        !Array.TrueForAll(words, w => member.Child!.OutText.Contains(w, StringComparison.Ordinal)); Thread.Sleep(100))
+        for (
+            var end = DateTime.UtcNow.AddSeconds(40);
+            !Array.TrueForAll(words, w => member.Child!.OutText.Contains(w, StringComparison.Ordinal));
+            Thread.Sleep(100)
+        )
             Assert.True(DateTime.UtcNow < end, $"member {member.Id} does not say '{string.Join("', '", words)}'\n{member.Words()}");
     }
 
     private static void Copy(string from, string to)
     {
         Directory.CreateDirectory(to);
-        foreach (string file in Directory.GetFiles(from)) File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
-        foreach (string folder in Directory.GetDirectories(from)) Copy(folder, Path.Combine(to, Path.GetFileName(folder)));
+        foreach (string file in Directory.GetFiles(from))
+            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+        foreach (string folder in Directory.GetDirectories(from))
+            Copy(folder, Path.Combine(to, Path.GetFileName(folder)));
     }
 }

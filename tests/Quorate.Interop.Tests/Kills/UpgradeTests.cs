@@ -35,15 +35,18 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private void Play(Ensemble all)
     {
-        foreach (var m in all.Members) Begin(m, Mode.Before);
+        foreach (var m in all.Members)
+            Begin(m, Mode.Before);
         all.WaitUntilAllServe();
         using (var s = new RawSession(all[0].Port, 30000))
         {
-            foreach (string path in new[] { "/register-0", "/log" }) _ = s.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
+            foreach (string path in new[] { "/register-0", "/log" })
+                _ = s.Must(Op.Create, Op.CreateBody(path, [], Acl.Open, 0));
             s.Close();
         }
         Worker[] workers = [new Registrar(0, all, _history), new Logger(1, all, _history), new Locker(2, all, _history)];
-        foreach (var w in workers) w.Start();
+        foreach (var w in workers)
+            w.Start();
         using var holder = Workers.Start(all[0].Directory, "holder", all.Servers + ";sessionTimeout=00:00:04", $"kept*{Locks}", 0);
         try
         {
@@ -54,13 +57,17 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             Assert.Equal("quorate: member 2 runs a release without partition groups: upgrade it\n", error);
             Replace(all[1], Mode.Quorate);
             Replace(all[2], Mode.Quorate);
-            foreach (var m in all.Members) Replace(m, Mode.Before);
-            foreach (var m in all.Members) Replace(m, Mode.Quorate);
+            foreach (var m in all.Members)
+                Replace(m, Mode.Before);
+            foreach (var m in all.Members)
+                Replace(m, Mode.Quorate);
         }
         finally
         {
-            foreach (var w in workers) w.Stop();
-            foreach (var w in workers) w.Join();
+            foreach (var w in workers)
+                w.Stop();
+            foreach (var w in workers)
+                w.Join();
         }
         Assert.Empty(Workers.Lines(holder, "lost"));
         all.WaitUntilAllServe();
@@ -105,8 +112,13 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         for (double end = _history.Now + 30; _history.Registers.Count < written + 50; Thread.Sleep(10))
             Assert.True(_history.Now < end, "clients do not write any more");
         string release = program == Mode.Before ? "the older" : "this";
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"member {member.Id} runs {release} release after " +
-            $"{_history.Now - began:0.0} s: {_history.Registers.Count - written} writes meanwhile, {_history.Lost} sessions lost"));
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"member {member.Id} runs {release} release after "
+                    + $"{_history.Now - began:0.0} s: {_history.Registers.Count - written} writes meanwhile, {_history.Lost} sessions lost"
+            )
+        );
     }
 
     private static (int Code, string Out, string Err) Groups(Member member, params string[] words) =>

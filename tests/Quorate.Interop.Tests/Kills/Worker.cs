@@ -35,7 +35,8 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
 
     public void Join()
     {
-        if (_thread?.Join(30000) == false) history.Breaches.Enqueue("worker " + number + " did not end");
+        if (_thread?.Join(30000) == false)
+            history.Breaches.Enqueue("worker " + number + " did not end");
         _session?.Dispose();
     }
 
@@ -43,9 +44,7 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
     protected abstract void Round(RawSession s);
 
     /// <summary>The connection went: what was under way has an unknown outcome.</summary>
-    protected virtual void Lost()
-    {
-    }
+    protected virtual void Lost() { }
 
     protected static byte[] Bytes(string s) => Encoding.UTF8.GetBytes(s);
 
@@ -60,7 +59,8 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
     protected (string Data, int Version) Get(RawSession s, string path)
     {
         var r = Call(s, Op.GetData, Op.PathWatch(path, false));
-        if (r.Err != 0) throw new InvalidDataException("getData " + path + " answered " + r.Err);
+        if (r.Err != 0)
+            throw new InvalidDataException("getData " + path + " answered " + r.Err);
         var j = new JuteReader(r.Body);
         var data = Encoding.UTF8.GetString(j.Buffer() ?? []);
         return (data, j.Stat().Version);
@@ -96,7 +96,8 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
     private void Drop()
     {
         _session?.Dispose();
-        if (_session is not null) Lost();
+        if (_session is not null)
+            Lost();
         _session = null;
         _moves++;
         Thread.Sleep(20);
@@ -115,7 +116,8 @@ internal abstract class Worker(int number, Ensemble ensemble, History history)
             if (resumed)
             {
                 history.Resume();
-                if (_made && (r.Err != 0 || new JuteReader(r.Body).Stat().EphemeralOwner != _sessionId)) history.Breaches.Enqueue($"session {_sessionId:x} was resumed without its ephemeral {Me} (err {r.Err})");
+                if (_made && (r.Err != 0 || new JuteReader(r.Body).Stat().EphemeralOwner != _sessionId))
+                    history.Breaches.Enqueue($"session {_sessionId:x} was resumed without its ephemeral {Me} (err {r.Err})");
             }
             else
             {
@@ -154,7 +156,8 @@ internal sealed class Registrar(int number, Ensemble ensemble, History history) 
             _ = Call(s, Op.Sync, Op.JustPath("/"));
             var (data, version) = Get(s, Path);
             // One write was under way: it happened or it did not; anything else is a lost or an invented write.
-            if (_version >= 0 && version != _version && version != _version + 1) History.Breaches.Enqueue($"{Path} was at {_version}, one write in doubt, and is at {version} ({data})");
+            if (_version >= 0 && version != _version && version != _version + 1)
+                History.Breaches.Enqueue($"{Path} was at {_version}, one write in doubt, and is at {version} ({data})");
             (_version, _doubt) = (version, false);
         }
         var value = "v" + (++_sequence).ToString(CultureInfo.InvariantCulture);
@@ -168,17 +171,20 @@ internal sealed class Registrar(int number, Ensemble ensemble, History history) 
             return;
         }
         var stat = new JuteReader(r.Body).Stat();
-        if (stat.Version != _version + 1) History.Breaches.Enqueue($"{Path}: version {stat.Version} after {_version}");
+        if (stat.Version != _version + 1)
+            History.Breaches.Enqueue($"{Path}: version {stat.Version} after {_version}");
         _version = stat.Version;
         History.Registers.Enqueue(new(Path, stat.Version, stat.Mzxid, value, History.Now));
         History.Acknowledge();
-        if (Get(s, Path) is var (data2, version2) && (data2 != value || version2 != _version)) History.Breaches.Enqueue($"{Path}: read {data2} at {version2} after its own write of {value} at {_version}");
+        if (Get(s, Path) is var (data2, version2) && (data2 != value || version2 != _version))
+            History.Breaches.Enqueue($"{Path}: read {data2} at {version2} after its own write of {value} at {_version}");
         Thread.Sleep(PauseMillis);
     }
 
     protected override void Lost()
     {
-        if (_doubt) History.Doubt();
+        if (_doubt)
+            History.Doubt();
     }
 }
 
@@ -191,9 +197,11 @@ internal sealed class Incrementer(int number, Ensemble ensemble, History history
     protected override void Round(RawSession s)
     {
         var (data, version) = Get(s, "/counter");
-        if (version < _last) History.Breaches.Enqueue($"/counter went back from {_last} to {version} in one session's eyes");
+        if (version < _last)
+            History.Breaches.Enqueue($"/counter went back from {_last} to {version} in one session's eyes");
         _last = version;
-        if (data != version.ToString(CultureInfo.InvariantCulture)) History.Breaches.Enqueue($"/counter says {data} at version {version}");
+        if (data != version.ToString(CultureInfo.InvariantCulture))
+            History.Breaches.Enqueue($"/counter says {data} at version {version}");
         _underWay = true;
         var r = Call(s, Op.SetData, Op.SetDataBody("/counter", Bytes((version + 1).ToString(CultureInfo.InvariantCulture)), version));
         _underWay = false;
@@ -203,13 +211,15 @@ internal sealed class Incrementer(int number, Ensemble ensemble, History history
             _last = stat.Version;
             History.Counter.Enqueue(new("/counter", stat.Version, stat.Mzxid, "", History.Now));
         }
-        else if (r.Err != -103) History.Breaches.Enqueue("/counter was answered " + r.Err);
+        else if (r.Err != -103)
+            History.Breaches.Enqueue("/counter was answered " + r.Err);
         Thread.Sleep(PauseMillis);
     }
 
     protected override void Lost()
     {
-        if (_underWay) History.Doubt();
+        if (_underWay)
+            History.Doubt();
         _underWay = false;
     }
 }
@@ -220,7 +230,8 @@ internal sealed class Logger(int number, Ensemble ensemble, History history) : W
     protected override void Round(RawSession s)
     {
         var r = Call(s, Op.Create, Op.CreateBody("/log/l-", Bytes("x"), Acl.Open, 2));
-        if (r.Err != 0) throw new InvalidDataException("create in /log answered " + r.Err);
+        if (r.Err != 0)
+            throw new InvalidDataException("create in /log answered " + r.Err);
         History.Log.Enqueue(new JuteReader(r.Body).String()!);
         Thread.Sleep(1);
     }
@@ -242,11 +253,14 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : W
             {
                 // Perhaps it is ours, from a create whose answer was lost: the owner's field tells.
                 var e = Call(s, Op.Exists, Op.PathWatch("/lock", false));
-                if (e.Err == 0 && new JuteReader(e.Body).Stat() is var mine && mine.EphemeralOwner == s.Welcome.SessionId) (_from, _czxid, _sure) = (History.Now, mine.Czxid, History.Now);
-                else Thread.Sleep(5);
+                if (e.Err == 0 && new JuteReader(e.Body).Stat() is var mine && mine.EphemeralOwner == s.Welcome.SessionId)
+                    (_from, _czxid, _sure) = (History.Now, mine.Czxid, History.Now);
+                else
+                    Thread.Sleep(5);
                 return;
             }
-            if (r.Err != 0) throw new InvalidDataException("/lock was answered " + r.Err);
+            if (r.Err != 0)
+                throw new InvalidDataException("/lock was answered " + r.Err);
             var j = new JuteReader(r.Body);
             _ = j.String();
             (_from, _czxid, _sure) = (History.Now, j.Stat().Czxid, History.Now);
@@ -257,7 +271,10 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : W
             Thread.Sleep(4);
             var asked = History.Now;
             var e = Call(s, Op.Exists, Op.PathWatch("/lock", false));
-            if (e.Err != 0 || new JuteReader(e.Body).Stat().Czxid != _czxid) History.Breaches.Enqueue($"the lock of client {Number} (czxid {_czxid:x}) was not its own any more while its session lived");
+            if (e.Err != 0 || new JuteReader(e.Body).Stat().Czxid != _czxid)
+                History.Breaches.Enqueue(
+                    $"the lock of client {Number} (czxid {_czxid:x}) was not its own any more while its session lived"
+                );
             // The answer shows that it held when the question was asked, and everything answered later is later still.
             _sure = asked;
         }
@@ -271,7 +288,8 @@ internal sealed class Locker(int number, Ensemble ensemble, History history) : W
     protected override void Lost()
     {
         // A client whose connection went no longer believes; what it was told last is what counts.
-        if (_from >= 0) History.Lock.Enqueue(new(Number, _czxid, _from, _sure));
+        if (_from >= 0)
+            History.Lock.Enqueue(new(Number, _czxid, _from, _sure));
         _from = -1;
     }
 }

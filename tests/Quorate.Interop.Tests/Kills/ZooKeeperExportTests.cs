@@ -7,7 +7,10 @@ namespace Quorate.Interop.Tests.Kills;
 [Trait("Tier", "Slow")]
 public sealed class ZooKeeperExportTests
 {
-    private const int Ephemeral = 1, Sequential = 2, Container = 4, WithTtl = 5;
+    private const int Ephemeral = 1,
+        Sequential = 2,
+        Container = 4,
+        WithTtl = 5;
 
     [InteropFact(Needs.Quorate | Needs.ZooKeeper)]
     public void A_standalone_server_shows_every_field_and_continues_the_counters()
@@ -51,7 +54,8 @@ public sealed class ZooKeeperExportTests
         Create(before, "/app");
         behind.WaitUntilItHas(before.LastZxid);
         behind.Kill();
-        for (int i = 0; i < 20; i++) Create(before, "/app/n", Sequential);
+        for (int i = 0; i < 20; i++)
+            Create(before, "/app/n", Sequential);
         var expected = Dump(before, "/app");
         current.Pause();
         before.Connection.Send(RawConnection.Request(1000, Op.Create, Op.CreateBody("/unacknowledged", [], Acl.Open, 0)));
@@ -59,7 +63,8 @@ public sealed class ZooKeeperExportTests
         leader.Kill();
         current.Kill();
 
-        foreach (var member in ours.Members) Export(member, theirs[member.Id - 1]);
+        foreach (var member in ours.Members)
+            Export(member, theirs[member.Id - 1]);
         Start(theirs[behind.Id - 1], theirs[current.Id - 1]);
         using var first = new RawSession(theirs.Leader().Port, 40_000, lastZxid: before.LastZxid);
         Assert.Equal(expected, Dump(first, "/app"));
@@ -77,21 +82,27 @@ public sealed class ZooKeeperExportTests
 
     private static void Start(params Member[] servers)
     {
-        foreach (var server in servers) server.Start();
-        foreach (var server in servers) server.WaitUntilServing(60);
+        foreach (var server in servers)
+            server.Start();
+        foreach (var server in servers)
+            server.WaitUntilServing(60);
     }
 
     private static string Export(Member from, Member to)
     {
-        var (code, _, warnings) = Child.Run(Path.Combine(from.Directory, "export"),
-            [Mode.Quorate, "export", "--data", ((QuorateMember)from).Data, "--zookeeper-dir", Path.Combine(to.Directory, "data")], 120);
+        var (code, _, warnings) = Child.Run(
+            Path.Combine(from.Directory, "export"),
+            [Mode.Quorate, "export", "--data", ((QuorateMember)from).Data, "--zookeeper-dir", Path.Combine(to.Directory, "data")],
+            120
+        );
         Assert.True(code == 0, warnings);
         return warnings;
     }
 
     private static List<string> Dump(RawSession session, string path)
     {
-        if (path == "/zookeeper/config") return [];
+        if (path == "/zookeeper/config")
+            return [];
         byte[] read = Op.PathWatch(path, false);
         byte[] fields = [.. session.Must(Op.GetData, read).Body, .. session.Must(Op.GetAcl, Op.JustPath(path)).Body];
         var children = new JuteReader(session.Must(Op.GetChildren, read).Body).Strings().Order(StringComparer.Ordinal);

@@ -9,16 +9,20 @@ namespace Quorate.Interop.Tests.Memory;
 /// <summary>Clients that ask a real member to hold more than its heap, which is that of a container of 256 MiB (docs/memory.md).</summary>
 public sealed class GreedyClientTests : IDisposable
 {
-    private const int Heap = 192, Large = 900_000, Timeout = 600_000;
+    private const int Heap = 192,
+        Large = 900_000,
+        Timeout = 600_000;
     private const string LongSessions = "maxSessionTimeout=600000";
     private readonly List<IDisposable> _clients = [];
 
     public void Dispose()
     {
-        foreach (var client in _clients) client.Dispose();
+        foreach (var client in _clients)
+            client.Dispose();
     }
 
-    private T Keep<T>(T client) where T : IDisposable
+    private T Keep<T>(T client)
+        where T : IDisposable
     {
         _clients.Add(client);
         return client;
@@ -36,9 +40,12 @@ public sealed class GreedyClientTests : IDisposable
         using var member = new LimitedMember(Heap, LongSessions);
         var client = Keep(new TypedWire(member.Process.Port));
         Assert.Equal(Done, client.Do(Set, Large));
-        for (int i = 0; i < 50; i++) Assert.Equal(No, client.Do(Remove, condition: IsAbsent)); // more than the budget
-        for (int i = 0; i < 500; i++) client.Post(Remove, condition: IsAbsent); // more than the heap
-        for (int i = 0; i < 500; i++) Assert.True(client.ReadCode() is No or SendAgain);
+        for (int i = 0; i < 50; i++)
+            Assert.Equal(No, client.Do(Remove, condition: IsAbsent)); // more than the budget
+        for (int i = 0; i < 500; i++)
+            client.Post(Remove, condition: IsAbsent); // more than the heap
+        for (int i = 0; i < 500; i++)
+            Assert.True(client.ReadCode() is No or SendAgain);
         Assert.Null(Keep(new TypedWire(member.Process.Port, resumed: client)).Refusal);
         AssertTakesWrites(member);
     }
@@ -64,7 +71,8 @@ public sealed class GreedyClientTests : IDisposable
         Assert.Null(admin.Refusal);
         Assert.Throws<IOException>(() =>
         {
-            for (int i = 0; i < 32; i++) Keep(new RawSession(port, Timeout, seconds: 60));
+            for (int i = 0; i < 32; i++)
+                Keep(new RawSession(port, Timeout, seconds: 60));
         });
         Keep(new RawSession(port, Timeout, node.Welcome.SessionId, node.Welcome.Password, seconds: 60));
         Assert.Equal(Done, admin.Do(Remove));
@@ -79,7 +87,8 @@ public sealed class GreedyClientTests : IDisposable
         int port = member.Process.Port;
         Keep(new RawSession(port, Timeout, seconds: 60)).Must(Op.Create, Op.CreateBody("/large", new byte[Large], Acl.Open, 0), 60);
         var sessions = Enumerable.Range(0, 400).Select(_ => Keep(new RawSession(port, Timeout, seconds: 60))).ToList();
-        foreach (var session in sessions.Take(250)) session.Must(Op.GetData, Op.PathWatch("/large", false), 60);
+        foreach (var session in sessions.Take(250))
+            session.Must(Op.GetData, Op.PathWatch("/large", false), 60);
 
         byte[] request = RawConnection.Frame(new byte[Large]);
         foreach (var session in sessions)
@@ -101,7 +110,8 @@ public sealed class GreedyClientTests : IDisposable
     public void A_large_change_that_hundreds_of_clients_watch_does_not_fill_the_heap()
     {
         using var member = new LimitedMember(Heap, LongSessions);
-        for (int i = 0; i < 250; i++) Keep(new TypedWire(member.Process.Port)).Watch();
+        for (int i = 0; i < 250; i++)
+            Keep(new TypedWire(member.Process.Port)).Watch();
         Keep(new TypedWire(member.Process.Port)).Post(Set, Large);
         WaitFor(() => member.Metric("quorate_memory_used_bytes") > Large, "the change is applied");
         AssertTakesWrites(member);

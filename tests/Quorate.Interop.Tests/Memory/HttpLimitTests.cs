@@ -45,18 +45,22 @@ public sealed class HttpLimitTests
         using var member = new LimitedMember(256, "clientMemoryBudget=1073741824");
         Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Post, "/api/locks/night?lease=300s").Code);
         Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, "/api/maps/m/k", "1").Code);
-        for (int i = 0; i < 128; i++) Assert.True(member.TryWatch("m"));
+        for (int i = 0; i < 128; i++)
+            Assert.True(member.TryWatch("m"));
         Assert.False(member.TryWatch("m"));
         var waits = Enumerable.Range(0, 129).Select(_ => member.Send("POST /api/locks/night?wait=60s", "Content-Length: 0\r\n")).ToList();
         WaitFor(() => waits.Exists(static wait => wait.Available > 0), "one lock wait is refused");
         Assert.Equal(503, LimitedMember.StatusOf(waits.Single(static wait => wait.Available > 0)));
 
         // Enough of each body arrives that the server's minimum data rate never ends the upload.
-        var uploads = Enumerable.Range(0, 129)
-            .Select(i => member.Send($"PUT /api/maps/m/{i}", "Content-Length: 100000\r\n", new string('1', 50_000))).ToList();
+        var uploads = Enumerable
+            .Range(0, 129)
+            .Select(i => member.Send($"PUT /api/maps/m/{i}", "Content-Length: 100000\r\n", new string('1', 50_000)))
+            .ToList();
         WaitFor(() => uploads.Exists(static upload => upload.Available > 0), "one upload is refused");
         var stalled = uploads.First(static upload => upload.Available == 0);
-        for (int i = 0; i < 200; i++) Assert.Equal(200, LimitedMember.StatusOf(member.Send("GET /health")));
+        for (int i = 0; i < 200; i++)
+            Assert.Equal(200, LimitedMember.StatusOf(member.Send("GET /health")));
         AssertProbesAnswer(member);
         Assert.Equal((HttpStatusCode.OK, "1"), member.Ask(HttpMethod.Get, "/api/maps/m/k"));
         WaitFor(() => member.Log.Contains(Warning, StringComparison.Ordinal), "the log says so");

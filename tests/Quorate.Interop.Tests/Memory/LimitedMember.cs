@@ -14,8 +14,11 @@ internal sealed class LimitedMember : IDisposable
 
     public LimitedMember(long heapMebibytes, params string[] settings)
     {
-        _ensemble = Ensemble.Start(zookeeper: false, 1,
-            new Setting { HeapLimit = heapMebibytes << 20, More = [.. settings.SelectMany(static s => new[] { "--set", s })] });
+        _ensemble = Ensemble.Start(
+            zookeeper: false,
+            1,
+            new Setting { HeapLimit = heapMebibytes << 20, More = [.. settings.SelectMany(static s => new[] { "--set", s })] }
+        );
         Process = (QuorateMember)_ensemble[0];
         Http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{Process.HttpPort}"), Timeout = TimeSpan.FromSeconds(60) };
         Typed.Workers.WaitFor(() => Process.ReadyLine is not null, "the member is ready");
@@ -35,8 +38,14 @@ internal sealed class LimitedMember : IDisposable
         return (response.StatusCode, reader.ReadToEnd());
     }
 
-    public double Metric(string name) => double.Parse(Ask(HttpMethod.Get, "/metrics").Text.Split('\n')
-        .Single(line => line.StartsWith(name + "{", StringComparison.Ordinal)).Split(' ')[^1], CultureInfo.InvariantCulture);
+    public double Metric(string name) =>
+        double.Parse(
+            Ask(HttpMethod.Get, "/metrics")
+                .Text.Split('\n')
+                .Single(line => line.StartsWith(name + "{", StringComparison.Ordinal))
+                .Split(' ')[^1],
+            CultureInfo.InvariantCulture
+        );
 
     /// <summary>Opens a connection to the HTTP port, sends a request without waiting, and leaves it open.</summary>
     public Socket Send(string request, string headers = "", string body = "")
@@ -54,7 +63,8 @@ internal sealed class LimitedMember : IDisposable
         using var stream = new NetworkStream(Send("GET /api/maps/" + map, "Accept: text/event-stream\r\n"), ownsSocket: false);
         using var reader = new StreamReader(stream);
         while (reader.ReadLine() is { } line)
-            if (line.StartsWith("event: ", StringComparison.Ordinal)) return line != "event: unavailable";
+            if (line.StartsWith("event: ", StringComparison.Ordinal))
+                return line != "event: unavailable";
         throw new EndOfStreamException("the stream ended before its first event");
     }
 
@@ -70,14 +80,18 @@ internal sealed class LimitedMember : IDisposable
     /// <summary>Runs a command of the client against this member.</summary>
     public (int Code, string Text) Run(params string[] words)
     {
-        var (code, output, error) =
-            Child.Run(Path.Combine(Process.Directory, "command"), [Mode.Quorate, .. words, "--servers", Process.Address], 60);
+        var (code, output, error) = Child.Run(
+            Path.Combine(Process.Directory, "command"),
+            [Mode.Quorate, .. words, "--servers", Process.Address],
+            60
+        );
         return (code, output + error);
     }
 
     public void Dispose()
     {
-        foreach (var socket in _sockets) socket.Dispose();
+        foreach (var socket in _sockets)
+            socket.Dispose();
         Http.Dispose();
         _ensemble.Dispose();
     }

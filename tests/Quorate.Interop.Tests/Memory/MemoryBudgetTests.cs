@@ -7,12 +7,17 @@ namespace Quorate.Interop.Tests.Memory;
 /// <summary>The promises of docs/memory.md, on a real member whose heap is that of a container of 256 MiB.</summary>
 public sealed class MemoryBudgetTests
 {
-    private const int Heap = 192, SystemError = -1, Large = 900_000, EphemeralSequential = 3;
+    private const int Heap = 192,
+        SystemError = -1,
+        Large = 900_000,
+        EphemeralSequential = 3;
 
     /// <summary>Creates or deletes one batch of nodes in a single request, and returns the error.</summary>
     private static int Batch(RawSession session, int op, int batch, int size)
     {
-        var nodes = Enumerable.Range(0, Math.Clamp(Large / size, 1, 2_000)).Select(i => $"/n{batch}-{i}")
+        var nodes = Enumerable
+            .Range(0, Math.Clamp(Large / size, 1, 2_000))
+            .Select(i => $"/n{batch}-{i}")
             .Select(path => (op, op == Op.Create ? Op.CreateBody(path, new byte[size], Acl.Open, 0) : Op.PathVersion(path, -1)));
         return session.Call(Op.Multi, Op.MultiBody([.. nodes]), 60).Err;
     }
@@ -20,8 +25,10 @@ public sealed class MemoryBudgetTests
     /// <summary>Writes batches until one is refused, and returns the number of that one.</summary>
     private static int Fill(RawSession session, int first, int size)
     {
-        int batch = first, error;
-        while ((error = Batch(session, Op.Create, batch, size)) == 0) batch++;
+        int batch = first,
+            error;
+        while ((error = Batch(session, Op.Create, batch, size)) == 0)
+            batch++;
         Assert.Equal(SystemError, error);
         return batch;
     }
@@ -31,15 +38,18 @@ public sealed class MemoryBudgetTests
     {
         using var member = new LimitedMember(Heap, "snapshotDueBytes=1048576");
         const int Ballast = 100_000;
-        int batches, ballast = Ballast + 2;
+        int batches,
+            ballast = Ballast + 2;
         using (var session = new RawSession(member.Process.Port, 40_000))
         {
-            for (int batch = Ballast; batch < ballast; batch++) Assert.Equal(0, Batch(session, Op.Create, batch, Large));
+            for (int batch = Ballast; batch < ballast; batch++)
+                Assert.Equal(0, Batch(session, Op.Create, batch, Large));
             batches = Fill(session, 0, size);
             int logged = member.Log.Length;
             while (member.Log[logged..].Split(" started").Skip(1).All(static rest => !rest.Contains(" stored", StringComparison.Ordinal)))
             {
-                for (int batch = Ballast; batch < ballast; batch++) Assert.Equal(0, Batch(session, Op.Delete, batch, Large));
+                for (int batch = Ballast; batch < ballast; batch++)
+                    Assert.Equal(0, Batch(session, Op.Delete, batch, Large));
                 ballast = Fill(session, Ballast, Large);
             }
         }
@@ -52,7 +62,8 @@ public sealed class MemoryBudgetTests
         Assert.InRange(member.Metric("quorate_memory_limit_bytes"), 38 << 20, 39 << 20);
         again.Must(Op.GetData, Op.PathWatch($"/n{batches - 1}-0", false));
         again.Must(Op.Create, Op.CreateBody("/lock-", [], Acl.Open, EphemeralSequential));
-        for (int batch = 0; batch < batches; batch++) Assert.Equal(0, Batch(again, Op.Delete, batch, size));
+        for (int batch = 0; batch < batches; batch++)
+            Assert.Equal(0, Batch(again, Op.Delete, batch, size));
         WaitFor(() => member.Metric("quorate_memory_used_bytes") < 16 << 20, "usage falls");
         Assert.True(Fill(again, 0, laterSize) > 22, member.Log);
     }
@@ -65,7 +76,8 @@ public sealed class MemoryBudgetTests
         WaitFor(() => member.Ask(HttpMethod.Put, "/api/maps/m/first?group=shop", "1").Code == HttpStatusCode.OK, "the group serves");
         WaitFor(() => member.Run("gossip", "put", "rooms", "a", "1", "--group", "presence").Code == 0, "the gossip group serves");
         int count = 0;
-        for (; count < 37; count++) Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{count}", value).Code);
+        for (; count < 37; count++)
+            Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{count}", value).Code);
         string status = member.Ask(HttpMethod.Get, "/api/status").Text;
         Assert.Contains("\"level\":\"warning\"", status.Replace(" ", "", StringComparison.Ordinal), StringComparison.Ordinal);
         Assert.Contains("memory budget", status, StringComparison.Ordinal);
@@ -86,7 +98,8 @@ public sealed class MemoryBudgetTests
         Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Post, "/api/locks/night").Code);
         Assert.Equal(value, member.Ask(HttpMethod.Get, "/api/maps/m/0").Text);
         WaitFor(() => member.Metric("quorate_writes_refused") == 1, "the metric says so");
-        while (count > 0) Assert.Equal(HttpStatusCode.NoContent, member.Ask(HttpMethod.Delete, $"/api/maps/m/{--count}").Code);
+        while (count > 0)
+            Assert.Equal(HttpStatusCode.NoContent, member.Ask(HttpMethod.Delete, $"/api/maps/m/{--count}").Code);
         WaitFor(() => member.Ask(HttpMethod.Put, "/api/maps/m/more", "1").Code == HttpStatusCode.OK, "writes work again");
     }
 
@@ -99,7 +112,8 @@ public sealed class MemoryBudgetTests
         using (var greedy = new RawSession(member.Process.Port, 40_000))
         {
             int count = 0;
-            while (greedy.Call(Op.Exists, Op.PathWatch(Path(count), true)).Err != SystemError) Assert.True(++count < 100);
+            while (greedy.Call(Op.Exists, Op.PathWatch(Path(count), true)).Err != SystemError)
+                Assert.True(++count < 100);
             Assert.Equal(47, count); // three quarters of 12 MiB, at twice the length of a path each
             modest.Must(Op.Exists, Op.PathWatch("/zookeeper", true));
             Assert.NotEqual(SystemError, greedy.Call(Op.Exists, Op.PathWatch(Path(0), true)).Err);
@@ -113,6 +127,7 @@ public sealed class MemoryBudgetTests
         using var member = new LimitedMember(Heap);
         Assert.Equal(6, Enumerable.Range(0, 128).Count(_ => member.TryWatch("m")));
         string value = $"\"{new string('x', Large)}\"";
-        for (int i = 0; i < 30; i++) Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{i % 10}", value).Code);
+        for (int i = 0; i < 30; i++)
+            Assert.Equal(HttpStatusCode.OK, member.Ask(HttpMethod.Put, $"/api/maps/m/{i % 10}", value).Code);
     }
 }

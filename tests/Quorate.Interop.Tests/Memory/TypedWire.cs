@@ -7,12 +7,24 @@ namespace Quorate.Interop.Tests.Memory;
 /// <summary>A typed client written from docs/protocol.md, which confirms nothing and never sends a ping.</summary>
 internal sealed class TypedWire : IDisposable
 {
-    public const byte Set = 1, Remove = 2, IsAbsent = 1, Done = 0, No = 1, SendAgain = 8;
-    private const byte Hello = 1, Command = 2, WatchFrame = 4, Answer = 2, Map = 5, Change = 1;
+    public const byte Set = 1,
+        Remove = 2,
+        IsAbsent = 1,
+        Done = 0,
+        No = 1,
+        SendAgain = 8;
+    private const byte Hello = 1,
+        Command = 2,
+        WatchFrame = 4,
+        Answer = 2,
+        Map = 5,
+        Change = 1;
 
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
     {
-        NoDelay = true, ReceiveTimeout = 60_000, SendTimeout = 60_000,
+        NoDelay = true,
+        ReceiveTimeout = 60_000,
+        SendTimeout = 60_000,
     };
 
     private readonly BinaryReader _reader;
@@ -21,7 +33,8 @@ internal sealed class TypedWire : IDisposable
 
     public TypedWire(int port, IPAddress? from = null, TypedWire? resumed = null)
     {
-        if (from is not null) _socket.Bind(new IPEndPoint(from, 0));
+        if (from is not null)
+            _socket.Bind(new IPEndPoint(from, 0));
         _socket.Connect(IPAddress.Loopback, port);
         _reader = new BinaryReader(new NetworkStream(_socket));
         _socket.Send("quor"u8);
@@ -44,18 +57,18 @@ internal sealed class TypedWire : IDisposable
 
     /// <summary>Sends a change of the key "k" in the map "m".</summary>
     public void Post(byte action, int valueBytes = 0, byte condition = 0) => Send(Command, w =>
-    {
-        w.Write(++_number);
-        w.Write(0L);
-        w.Write(Map);
-        Sized(w, "m"u8);
-        w.Write([Change, 0, 1, 0, 0, 0, action, condition]); // no fence, and one change
-        w.Write(0L);
-        Sized(w, "k"u8);
-        Sized(w, new byte[valueBytes]);
-        w.Write(0L);
-        w.Write(false);
-    });
+        {
+            w.Write(++_number);
+            w.Write(0L);
+            w.Write(Map);
+            Sized(w, "m"u8);
+            w.Write([Change, 0, 1, 0, 0, 0, action, condition]); // no fence, and one change
+            w.Write(0L);
+            Sized(w, "k"u8);
+            Sized(w, new byte[valueBytes]);
+            w.Write(0L);
+            w.Write(false);
+        });
 
     /// <summary>Reads the code of the next answer or refusal.</summary>
     public byte ReadCode() => Next() is var frame && frame[0] == Answer ? frame[17] : frame[10];

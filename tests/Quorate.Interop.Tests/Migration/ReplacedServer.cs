@@ -10,20 +10,36 @@ internal sealed class ReplacedServer : Member
     private readonly string _classPath;
     private readonly string[] _flags;
 
-    private ReplacedServer(string root, int id, string servers, string classPath) : base(Path.Join(root, "server" + id), id, new Setting())
+    private ReplacedServer(string root, int id, string servers, string classPath)
+        : base(Path.Join(root, "server" + id), id, new Setting())
     {
         (Port, _classPath) = (Ports.Free(), classPath);
         _flags = [$"-Djava.security.auth.login.config={root}/server.jaas", "-Dzookeeper.extendedTypesEnabled=true"];
         System.IO.Directory.CreateDirectory(Path.Join(Directory, "data"));
         File.WriteAllText(Path.Join(Directory, "data", "myid"), id + "\n");
-        File.WriteAllLines(Configuration,
-        [
-            "tickTime=2000", "initLimit=10", "syncLimit=5", $"dataDir={Directory}/data", $"dataLogDir={Directory}/log", "snapCount=400",
-            "preAllocSize=1024", $"clientPort={Port}", "clientPortAddress=127.0.0.1", $"secureClientPort={SecurePort}",
-            "secureClientPortAddress=127.0.0.1", "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
-            "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "admin.enableServer=false", "sslQuorum=true",
-            .. Stores("ssl", root), .. Stores("ssl.quorum", root), servers,
-        ]);
+        File.WriteAllLines(
+            Configuration,
+            [
+                "tickTime=2000",
+                "initLimit=10",
+                "syncLimit=5",
+                $"dataDir={Directory}/data",
+                $"dataLogDir={Directory}/log",
+                "snapCount=400",
+                "preAllocSize=1024",
+                $"clientPort={Port}",
+                "clientPortAddress=127.0.0.1",
+                $"secureClientPort={SecurePort}",
+                "secureClientPortAddress=127.0.0.1",
+                "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
+                "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+                "admin.enableServer=false",
+                "sslQuorum=true",
+                .. Stores("ssl", root),
+                .. Stores("ssl.quorum", root),
+                servers,
+            ]
+        );
     }
 
     public int SecurePort { get; } = Ports.Free();
@@ -39,28 +55,37 @@ internal sealed class ReplacedServer : Member
     /// <summary>Writes the key store, the JAAS file and the configurations of an ensemble.</summary>
     public static ReplacedServer[] Create(string root, string classPath, params int[] ids)
     {
-        Keytool(root, "-genkeypair -keystore store.jks -keypass changeit -keyalg EC -dname CN=localhost,O=Example -ext "
-            + "san=ip:127.0.0.1,dns:localhost");
+        Keytool(
+            root,
+            "-genkeypair -keystore store.jks -keypass changeit -keyalg EC -dname CN=localhost,O=Example -ext "
+                + "san=ip:127.0.0.1,dns:localhost"
+        );
         Keytool(root, "-exportcert -keystore store.jks -file server.crt");
         Keytool(root, "-importcert -keystore trust.jks -file server.crt -noprompt");
-        File.WriteAllText(Path.Join(root, "server.jaas"), """
+        File.WriteAllText(
+            Path.Join(root, "server.jaas"),
+            """
             Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app="app-secret" user_other="other-secret"; };
             Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="app" password="app-secret"; };
-            """);
+            """
+        );
         string servers = string.Join('\n', ids.Select(static id => $"server.{id}=127.0.0.1:{Ports.Free()}:{Ports.Free()}"));
         return [.. ids.Select(id => new ReplacedServer(root, id, servers, classPath))];
     }
 
     public static string[] Stores(string prefix, string root) =>
-    [
-        $"{prefix}.keyStore.location={root}/store.jks", $"{prefix}.keyStore.password=changeit",
-        $"{prefix}.trustStore.location={root}/trust.jks", $"{prefix}.trustStore.password=changeit",
-    ];
+        [
+            $"{prefix}.keyStore.location={root}/store.jks",
+            $"{prefix}.keyStore.password=changeit",
+            $"{prefix}.trustStore.location={root}/trust.jks",
+            $"{prefix}.trustStore.password=changeit",
+        ];
 
     /// <summary>Reads ZooKeeper's files, by their paths below the server's directory.</summary>
-    public Dictionary<string, byte[]> ReadFiles() => s_folders
-        .SelectMany(folder => System.IO.Directory.GetFiles(Path.Join(Directory, folder, "version-2")))
-        .ToDictionary(file => Path.GetRelativePath(Directory, file), File.ReadAllBytes);
+    public Dictionary<string, byte[]> ReadFiles() =>
+        s_folders
+            .SelectMany(folder => System.IO.Directory.GetFiles(Path.Join(Directory, folder, "version-2")))
+            .ToDictionary(file => Path.GetRelativePath(Directory, file), File.ReadAllBytes);
 
     public void MoveFilesAway()
     {
@@ -82,8 +107,11 @@ internal sealed class ReplacedServer : Member
         Assert.True(code == 0, output + error);
     }
 
-    protected override Child Spawn(string directory) => RunsQuorate
-        ? new Child(directory, [Mode.Quorate, "serve", "--zoo-cfg", Configuration, "--import"], environment: Flags)
-        : new Child(directory,
-            [.. Java.Command(Logger + _classPath), .. _flags, "org.apache.zookeeper.server.quorum.QuorumPeerMain", Configuration]);
+    protected override Child Spawn(string directory) =>
+        RunsQuorate
+            ? new Child(directory, [Mode.Quorate, "serve", "--zoo-cfg", Configuration, "--import"], environment: Flags)
+            : new Child(
+                directory,
+                [.. Java.Command(Logger + _classPath), .. _flags, "org.apache.zookeeper.server.quorum.QuorumPeerMain", Configuration]
+            );
 }

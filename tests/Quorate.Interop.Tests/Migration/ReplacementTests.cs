@@ -24,7 +24,8 @@ public sealed class ReplacementTests : IDisposable
     public void Dispose()
     {
         _clients.ForEach(static client => client.Dispose());
-        foreach (var server in _servers) server.Dispose();
+        foreach (var server in _servers)
+            server.Dispose();
     }
 
     private void Replace(string classPath, int signal)
@@ -64,22 +65,34 @@ public sealed class ReplacementTests : IDisposable
         foreach (var server in _servers)
         {
             // ZooKeeper exits if it has extra writes and connects during the first leader's synchronization (docs/export.md).
-            if (!quorate && server == _servers[2]) Array.ForEach(_servers[..2], static first => first.WaitUntilServing(60));
+            if (!quorate && server == _servers[2])
+                Array.ForEach(_servers[..2], static first => first.WaitUntilServing(60));
             server.RunsQuorate = quorate;
             server.Start();
         }
-        foreach (var server in _servers) server.WaitUntilServing(60);
+        foreach (var server in _servers)
+            server.WaitUntilServing(60);
     }
 
     private void StartClients(string classPath)
     {
-        _clients.Add(new Child(Path.Join(_root, "java"),
-        [
-            .. Java.Command(classPath), .. ReplacedServer.Stores("-Dzookeeper.ssl", _root), "-Dzookeeper.client.secure=true",
-            "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty", "-Dzookeeper.extendedTypesEnabled=true",
-            "-Dzookeeper.fips-mode=false", $"-Djava.security.auth.login.config={_root}/server.jaas", Path.Join(s_sources, "Witness.java"),
-            string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)), .. _servers.Select(CopyOf),
-        ]));
+        _clients.Add(
+            new Child(
+                Path.Join(_root, "java"),
+                [
+                    .. Java.Command(classPath),
+                    .. ReplacedServer.Stores("-Dzookeeper.ssl", _root),
+                    "-Dzookeeper.client.secure=true",
+                    "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+                    "-Dzookeeper.extendedTypesEnabled=true",
+                    "-Dzookeeper.fips-mode=false",
+                    $"-Djava.security.auth.login.config={_root}/server.jaas",
+                    Path.Join(s_sources, "Witness.java"),
+                    string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)),
+                    .. _servers.Select(CopyOf),
+                ]
+            )
+        );
         string plainPorts = string.Join(',', _servers.Select(static server => server.Address));
         _clients.Add(new Child(Path.Join(_root, "kazoo"), [Missing.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts]));
     }

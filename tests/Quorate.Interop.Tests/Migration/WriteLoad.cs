@@ -8,17 +8,23 @@ namespace Quorate.Interop.Tests.Migration;
 /// <summary>Creates nodes below /load through every server until the servers stop, and remembers the acknowledged ones.</summary>
 internal sealed class WriteLoad(IReadOnlyList<Member> servers)
 {
-    private const int Sequential = 2, WritesPerRun = 600;
+    private const int Sequential = 2,
+        WritesPerRun = 600;
     private readonly ConcurrentQueue<string> _acknowledged = [];
 
     /// <summary>Starts writing, and sends the signal to all servers while writes are in flight.</summary>
     public void RunAndStopServers(int signal)
     {
         int goal = _acknowledged.Count + WritesPerRun;
-        Task[] writers = [.. servers.Select(server => Task.Factory.StartNew(
-            () => Write(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
+        Task[] writers =
+        [
+            .. servers.Select(server =>
+                Task.Factory.StartNew(() => Write(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            ),
+        ];
         Assert.True(SpinWait.SpinUntil(() => _acknowledged.Count >= goal, 60_000), servers[0].Words());
-        foreach (var server in servers) server.Child!.Signal(signal);
+        foreach (var server in servers)
+            server.Child!.Signal(signal);
         Assert.All(servers, static server => Assert.True(server.Child!.WaitForExit(30)));
         var failures = Assert.Throws<AggregateException>(() => Task.WaitAll(writers)).InnerExceptions;
         Assert.All(failures, static failure => Assert.True(failure is IOException or SocketException, failure.ToString()));
@@ -30,7 +36,8 @@ internal sealed class WriteLoad(IReadOnlyList<Member> servers)
         foreach (var server in servers)
         {
             using var session = new RawSession(server.Port);
-            foreach (string path in _acknowledged) _ = session.Must(Op.GetData, Op.PathWatch(path, false));
+            foreach (string path in _acknowledged)
+                _ = session.Must(Op.GetData, Op.PathWatch(path, false));
             session.Close();
         }
     }
@@ -40,6 +47,7 @@ internal sealed class WriteLoad(IReadOnlyList<Member> servers)
         using var session = new RawSession(server.Port);
         _ = session.Call(Op.Create, Op.CreateBody("/load", [], Acl.Open, 0));
         byte[] request = Op.CreateBody("/load/n", new byte[100], Acl.Open, Sequential);
-        while (true) _acknowledged.Enqueue(new JuteReader(session.Must(Op.Create, request).Body).String()!);
+        while (true)
+            _acknowledged.Enqueue(new JuteReader(session.Must(Op.Create, request).Body).String()!);
     }
 }

@@ -12,12 +12,19 @@ public class RecorderTests
         Missing.Demand(Needs.Kazoo);
         string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", name + ".py");
         var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, "recorded-" + name), [Missing.Python, "-B", script, servers], 90);
-        Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), "exit code " + code + "\n" + output + "\n" + error);
+        Assert.True(
+            code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal),
+            "exit code " + code + "\n" + output + "\n" + error
+        );
     }
 
     private static string Replay(string record, string key, string name, int expected)
     {
-        var (code, output, error) = Child.Run(Path.Combine(Mode.Scratch, "replay-" + name), [Mode.Quorate, "replay", record, "--key", key], 120);
+        var (code, output, error) = Child.Run(
+            Path.Combine(Mode.Scratch, "replay-" + name),
+            [Mode.Quorate, "replay", record, "--key", key],
+            120
+        );
         Assert.True(code == expected, name + ": exit code " + code + "\n" + output + "\n" + error);
         return output;
     }
@@ -27,7 +34,8 @@ public class RecorderTests
     [InteropFact(Needs.Kazoo | Needs.Ensemble)]
     public void Each_of_three_members_runs_again_as_it_ran()
     {
-        if (Mode.ZooKeeperOnly) return;
+        if (Mode.ZooKeeperOnly)
+            return;
         using var e = Ensemble.Start(zookeeper: false, 3, new Setting { Record = true });
         Thread.Sleep(500);
         Script(e, "basics");
@@ -40,11 +48,16 @@ public class RecorderTests
         storm.Wait();
 
         // As the kill left it; and with its tail torn, as a machine that went down would have.
-        string key = Path.Combine(killed.Data, "record.key"), torn = Path.Combine(killed.Directory, "torn");
-        Assert.Contains("the recording ends while the member is running", Replay(killed.RecordDirectory, key, "killed", 0),
-            StringComparison.Ordinal);
+        string key = Path.Combine(killed.Data, "record.key"),
+            torn = Path.Combine(killed.Directory, "torn");
+        Assert.Contains(
+            "the recording ends while the member is running",
+            Replay(killed.RecordDirectory, key, "killed", 0),
+            StringComparison.Ordinal
+        );
         Directory.CreateDirectory(torn);
-        foreach (string file in Directory.GetFiles(killed.RecordDirectory)) File.Copy(file, Path.Combine(torn, Path.GetFileName(file)));
+        foreach (string file in Directory.GetFiles(killed.RecordDirectory))
+            File.Copy(file, Path.Combine(torn, Path.GetFileName(file)));
         byte[] newest = File.ReadAllBytes(Newest(torn));
         int end = Array.FindLastIndex(newest, b => b != 0) + 1; // a killed member's file is filled up with zeros
         File.WriteAllBytes(Newest(torn), newest[..(end - 11)]);
@@ -56,7 +69,8 @@ public class RecorderTests
         killed.Start();
         e.WaitUntilAllServe();
         Script(e, "watchers");
-        foreach (var member in e.Members) Assert.Equal(0, member.Stop());
+        foreach (var member in e.Members)
+            Assert.Equal(0, member.Stop());
         foreach (var member in e.Members.Cast<QuorateMember>())
         {
             string output = Replay(member.RecordDirectory, Path.Combine(member.Data, "record.key"), "member" + member.Id, 0);

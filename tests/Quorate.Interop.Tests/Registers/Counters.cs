@@ -23,7 +23,8 @@ internal sealed class Counters
     public async Task WaitForMoreAsync(int count)
     {
         while (_more.Wait(0)) { }
-        for (int i = 0; i < count; i++) Assert.True(await _more.WaitAsync(TimeSpan.FromSeconds(30)), $"{i} of {count} increments are acknowledged, and no more come");
+        for (int i = 0; i < count; i++)
+            Assert.True(await _more.WaitAsync(TimeSpan.FromSeconds(30)), $"{i} of {count} increments are acknowledged, and no more come");
     }
 
     /// <summary>Ends the counting and looks at every one of these members.</summary>
@@ -40,7 +41,10 @@ internal sealed class Counters
             {
                 var (code, version, text) = await _group.SendAsync(HttpMethod.Get, member, "counter" + key.Key);
                 Assert.Equal(200, code);
-                Assert.True(version >= key.Max(t => t.Version) && long.Parse(text, CultureInfo.InvariantCulture) >= key.Max(t => t.Value), $"counter{key.Key} at {member}: {text}, version {version}");
+                Assert.True(
+                    version >= key.Max(t => t.Version) && long.Parse(text, CultureInfo.InvariantCulture) >= key.Max(t => t.Value),
+                    $"counter{key.Key} at {member}: {text}, version {version}"
+                );
             }
         }
         return $"{_told.Count} increments acknowledged, {_unknown} unknown";
@@ -50,17 +54,26 @@ internal sealed class Counters
     {
         while (!_stop.IsCancellationRequested)
         {
-            int key = random.Next(4), member = random.Next(_group.Count) + 1;
+            int key = random.Next(4),
+                member = random.Next(_group.Count) + 1;
             var (code, version, text) = await _group.SendAsync(HttpMethod.Get, member, "counter" + key);
-            if (code is not (200 or 404)) continue;
+            if (code is not (200 or 404))
+                continue;
             long next = code == 404 ? 1 : long.Parse(text, CultureInfo.InvariantCulture) + 1;
-            var written = await _group.SendAsync(HttpMethod.Put, member, "counter" + key, next.ToString(CultureInfo.InvariantCulture), version);
+            var written = await _group.SendAsync(
+                HttpMethod.Put,
+                member,
+                "counter" + key,
+                next.ToString(CultureInfo.InvariantCulture),
+                version
+            );
             if (written.Code == 200)
             {
                 _told.Add((key, written.Version, next));
                 _more.Release();
             }
-            else if (written.Code is 0 or 504) Interlocked.Increment(ref _unknown);
+            else if (written.Code is 0 or 504)
+                Interlocked.Increment(ref _unknown);
         }
     }
 }

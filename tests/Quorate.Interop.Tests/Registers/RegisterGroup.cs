@@ -26,7 +26,10 @@ internal sealed class RegisterGroup : IDisposable
         _ports = [.. Enumerable.Range(0, members).Select(i => (ports[i], ports[members + i]))];
         _children = new Child?[members];
         _starts = new int[members];
-        Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) }) { Timeout = TimeSpan.FromSeconds(15) };
+        Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) })
+        {
+            Timeout = TimeSpan.FromSeconds(15),
+        };
     }
 
     public HttpClient Http { get; }
@@ -35,10 +38,24 @@ internal sealed class RegisterGroup : IDisposable
     public string Data(int member) => Path.Combine(_directory, member.ToString(CultureInfo.InvariantCulture), "data");
 
     public IReadOnlyList<string> Command(int member, string protocol = "caspaxos") =>
-    [
-        Mode.Quorate, "serve", "--protocol", protocol, "--data", Data(member), "--http", "127.0.0.1:" + _ports[member - 1].Http.ToString(CultureInfo.InvariantCulture), "--zookeeper", "127.0.0.1:0", "--pid-file", Path.Combine(_directory, "pid" + member.ToString(CultureInfo.InvariantCulture)),
-        "--id", member.ToString(CultureInfo.InvariantCulture), "--members", string.Join(',', _ports.Take(Math.Max(_formed, member)).Select((p, i) => $"{i + 1}=127.0.0.1:{p.Peer}")),
-    ];
+        [
+            Mode.Quorate,
+            "serve",
+            "--protocol",
+            protocol,
+            "--data",
+            Data(member),
+            "--http",
+            "127.0.0.1:" + _ports[member - 1].Http.ToString(CultureInfo.InvariantCulture),
+            "--zookeeper",
+            "127.0.0.1:0",
+            "--pid-file",
+            Path.Combine(_directory, "pid" + member.ToString(CultureInfo.InvariantCulture)),
+            "--id",
+            member.ToString(CultureInfo.InvariantCulture),
+            "--members",
+            string.Join(',', _ports.Take(Math.Max(_formed, member)).Select((p, i) => $"{i + 1}=127.0.0.1:{p.Peer}")),
+        ];
 
     public string PeerAddress(int member) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_ports[member - 1].Peer}");
 
@@ -59,8 +76,10 @@ internal sealed class RegisterGroup : IDisposable
         while (true)
         {
             var seen = await Task.WhenAll(members.Select(VotersAtAsync));
-            if (seen.All(s => s == string.Join(' ', members))) return;
-            if (DateTime.UtcNow > end) Assert.Fail($"not everybody votes: {string.Join(" | ", seen)}\n{string.Join('\n', members.Select(Words))}");
+            if (seen.All(s => s == string.Join(' ', members)))
+                return;
+            if (DateTime.UtcNow > end)
+                Assert.Fail($"not everybody votes: {string.Join(" | ", seen)}\n{string.Join('\n', members.Select(Words))}");
             await Task.Delay(50);
         }
     }
@@ -68,17 +87,27 @@ internal sealed class RegisterGroup : IDisposable
     private async Task<string> VotersAtAsync(int member)
     {
         using var status = JsonDocument.Parse(await Http.GetStringAsync(Uri(member, "/api/status")));
-        return string.Join(' ', status.RootElement.GetProperty("members").EnumerateArray().Where(m => m.GetProperty("voter").GetBoolean()).Select(m => m.GetProperty("id").GetInt32()));
+        return string.Join(
+            ' ',
+            status
+                .RootElement.GetProperty("members")
+                .EnumerateArray()
+                .Where(m => m.GetProperty("voter").GetBoolean())
+                .Select(m => m.GetProperty("id").GetInt32())
+        );
     }
 
     /// <summary>Flips a byte in the oldest record that holds this text.</summary>
     public void DamageRecord(int member, string text)
     {
-        foreach (string file in Directory.EnumerateFiles(Data(member), "*.segment", SearchOption.AllDirectories).Order(StringComparer.Ordinal))
+        foreach (
+            string file in Directory.EnumerateFiles(Data(member), "*.segment", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+        )
         {
             byte[] bytes = File.ReadAllBytes(file);
             int at = bytes.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(text));
-            if (at < 0) continue;
+            if (at < 0)
+                continue;
             bytes[at] ^= 1;
             File.WriteAllBytes(file, bytes);
             return;
@@ -88,9 +117,19 @@ internal sealed class RegisterGroup : IDisposable
 
     public Child Start(int member, string protocol = "caspaxos")
     {
-        string run = Path.Combine(_directory, member.ToString(CultureInfo.InvariantCulture), "run" + (++_starts[member - 1]).ToString(CultureInfo.InvariantCulture));
+        string run = Path.Combine(
+            _directory,
+            member.ToString(CultureInfo.InvariantCulture),
+            "run" + (++_starts[member - 1]).ToString(CultureInfo.InvariantCulture)
+        );
         Directory.CreateDirectory(run);
-        return _children[member - 1] = new Child(run, [.. Command(member, protocol)], Path.Combine(_directory, "pid" + member.ToString(CultureInfo.InvariantCulture)), 300, 0);
+        return _children[member - 1] = new Child(
+            run,
+            [.. Command(member, protocol)],
+            Path.Combine(_directory, "pid" + member.ToString(CultureInfo.InvariantCulture)),
+            300,
+            0
+        );
     }
 
     public void Kill(int member) => _children[member - 1]!.KillHard();
@@ -105,13 +144,15 @@ internal sealed class RegisterGroup : IDisposable
             try
             {
                 using var answer = Http.GetAsync(Uri(member, "/health")).GetAwaiter().GetResult();
-                if (answer.IsSuccessStatusCode) return;
+                if (answer.IsSuccessStatusCode)
+                    return;
             }
             catch (Exception e) when (e is HttpRequestException or SocketException)
             {
                 // It does not listen yet.
             }
-            if (_children[member - 1]!.HasExited || DateTime.UtcNow > end) throw new InvalidOperationException($"member {member} does not serve\n{Words(member)}");
+            if (_children[member - 1]!.HasExited || DateTime.UtcNow > end)
+                throw new InvalidOperationException($"member {member} does not serve\n{Words(member)}");
             Thread.Sleep(50);
         }
     }
@@ -119,12 +160,22 @@ internal sealed class RegisterGroup : IDisposable
     public Uri Uri(int member, string path) => new($"http://127.0.0.1:{_ports[member - 1].Http}{path}");
 
     /// <summary>The answer's code, version (0: none) and text; 0 when none came.</summary>
-    public async Task<(int Code, long Version, string Text)> SendAsync(HttpMethod method, int member, string key, string? value = null, long? version = null, (int Client, int Sequence)? number = null)
+    public async Task<(int Code, long Version, string Text)> SendAsync(
+        HttpMethod method,
+        int member,
+        string key,
+        string? value = null,
+        long? version = null,
+        (int Client, int Sequence)? number = null
+    )
     {
         using var request = new HttpRequestMessage(method, Uri(member, "/registers/" + key));
-        if (value is not null) request.Content = new StringContent(value);
-        if (version == 0) request.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any);
-        else if (version is { } v) request.Headers.IfMatch.Add(new EntityTagHeaderValue($"\"{v}\""));
+        if (value is not null)
+            request.Content = new StringContent(value);
+        if (version == 0)
+            request.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any);
+        else if (version is { } v)
+            request.Headers.IfMatch.Add(new EntityTagHeaderValue($"\"{v}\""));
         if (number is var (client, sequence))
         {
             request.Headers.Add("Quorate-Client", client.ToString(CultureInfo.InvariantCulture));
@@ -133,7 +184,11 @@ internal sealed class RegisterGroup : IDisposable
         try
         {
             using var answer = await Http.SendAsync(request);
-            return ((int)answer.StatusCode, answer.Headers.ETag is { } tag ? long.Parse(tag.Tag.Trim('"'), CultureInfo.InvariantCulture) : 0, await answer.Content.ReadAsStringAsync());
+            return (
+                (int)answer.StatusCode,
+                answer.Headers.ETag is { } tag ? long.Parse(tag.Tag.Trim('"'), CultureInfo.InvariantCulture) : 0,
+                await answer.Content.ReadAsStringAsync()
+            );
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException or IOException or SocketException)
         {
@@ -144,8 +199,10 @@ internal sealed class RegisterGroup : IDisposable
 
     public void Dispose()
     {
-        foreach (var child in _children) child?.Dispose();
+        foreach (var child in _children)
+            child?.Dispose();
         Http.Dispose();
-        if (Directory.Exists(_directory)) Directory.Delete(_directory, true);
+        if (Directory.Exists(_directory))
+            Directory.Delete(_directory, true);
     }
 }

@@ -88,8 +88,11 @@ public sealed class RegisterTests(ITestOutputHelper output)
         using var group = Started(3, standBy: 1);
         var counters = new Counters(group);
         Assert.Equal("done", group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)));
-        Assert.Contains("already in the group", group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)),
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "already in the group",
+            group.Ask("members", "add", "4", group.PeerAddress(4), "--http", group.HttpAddress(2)),
+            StringComparison.Ordinal
+        );
         group.Start(4);
         group.WaitUntilServing(4);
         await group.WaitForVotesAsync(1, 2, 3, 4);
@@ -119,8 +122,10 @@ public sealed class RegisterTests(ITestOutputHelper output)
     private static RegisterGroup Started(int members, int standBy = 0)
     {
         var group = new RegisterGroup(members, standBy);
-        for (int i = 1; i <= members; i++) group.Start(i);
-        for (int i = 1; i <= members; i++) group.WaitUntilServing(i);
+        for (int i = 1; i <= members; i++)
+            group.Start(i);
+        for (int i = 1; i <= members; i++)
+            group.WaitUntilServing(i);
         return group;
     }
 }

@@ -32,37 +32,49 @@ public sealed partial class FlinkTests
         Assert.InRange(restored, Checkpoints(active).Max(), Checkpoints(standby).Min() - 1);
     }
 
-    private static void Configure(string servers) => File.WriteAllText(Path.Join(s_directory, "config.yaml"), $$"""
-        high-availability:
-          type: zookeeper
-          storageDir: file://{{s_directory}}/ha
-          zookeeper: { quorum: "{{servers}}", client.session-timeout: 10s }
-        execution.checkpointing.dir: file://{{s_directory}}/checkpoints
-        io.tmp.dirs: {{s_directory}}
-        jobmanager: { rpc.address: 127.0.0.1, bind-host: 127.0.0.1 }
-        rest: { address: 127.0.0.1, bind-address: 127.0.0.1, bind-port: "0" }
-        taskmanager:
-          host: 127.0.0.1
-          bind-host: 127.0.0.1
-          cpu.cores: 1
-          numberOfTaskSlots: 1
-          memory:
-            framework: { heap.size: 128m, off-heap.size: 128m }
-            task: { heap.size: 128m, off-heap.size: 0m }
-            network: { min: 64m, max: 64m }
-            managed.size: 16m
-            jvm-metaspace.size: 256m
-            jvm-overhead: { min: 192m, max: 192m }
-        """);
+    private static void Configure(string servers) =>
+        File.WriteAllText(
+            Path.Join(s_directory, "config.yaml"),
+            $$"""
+            high-availability:
+              type: zookeeper
+              storageDir: file://{{s_directory}}/ha
+              zookeeper: { quorum: "{{servers}}", client.session-timeout: 10s }
+            execution.checkpointing.dir: file://{{s_directory}}/checkpoints
+            io.tmp.dirs: {{s_directory}}
+            jobmanager: { rpc.address: 127.0.0.1, bind-host: 127.0.0.1 }
+            rest: { address: 127.0.0.1, bind-address: 127.0.0.1, bind-port: "0" }
+            taskmanager:
+              host: 127.0.0.1
+              bind-host: 127.0.0.1
+              cpu.cores: 1
+              numberOfTaskSlots: 1
+              memory:
+                framework: { heap.size: 128m, off-heap.size: 128m }
+                task: { heap.size: 128m, off-heap.size: 0m }
+                network: { min: 64m, max: 64m }
+                managed.size: 16m
+                jvm-metaspace.size: 256m
+                jvm-overhead: { min: 192m, max: 192m }
+            """
+        );
 
     private static Child StartJobManager(string name) =>
         Start(name, "org.apache.flink.container.entrypoint.StandaloneApplicationClusterEntryPoint", "--job-classname", "FlinkJob");
 
-    private static Child Start(string name, params string[] arguments) => new(Path.Join(s_directory, name),
-    [
-        .. Java.Command(s_classPath), "-Dlog4j2.level=INFO", "--add-opens=java.base/java.util=ALL-UNNAMED",
-        "--add-opens=java.base/java.lang=ALL-UNNAMED", .. arguments, "--configDir", s_directory,
-    ]);
+    private static Child Start(string name, params string[] arguments) =>
+        new(
+            Path.Join(s_directory, name),
+            [
+                .. Java.Command(s_classPath),
+                "-Dlog4j2.level=INFO",
+                "--add-opens=java.base/java.util=ALL-UNNAMED",
+                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                .. arguments,
+                "--configDir",
+                s_directory,
+            ]
+        );
 
     private static IEnumerable<int> Checkpoints(Child jobManager) =>
         Completed().Matches(jobManager.OutText).Select(static match => int.Parse(match.Groups[1].Value));

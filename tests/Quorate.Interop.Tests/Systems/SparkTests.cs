@@ -18,11 +18,29 @@ public sealed class SparkTests
         using var active = StartMaster(ports[0], followers);
         active.WaitForOutput("New state: ALIVE");
         using var standby = StartMaster(ports[1], followers);
-        using var worker = Start("worker", "org.apache.spark.deploy.worker.Worker", "--host", "127.0.0.1", "--webui-port", "0",
-            "--cores", "1", "--memory", "1g", "--work-dir", Path.Join(Mode.Scratch, "spark-work"), masters);
-        using var application = Start("application", "-Dspark.ui.enabled=false", "-Dspark.driver.host=127.0.0.1",
+        using var worker = Start(
+            "worker",
+            "org.apache.spark.deploy.worker.Worker",
+            "--host",
+            "127.0.0.1",
+            "--webui-port",
+            "0",
+            "--cores",
+            "1",
+            "--memory",
+            "1g",
+            "--work-dir",
+            Path.Join(Mode.Scratch, "spark-work"),
+            masters
+        );
+        using var application = Start(
+            "application",
+            "-Dspark.ui.enabled=false",
+            "-Dspark.driver.host=127.0.0.1",
             "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-            Path.Join(Mode.Root, "tests/Quorate.Interop.Tests/Systems/SparkJobs.java"), masters);
+            Path.Join(Mode.Root, "tests/Quorate.Interop.Tests/Systems/SparkJobs.java"),
+            masters
+        );
         application.WaitForOutput("counted 3");
 
         leader.Kill();
@@ -36,11 +54,25 @@ public sealed class SparkTests
         application.WaitForOutput("counted 4");
     }
 
-    private static Child StartMaster(int port, string servers) => Start("master" + port, "-Dspark.deploy.recoveryMode=ZOOKEEPER",
-        "-Dspark.deploy.zookeeper.url=" + servers, "-Dspark.master.rest.enabled=false", "org.apache.spark.deploy.master.Master",
-        "--host", "127.0.0.1", "--port", $"{port}", "--webui-port", "0");
+    private static Child StartMaster(int port, string servers) =>
+        Start(
+            "master" + port,
+            "-Dspark.deploy.recoveryMode=ZOOKEEPER",
+            "-Dspark.deploy.zookeeper.url=" + servers,
+            "-Dspark.master.rest.enabled=false",
+            "org.apache.spark.deploy.master.Master",
+            "--host",
+            "127.0.0.1",
+            "--port",
+            $"{port}",
+            "--webui-port",
+            "0"
+        );
 
-    private static Child Start(string name, params string[] arguments) => new(Path.Join(Mode.Scratch, "spark-" + name),
-        [.. Java.Command(Java.SparkHome + "/jars/*"), .. arguments],
-        environment: [("SPARK_HOME", Java.SparkHome), ("SPARK_SCALA_VERSION", "2.13"), ("SPARK_LOCAL_IP", "127.0.0.1")]);
+    private static Child Start(string name, params string[] arguments) =>
+        new(
+            Path.Join(Mode.Scratch, "spark-" + name),
+            [.. Java.Command(Java.SparkHome + "/jars/*"), .. arguments],
+            environment: [("SPARK_HOME", Java.SparkHome), ("SPARK_SCALA_VERSION", "2.13"), ("SPARK_LOCAL_IP", "127.0.0.1")]
+        );
 }

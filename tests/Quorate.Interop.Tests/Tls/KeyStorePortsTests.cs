@@ -6,23 +6,45 @@ namespace Quorate.Interop.Tests.Tls;
 /// <summary>Runs members on Java key stores, with each arrangement of ports that a zoo.cfg can ask for.</summary>
 public sealed class KeyStorePortsTests
 {
-    private static readonly string[] s_clientTls =
-        Set("tlsCertificate=" + Store("chain.jks"), "tlsPassword=secret", "tlsAuthority=" + Store("root.jks"));
+    private static readonly string[] s_clientTls = Set(
+        "tlsCertificate=" + Store("chain.jks"),
+        "tlsPassword=secret",
+        "tlsAuthority=" + Store("root.jks")
+    );
 
     [InteropFact(Needs.Quorate | Needs.CommandLineJava)]
     public void One_port_serves_every_kind_of_client_with_and_without_TLS_and_is_replayed()
     {
         string admin = $"127.0.0.1:{Ports.Free()}";
-        using var all = Ensemble.Start(zookeeper: false, 1,
-            new Setting { Record = true, More = [.. s_clientTls, .. Set("tlsOnClientPort=true", "adminServer=" + admin)] });
+        using var all = Ensemble.Start(
+            zookeeper: false,
+            1,
+            new Setting { Record = true, More = [.. s_clientTls, .. Set("tlsOnClientPort=true", "adminServer=" + admin)] }
+        );
         var member = (QuorateMember)all[0];
         Run(member, Mode.Quorate, "map", "put", "m", "k", "42", "--servers", member.Address);
         Assert.Contains("42", Run(member, Mode.Quorate, "map", "get", "m", "k", "--servers", WithTls(member.Address)));
-        Assert.Contains("Created /secure", Run(member, "/usr/bin/java", "-XX:TieredStopAtLevel=1", "-cp", ZooKeeperMember.ClassPath,
-            "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty", "-Dzookeeper.client.secure=true",
-            "-Dzookeeper.ssl.keyStore.location=" + Store("both.jks"), "-Dzookeeper.ssl.keyStore.password=secret",
-            "-Dzookeeper.ssl.trustStore.location=" + Store("both.jks"), "-Dzookeeper.ssl.trustStore.password=secret",
-            "org.apache.zookeeper.ZooKeeperMain", "-server", member.Address, "create", "/secure"));
+        Assert.Contains(
+            "Created /secure",
+            Run(
+                member,
+                "/usr/bin/java",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                ZooKeeperMember.ClassPath,
+                "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
+                "-Dzookeeper.client.secure=true",
+                "-Dzookeeper.ssl.keyStore.location=" + Store("both.jks"),
+                "-Dzookeeper.ssl.keyStore.password=secret",
+                "-Dzookeeper.ssl.trustStore.location=" + Store("both.jks"),
+                "-Dzookeeper.ssl.trustStore.password=secret",
+                "org.apache.zookeeper.ZooKeeperMain",
+                "-server",
+                member.Address,
+                "create",
+                "/secure"
+            )
+        );
         Assert.Contains("open_file_descriptor_count", Deploy.AdminServerTests.Get($"{admin}/commands/mntr").Body);
         WaitFor(() => member.Word("mntr").Contains("zk_num_alive_connections\t1\n"), "no connection that was handed over is counted");
         Assert.Equal(0, member.Stop());
@@ -35,8 +57,15 @@ public sealed class KeyStorePortsTests
         using var all = Ensemble.Make(zookeeper: false, 1);
         var member = (QuorateMember)all[0];
         string backups = Directory.CreateDirectory(Path.Combine(member.Directory, "backups")).FullName;
-        using var child = new Child(member.Directory, [.. member.Command().Select(a => a == member.Address ? "none" : a), .. s_clientTls,
-            .. Set("secureClientPort=" + member.Address, "backupDirectory=" + backups, "backupIntervalMs=1000")], member.PidFile);
+        using var child = new Child(
+            member.Directory,
+            [
+                .. member.Command().Select(a => a == member.Address ? "none" : a),
+                .. s_clientTls,
+                .. Set("secureClientPort=" + member.Address, "backupDirectory=" + backups, "backupIntervalMs=1000"),
+            ],
+            member.PidFile
+        );
         WaitFor(() => child.OutText.Contains("ready: id=1 zookeeper=none "), "the member is ready");
         Run(member, Mode.Quorate, "map", "put", "m", "k", "42", "--servers", WithTls(member.Address));
         Assert.Equal(200, Deploy.AdminServerTests.Get($"127.0.0.1:{member.HttpPort}/api/maps/m/k").Status);
@@ -48,11 +77,21 @@ public sealed class KeyStorePortsTests
     {
         string keys = Path.Combine(Directory.CreateDirectory(Mode.Scratch).FullName, "quorum-store");
         File.Copy(Store("first.jks"), keys, overwrite: true);
-        using var all = Ensemble.Start(zookeeper: false, 2, new Setting
-        {
-            More = Set("tlsMembersCertificate=" + keys, "tlsMembersPassword=secret", "tlsMembers=" + Store("servers.p12"),
-                "tlsMembersAuthorityPassword=secret", "tlsMembersVerifyHosts=both", "tlsMembersReverseDns=true"),
-        });
+        using var all = Ensemble.Start(
+            zookeeper: false,
+            2,
+            new Setting
+            {
+                More = Set(
+                    "tlsMembersCertificate=" + keys,
+                    "tlsMembersPassword=secret",
+                    "tlsMembers=" + Store("servers.p12"),
+                    "tlsMembersAuthorityPassword=secret",
+                    "tlsMembersVerifyHosts=both",
+                    "tlsMembersReverseDns=true"
+                ),
+            }
+        );
         File.Copy(Store("chain.p12"), keys, overwrite: true);
         WaitFor(() => all[0].Child!.OutText.Contains("the certificates were reloaded: CN=leaf"), "the store is reloaded");
     }
@@ -62,8 +101,15 @@ public sealed class KeyStorePortsTests
     {
         string[] settings =
         [
-            "zookeeper=none", "tlsOnClientPort=true", "tlsMembersCertificate=x", "tlsMembersClientAuth=0", "tlsMembersVerifyHosts=x",
-            "tlsProtocols=TLSv1", "tlsMembersCipherSuites=x", "adminServer=8080", "adminServerPath=x",
+            "zookeeper=none",
+            "tlsOnClientPort=true",
+            "tlsMembersCertificate=x",
+            "tlsMembersClientAuth=0",
+            "tlsMembersVerifyHosts=x",
+            "tlsProtocols=TLSv1",
+            "tlsMembersCipherSuites=x",
+            "adminServer=8080",
+            "adminServerPath=x",
         ];
         using var all = Ensemble.Make(zookeeper: false, 1);
         string[] serve = [.. ((QuorateMember)all[0]).Command().Where(a => a != "--zookeeper" && a != all[0].Address)];

@@ -20,8 +20,9 @@ public sealed class TlsTests : IDisposable
         keytool -importcert -noprompt -alias ours -file ours.pem -keystore trust.p12 -storetype PKCS12 -storepass secret1
         """;
 
-    private readonly string _directory =
-        Directory.CreateDirectory(Path.Combine(Mode.Scratch, "tls-" + Guid.NewGuid().ToString("N")[..8])).FullName;
+    private readonly string _directory = Directory
+        .CreateDirectory(Path.Combine(Mode.Scratch, "tls-" + Guid.NewGuid().ToString("N")[..8]))
+        .FullName;
 
     public void Dispose() => Directory.Delete(_directory, true);
 
@@ -34,22 +35,46 @@ public sealed class TlsTests : IDisposable
         string secure = "127.0.0.1:" + ports[3].ToString(CultureInfo.InvariantCulture);
         var setting = new Setting
         {
-            More = ["--storage", "memory", "--secure-client-port", secure, "--tls-certificate", In("member.pem"), "--tls-key",
-                In("member.key"), "--tls-authority", In("ours.pem")],
+            More =
+            [
+                "--storage",
+                "memory",
+                "--secure-client-port",
+                secure,
+                "--tls-certificate",
+                In("member.pem"),
+                "--tls-key",
+                In("member.key"),
+                "--tls-authority",
+                In("ours.pem"),
+            ],
         };
         using var member = new QuorateMember(In("member"), 1, setting, [(ports[0], ports[1], ports[2])]);
         member.Start();
         member.WaitUntilServing(60);
 
-        var (_, said, more) = Child.Run(In("java"),
-        [
-            "/usr/bin/java", "-XX:TieredStopAtLevel=1", "-cp", ZooKeeperMember.ClassPath,
+        var (_, said, more) = Child.Run(
+            In("java"),
+            [
+                "/usr/bin/java",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                ZooKeeperMember.ClassPath,
                 "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
-            "-Dzookeeper.client.secure=true", "-Dzookeeper.ssl.keyStore.location=" + In("client.p12"),
+                "-Dzookeeper.client.secure=true",
+                "-Dzookeeper.ssl.keyStore.location=" + In("client.p12"),
                 "-Dzookeeper.ssl.keyStore.password=secret1",
-            "-Dzookeeper.ssl.trustStore.location=" + In("trust.p12"), "-Dzookeeper.ssl.trustStore.password=secret1",
-            "org.apache.zookeeper.ZooKeeperMain", "-server", secure, "create", "/over-tls", "x",
-        ], 60);
+                "-Dzookeeper.ssl.trustStore.location=" + In("trust.p12"),
+                "-Dzookeeper.ssl.trustStore.password=secret1",
+                "org.apache.zookeeper.ZooKeeperMain",
+                "-server",
+                secure,
+                "create",
+                "/over-tls",
+                "x",
+            ],
+            60
+        );
         Assert.Contains("Created /over-tls", said + more, StringComparison.Ordinal);
 
         string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", "pipelined_tls.py");

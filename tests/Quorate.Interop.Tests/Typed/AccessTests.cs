@@ -28,7 +28,8 @@ public sealed class AccessTests
     [Fact]
     public async Task The_audit_log_has_gossip_writes_and_the_sender_of_a_change_of_the_members()
     {
-        string scratch = Directory.CreateDirectory(Path.Combine(Mode.Scratch, "audited")).FullName, audit = Path.Combine(scratch, "audit");
+        string scratch = Directory.CreateDirectory(Path.Combine(Mode.Scratch, "audited")).FullName,
+            audit = Path.Combine(scratch, "audit");
         File.Delete(audit);
         using var members = Ensemble.Start(zookeeper: false, 1, new Setting { More = ["--audit-log", audit] });
         Run(members, "groups", "create", "loose", "--protocol", "gossip");

@@ -16,7 +16,8 @@ public sealed class FenceTests
         await CheckTokensOfOtherInterfacesAsync(members);
 
         using var worker = Workers.Start(Path.Combine(Mode.Scratch, "fences"), "worker", members.Servers, "fences", 0);
-        for (int steps = 1; steps <= 10; steps++) WaitForLines(worker, "used", steps, members); // it uses 100,000 fences first
+        for (int steps = 1; steps <= 10; steps++)
+            WaitForLines(worker, "used", steps, members); // it uses 100,000 fences first
         WaitForLines(worker, "round", 3, members);
         members.Leader().Kill();
         WaitForLines(worker, "round", Workers.Lines(worker, "round").Count() + 3, members);
@@ -26,8 +27,22 @@ public sealed class FenceTests
     private static async Task CheckTokensOfOtherInterfacesAsync(Ensemble members)
     {
         string[] write = ["dotnet", s_worker, members.Servers, "fence-by-name", "0"];
-        string[] said = Run([Mode.Quorate, "lock", "leased", "--group", "orders", "--servers", members.Servers, "--",
-            "/bin/sh", "-c", "echo $QUORATE_FENCE; exec \"$@\"", "sh", .. write]).Split('\n');
+        string[] said = Run([
+                Mode.Quorate,
+                "lock",
+                "leased",
+                "--group",
+                "orders",
+                "--servers",
+                members.Servers,
+                "--",
+                "/bin/sh",
+                "-c",
+                "echo $QUORATE_FENCE; exec \"$@\"",
+                "sh",
+                .. write,
+            ])
+            .Split('\n');
         Assert.Equal("written", said[1]);
 
         using var http = new HttpClient();

@@ -12,15 +12,18 @@ public sealed class GossipRestartTests
     [Fact]
     public void A_rolling_restart_loses_nothing_of_100_megabytes()
     {
-        const int Entries = 25_000, Additions = 200;
+        const int Entries = 25_000,
+            Additions = 200;
         using var members = Ensemble.Start(zookeeper: false, 3);
         Create(members);
         Fill(members[0], Entries);
-        foreach (var member in members.Members) WaitFor(() => Count(member) == Entries, $"member {member.Id} has all entries");
+        foreach (var member in members.Members)
+            WaitFor(() => Count(member) == Entries, $"member {member.Id} has all entries");
         foreach (var member in members.Members.Cast<QuorateMember>())
         {
             using (var wire = GossipWire.Connect(member, Group))
-                for (int i = 0; i < Additions; i++) Assert.Equal(GossipWire.Done, wire.Add(1).Code);
+                for (int i = 0; i < Additions; i++)
+                    Assert.Equal(GossipWire.Done, wire.Add(1).Code);
             Assert.Equal(0, member.Stop(30));
             member.Start();
             WaitFor(() => member.ReadyLine is not null, $"member {member.Id} is ready");
@@ -54,8 +57,11 @@ public sealed class GossipRestartTests
 
     private static void Create(Ensemble members)
     {
-        var (code, output, error) = Child.Run(Path.Combine(members[0].Directory, "create"),
-            [Mode.Quorate, "groups", "create", Group, "--protocol", "gossip", "--servers", members.Servers], 60);
+        var (code, output, error) = Child.Run(
+            Path.Combine(members[0].Directory, "create"),
+            [Mode.Quorate, "groups", "create", Group, "--protocol", "gossip", "--servers", members.Servers],
+            60
+        );
         Assert.True(code == 0, output + error + members.Words());
     }
 
@@ -65,8 +71,10 @@ public sealed class GossipRestartTests
         using var wire = GossipWire.Connect(member, Group);
         for (int first = 0; first < entries; first += Batch)
         {
-            for (int i = 0; i < Batch; i++) wire.SendPut((first + i).ToString(CultureInfo.InvariantCulture), 4_000);
-            for (int i = 0; i < Batch; i++) Assert.Equal(GossipWire.Done, wire.Receive().Code);
+            for (int i = 0; i < Batch; i++)
+                wire.SendPut((first + i).ToString(CultureInfo.InvariantCulture), 4_000);
+            for (int i = 0; i < Batch; i++)
+                Assert.Equal(GossipWire.Done, wire.Receive().Code);
         }
     }
 

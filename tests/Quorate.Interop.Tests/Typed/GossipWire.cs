@@ -8,8 +8,10 @@ namespace Quorate.Interop.Tests.Typed;
 /// <summary>A gossip client that is written from docs/protocol.md alone.</summary>
 internal sealed class GossipWire : IDisposable
 {
-    public const byte Done = 0, Invalid = 4;
-    private const byte Map = 5, Counter = 7;
+    public const byte Done = 0,
+        Invalid = 4;
+    private const byte Map = 5,
+        Counter = 7;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 60_000 };
     private readonly BinaryReader _reader;
@@ -49,7 +51,7 @@ internal sealed class GossipWire : IDisposable
     {
         int total = 0;
         string from = "";
-        for (bool more = true; more;)
+        for (bool more = true; more; )
         {
             Send(6, [.. Address(Map, from), .. BitConverter.GetBytes(1_000)]);
             using var page = new BinaryReader(new MemoryStream(Receive().Body));
@@ -77,10 +79,12 @@ internal sealed class GossipWire : IDisposable
 
     private static GossipWire? TryConnect(Member member, string group)
     {
-        if (member.Runs && !IsListening(member)) return null;
+        if (member.Runs && !IsListening(member))
+            return null;
         var wire = new GossipWire(member);
         wire.Send(1, [.. Text(group), .. Text(""), .. Text("")]);
-        if (wire.Receive().Code == Done) return wire;
+        if (wire.Receive().Code == Done)
+            return wire;
         wire.Dispose();
         return null;
     }

@@ -9,7 +9,8 @@ public sealed class GroupManagementTests
     public void Refusals_change_nothing_and_replicas_go_and_come_back()
     {
         using var all = Ensemble.Start(zookeeper: false, 3);
-        string[] servers = ["--servers", all.Servers], http = ["--http", $"127.0.0.1:{((QuorateMember)all[0]).HttpPort}"];
+        string[] servers = ["--servers", all.Servers],
+            http = ["--http", $"127.0.0.1:{((QuorateMember)all[0]).HttpPort}"];
         try
         {
             Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
@@ -42,7 +43,9 @@ public sealed class GroupManagementTests
     {
         string directory = Path.Combine(Mode.Scratch, "ask" + Guid.NewGuid().ToString("n"));
         var (code, output, error) = Child.Run(directory, [Mode.Quorate, .. words], 60);
-        Assert.True(code == expectedCode && (output + error).Contains(expectedText, StringComparison.Ordinal),
-            $"{string.Join(' ', words)}: exit code {code}, {output}{error}");
+        Assert.True(
+            code == expectedCode && (output + error).Contains(expectedText, StringComparison.Ordinal),
+            $"{string.Join(' ', words)}: exit code {code}, {output}{error}"
+        );
     }
 }

@@ -21,8 +21,10 @@ public sealed class LinksTests
         var workers = new List<Child>();
         try
         {
-            foreach (var member in members.Members) member.Start();
-            foreach (var member in members.Members) member.WaitUntilServing(120);
+            foreach (var member in members.Members)
+                member.Start();
+            foreach (var member in members.Members)
+                member.WaitUntilServing(120);
             var leader = members.Leader();
             var racers = Enumerable.Range(0, 3).Select(i => Start(workers, "racer" + i, members.Servers, "fenced")).ToArray();
             var sleeper = Start(workers, "sleeper", OnlyOf(leader), "slept", "3600000");
@@ -44,8 +46,10 @@ public sealed class LinksTests
             relays.Heal();
             AllGoOn(racers, "goes on after healing");
 
-            foreach (var worker in workers) worker.Signal(Child.SigTerm);
-            foreach (var worker in workers) Assert.True(worker.WaitForExit(30), "a worker does not end");
+            foreach (var worker in workers)
+                worker.Signal(Child.SigTerm);
+            foreach (var worker in workers)
+                Assert.True(worker.WaitForExit(30), "a worker does not end");
             var sum = Start(workers, "sum", members.Servers, "sum");
             Assert.True(sum.WaitForExit(30), "the sum does not end");
             OneAtATime([.. Ends(sleeper), .. Ends(next)], atLeast: 3);
@@ -60,7 +64,8 @@ public sealed class LinksTests
         }
         finally
         {
-            foreach (var worker in workers) worker.Dispose();
+            foreach (var worker in workers)
+                worker.Dispose();
         }
     }
 
@@ -73,8 +78,10 @@ public sealed class LinksTests
     private static Child Start(List<Child> workers, string name, string servers, string what, string? argument = null)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-        var worker = new Child(Path.Combine(Mode.Scratch, "links", name),
-            ["dotnet", program, servers + ";sessionTimeout=00:00:02", what, argument ?? name]);
+        var worker = new Child(
+            Path.Combine(Mode.Scratch, "links", name),
+            ["dotnet", program, servers + ";sessionTimeout=00:00:02", what, argument ?? name]
+        );
         workers.Add(worker);
         return worker;
     }
@@ -84,7 +91,8 @@ public sealed class LinksTests
         foreach (var other in members.Members.Where(m => m != one))
         {
             relays.Cut(one.Id, other.Id);
-            if (bothWays) relays.Cut(other.Id, one.Id);
+            if (bothWays)
+                relays.Cut(other.Id, one.Id);
         }
     }
 
@@ -105,7 +113,8 @@ public sealed class LinksTests
         long highest = 0;
         foreach (long[] write in writes)
         {
-            while (answered.Peek()[2] < write[1]) highest = Math.Max(highest, answered.Dequeue()[0]);
+            while (answered.Peek()[2] < write[1])
+                highest = Math.Max(highest, answered.Dequeue()[0]);
             Assert.True(write[0] >= highest, $"a write under token {write[0]} was taken after one under {highest}");
         }
         int refused = racers.Sum(r => Lines(r, "refused").Count());

@@ -12,11 +12,19 @@ public sealed class MaintenanceTests : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly string _scratch = Path.Combine(Mode.Scratch, "maintenance-" + Guid.NewGuid().ToString("N"));
 
-    public static TheoryData<string> Groups => !Amounts.Full ? ["cache=4:storage=memory", "gossip"] :
-    [
-        "cache=4:storage=memory", "gossip", "cache=4:zab:storage=memory", "cache=4:multi-paxos:storage=memory",
-        "cache=4:primary-backup:storage=memory", "cache=4:storage=mapped", "cache=4",
-    ];
+    public static TheoryData<string> Groups =>
+        !Amounts.Full
+            ? ["cache=4:storage=memory", "gossip"]
+            :
+            [
+                "cache=4:storage=memory",
+                "gossip",
+                "cache=4:zab:storage=memory",
+                "cache=4:multi-paxos:storage=memory",
+                "cache=4:primary-backup:storage=memory",
+                "cache=4:storage=mapped",
+                "cache=4",
+            ];
 
     [Theory, MemberData(nameof(Groups))]
     public void A_rolling_restart_that_waits_for_the_ready_line_keeps_100_MB(string group)
@@ -62,8 +70,10 @@ public sealed class MaintenanceTests : IDisposable
         Assert.Equal((HttpStatusCode.ServiceUnavailable, reason), Ask(holder, "/health/safe-to-stop"));
         Assert.Equal((1, $"member {holder.Id} is {reason}"), SafeToStop(holder));
         WaitFor(() => SafeToStop(other) == (0, $"member {other.Id} is safe to stop\n"), "the other member may stop");
-        WaitFor(() => HasMetric(other, "quorate_cluster_may_fail", 0) && HasMetric(other, "quorate_member_safe_to_stop", 1),
-            "metrics agree");
+        WaitFor(
+            () => HasMetric(other, "quorate_cluster_may_fail", 0) && HasMetric(other, "quorate_member_safe_to_stop", 1),
+            "metrics agree"
+        );
 
         Assert.Equal(0, holder.Stop());
         Directory.Delete(((QuorateMember)holder).Data, recursive: true);
@@ -71,9 +81,13 @@ public sealed class MaintenanceTests : IDisposable
         WaitFor(() => ((QuorateMember)holder).ReadyLine is not null, "the dead partition does not block readiness");
         foreach (var member in members.Members)
         {
-            WaitFor(() => Ask(member, "/api/groups").Body.Contains("partition 1 cannot elect a leader", StringComparison.Ordinal)
-                && HasMetric(member, "quorate_groups_troubled", 1) && HasMetric(member, "quorate_cluster_may_fail", -1),
-                "the loss is shown");
+            WaitFor(
+                () =>
+                    Ask(member, "/api/groups").Body.Contains("partition 1 cannot elect a leader", StringComparison.Ordinal)
+                    && HasMetric(member, "quorate_groups_troubled", 1)
+                    && HasMetric(member, "quorate_cluster_may_fail", -1),
+                "the loss is shown"
+            );
             Assert.NotEqual("ok", LevelAt(member));
         }
     }
@@ -87,9 +101,15 @@ public sealed class MaintenanceTests : IDisposable
         try
         {
             string[] create = [Mode.Quorate, "groups", "create", groups, "--protocol", "gossip", "--servers", members.Servers];
-            if (isGossip) Assert.Equal(0, Child.Run(Path.Combine(_scratch, "create"), create, 60).Item1);
-            WaitFor(() => members.Members.Cast<QuorateMember>().All(m => m.ReadyLine is not null
-                && Status(m).GetProperty("groups").GetArrayLength() == 1 && LevelAt(m) == "ok"), "the group serves");
+            if (isGossip)
+                Assert.Equal(0, Child.Run(Path.Combine(_scratch, "create"), create, 60).Item1);
+            WaitFor(
+                () =>
+                    members
+                        .Members.Cast<QuorateMember>()
+                        .All(m => m.ReadyLine is not null && Status(m).GetProperty("groups").GetArrayLength() == 1 && LevelAt(m) == "ok"),
+                "the group serves"
+            );
             return members;
         }
         catch
@@ -102,8 +122,11 @@ public sealed class MaintenanceTests : IDisposable
     private string Bulk(Ensemble members, string verb, string group, int megabytes)
     {
         string worker = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
-        var (code, output, error) = Child.Run(Path.Combine(_scratch, verb),
-            ["dotnet", worker, members.Servers, verb, group, megabytes.ToString(CultureInfo.InvariantCulture)], 120);
+        var (code, output, error) = Child.Run(
+            Path.Combine(_scratch, verb),
+            ["dotnet", worker, members.Servers, verb, group, megabytes.ToString(CultureInfo.InvariantCulture)],
+            120
+        );
         Assert.True(code == 0, output + error + members.Words());
         return output;
     }
@@ -111,12 +134,19 @@ public sealed class MaintenanceTests : IDisposable
     private (int Code, string Output) SafeToStop(Member member)
     {
         var (code, output, _) = Child.Run(
-            Path.Combine(_scratch, "status"), [Mode.Quorate, "status", "--safe-to-stop", "--http", HttpOf(member)], 60);
+            Path.Combine(_scratch, "status"),
+            [Mode.Quorate, "status", "--safe-to-stop", "--http", HttpOf(member)],
+            60
+        );
         return (code, output);
     }
 
-    private bool HasMetric(Member member, string name, int value) => Ask(member, "/metrics").Body.Contains(
-        string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n"), StringComparison.Ordinal);
+    private bool HasMetric(Member member, string name, int value) =>
+        Ask(member, "/metrics")
+            .Body.Contains(
+                string.Create(CultureInfo.InvariantCulture, $"\n{name}{{id=\"{member.Id}\"}} {value}\n"),
+                StringComparison.Ordinal
+            );
 
     private string? LevelAt(Member member) => Status(member).TryGetProperty("level", out var level) ? level.GetString() : null;
 

@@ -24,11 +24,14 @@ public sealed class MessagesTests
         catch (Exception failed)
         {
             throw new InvalidOperationException(
-                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.OutText + c.ErrText))}\n{members.Words()}", failed);
+                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.OutText + c.ErrText))}\n{members.Words()}",
+                failed
+            );
         }
         finally
         {
-            foreach (var client in clients) client.Dispose();
+            foreach (var client in clients)
+                client.Dispose();
         }
     }
 
@@ -36,14 +39,16 @@ public sealed class MessagesTests
     private static void AllHearAll(Child[] clients, string what)
     {
         int[,] before = new int[3, 3];
-        for (int i = 0; i < 9; i++) before[i / 3, i % 3] = Heard(clients[i / 3], i % 3).Count;
+        for (int i = 0; i < 9; i++)
+            before[i / 3, i % 3] = Heard(clients[i / 3], i % 3).Count;
         WaitFor(() => Enumerable.Range(0, 9).All(i => Heard(clients[i / 3], i % 3).Count >= before[i / 3, i % 3] + 10), what);
     }
 
     private static void Each(Child[] clients, Action<List<int>> check)
     {
         foreach (var client in clients)
-            for (int from = 0; from < 3; from++) check(Heard(client, from));
+            for (int from = 0; from < 3; from++)
+                check(Heard(client, from));
     }
 
     private static List<int> Heard(Child client, int from) =>

@@ -11,17 +11,20 @@ public sealed class MixedTests
 {
     private const int Seed = 1;
 
-    private static readonly int s_workers = Amounts.Full ? 20 : 4, s_seconds = Amounts.Full ? 600 : 8;
+    private static readonly int s_workers = Amounts.Full ? 20 : 4,
+        s_seconds = Amounts.Full ? 600 : 8;
 
     [Fact]
     public void What_many_processes_were_told_fits_together()
     {
         using var members = Ensemble.Start(zookeeper: false, 3, new Setting { TickTime = 1000 });
-        string connection = members.Servers + ";sessionTimeout=00:00:03", scratch = Path.Combine(Mode.Scratch, "mixed");
+        string connection = members.Servers + ";sessionTimeout=00:00:03",
+            scratch = Path.Combine(Mode.Scratch, "mixed");
         int started = 0;
         Child Start(string what)
         {
-            string name = $"{what}{started++}", program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
+            string name = $"{what}{started++}",
+                program = Path.Combine(AppContext.BaseDirectory, "worker", "Quorate.Worker.dll");
             return new Child(Path.Combine(scratch, name), ["dotnet", program, connection, what, name], limitSeconds: s_seconds + 300);
         }
         var running = Enumerable.Range(0, s_workers).Select(_ => Start("mixed")).ToList();
@@ -36,8 +39,10 @@ public sealed class MixedTests
                 return next;
             });
             AllGoOn(running, "goes on after the last disturbance");
-            foreach (var worker in running) worker.Signal(Child.SigTerm);
-            foreach (var worker in running) Assert.True(worker.WaitForExit(60), "a worker does not end:\n" + Tail(worker));
+            foreach (var worker in running)
+                worker.Signal(Child.SigTerm);
+            foreach (var worker in running)
+                Assert.True(worker.WaitForExit(60), "a worker does not end:\n" + Tail(worker));
             var sum = Start("sum");
             all.Add(sum);
             Assert.True(sum.WaitForExit(120), "the sum does not end:\n" + Tail(sum));
@@ -52,7 +57,8 @@ public sealed class MixedTests
         }
         finally
         {
-            foreach (var worker in all) worker.Dispose();
+            foreach (var worker in all)
+                worker.Dispose();
         }
     }
 
@@ -125,7 +131,8 @@ internal sealed class Told(IEnumerable<string> texts)
 
     private readonly ILookup<string, string[]> _lines = texts
         .SelectMany(text => text[..(text.LastIndexOf('\n') + 1)].Split('\n', StringSplitOptions.RemoveEmptyEntries))
-        .Select(line => line.Split(' ')).ToLookup(line => line[0]);
+        .Select(line => line.Split(' '))
+        .ToLookup(line => line[0]);
 
     public void Check()
     {

@@ -11,7 +11,10 @@ public sealed partial class PartitionTests
     public void Of_a_member_that_is_cut_off_only_gossip_answers_and_keeps_what_both_sides_wrote()
     {
         var (code, output, error) = Child.Run(
-            Path.Combine(Mode.Scratch, "partition"), [Mode.Quorate, "bench", "partition", "--seconds", "4"], 60);
+            Path.Combine(Mode.Scratch, "partition"),
+            [Mode.Quorate, "bench", "partition", "--seconds", "4"],
+            60
+        );
         Assert.True(code == 0, output + error);
         Assert.Equal([true, true, false], Answered(output, "raft map, writes"));
         Assert.Equal([true, true, false], Answered(output, "raft map, reads"));

@@ -12,8 +12,7 @@ public sealed class PeersTests
         using var members = Ensemble.Start(zookeeper: false, 3);
         string scratch = Path.Combine(Mode.Scratch, "peers");
         string[] names = ["one", "two", "three", "four"];
-        Child[] clients = [.. names.Select((name, i) =>
-            Start(scratch, name, $"{members[i % 3].Address};clientName={name}", "peers", 0))];
+        Child[] clients = [.. names.Select((name, i) => Start(scratch, name, $"{members[i % 3].Address};clientName={name}", "peers", 0))];
         try
         {
             WaitFor(() => clients.All(c => "1 2 3 one two three four".Split(' ').All(who => StateOf(c, who) == "Here")), "all know all");
@@ -29,11 +28,14 @@ public sealed class PeersTests
         catch (Exception failed)
         {
             throw new InvalidOperationException(
-                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.OutText + c.ErrText))}\n{members.Words()}", failed);
+                $"{failed.Message}\n{string.Join('\n', clients.Select(c => c.OutText + c.ErrText))}\n{members.Words()}",
+                failed
+            );
         }
         finally
         {
-            foreach (var client in clients) client.Dispose();
+            foreach (var client in clients)
+                client.Dispose();
         }
     }
 

@@ -10,7 +10,8 @@ public sealed class ProtocolTests(ThreeMembers three)
     [InteropFact(Needs.Quorate | Needs.Kazoo | Needs.Ensemble)]
     public void The_client_on_the_page_takes_a_lock_and_writes_under_it()
     {
-        string directory = Path.Combine(Mode.Scratch, "protocol"), program = Path.Combine(directory, "client.py");
+        string directory = Path.Combine(Mode.Scratch, "protocol"),
+            program = Path.Combine(directory, "client.py");
         string page = File.ReadAllText(Path.Combine(Mode.Root, "docs", "protocol.md"));
         string printed = page.Split("```python\n")[1].Split("\n```")[0];
         Assert.Contains("2181", printed, StringComparison.Ordinal);

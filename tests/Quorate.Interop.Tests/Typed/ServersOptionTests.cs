@@ -31,8 +31,11 @@ public sealed class ServersOptionTests
     public void The_variable_is_named_in_errors_and_its_password_is_never_printed()
     {
         const string Value = "host:port;user=ann;password=hunter2";
-        string text = Expect(2, "QUORATE_SERVERS: ", Value, "status") + Expect(2, "QUORATE_SERVERS: ", Value, "map", "get", "a", "b")
-            + Expect(0, "QUORATE_SERVERS", Value, "map", "get", "--help") + Expect(2, "QUORATE_SERVERS: ", Value, "bench", "set");
+        string text =
+            Expect(2, "QUORATE_SERVERS: ", Value, "status")
+            + Expect(2, "QUORATE_SERVERS: ", Value, "map", "get", "a", "b")
+            + Expect(0, "QUORATE_SERVERS", Value, "map", "get", "--help")
+            + Expect(2, "QUORATE_SERVERS: ", Value, "bench", "set");
         Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal);
         Assert.DoesNotContain("QUORATE_SERVERS", Expect(0, "", Value, "settings"), StringComparison.Ordinal);
     }

@@ -27,7 +27,8 @@ public sealed class TransactionTests(TransactionTests.Bank bank) : IClassFixture
         {
             string[] create = [Mode.Quorate, "groups", "create", "bank", "--partitions", "4", "--servers", _members.Servers];
             var made = Child.Run(_scratch, create, 60);
-            if (made.Code != 0) Dispose();
+            if (made.Code != 0)
+                Dispose();
             Assert.True(made.Code == 0, made.Err);
         }
 

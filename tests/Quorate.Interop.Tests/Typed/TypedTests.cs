@@ -40,8 +40,10 @@ public sealed class TypedTests
             sleeper.Signal(Child.SigCont);
             WaitFor(() => Ends(sleeper).Count == 1, "the stopped one learns of its loss");
             Assert.True(Ends(sleeper)[0].WasLost);
-            foreach (var worker in all) worker.Signal(Child.SigTerm);
-            foreach (var worker in all) Assert.True(worker.WaitForExit(20), "a worker does not end");
+            foreach (var worker in all)
+                worker.Signal(Child.SigTerm);
+            foreach (var worker in all)
+                Assert.True(worker.WaitForExit(20), "a worker does not end");
         }
         catch (Exception failed)
         {
@@ -50,7 +52,8 @@ public sealed class TypedTests
         }
         finally
         {
-            foreach (var racer in racers) racer.Dispose();
+            foreach (var racer in racers)
+                racer.Dispose();
         }
         OneAtATime([.. racers.SelectMany(Ends)], atLeast: 30);
         OneAtATime([.. Ends(sleeper), .. Ends(next)], atLeast: 2);

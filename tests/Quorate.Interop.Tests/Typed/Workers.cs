@@ -29,9 +29,16 @@ internal static class Workers
     public static List<long> Grants(Child worker) =>
         [.. Lines(worker, "got").Select(line => long.Parse(line[1], CultureInfo.InvariantCulture))];
 
-    public static List<Held> Ends(Child worker) => [.. Lines(worker, "held").Select(line =>
-        new Held(long.Parse(line[1], CultureInfo.InvariantCulture), long.Parse(line[2], CultureInfo.InvariantCulture),
-            long.Parse(line[3], CultureInfo.InvariantCulture), line[4] == "lost"))];
+    public static List<Held> Ends(Child worker) =>
+        [
+            .. Lines(worker, "held")
+                .Select(line => new Held(
+                    long.Parse(line[1], CultureInfo.InvariantCulture),
+                    long.Parse(line[2], CultureInfo.InvariantCulture),
+                    long.Parse(line[3], CultureInfo.InvariantCulture),
+                    line[4] == "lost"
+                )),
+        ];
 
     /// <summary>Whole lines that begin with this word.</summary>
     public static IEnumerable<string[]> Lines(Child worker, string word)
@@ -43,6 +50,7 @@ internal static class Workers
     public static void WaitFor(Func<bool> happens, string what)
     {
         for (var end = DateTime.UtcNow.AddSeconds(60); !happens(); Thread.Sleep(20))
-            if (DateTime.UtcNow > end) throw new TimeoutException("waited in vain until " + what);
+            if (DateTime.UtcNow > end)
+                throw new TimeoutException("waited in vain until " + what);
     }
 }

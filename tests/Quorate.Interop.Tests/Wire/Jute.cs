@@ -44,17 +44,21 @@ internal sealed class JuteWriter
 
     public JuteWriter Strings(string?[]? v)
     {
-        if (v is null) return Int(-1);
+        if (v is null)
+            return Int(-1);
         Int(v.Length);
-        foreach (var s in v) String(s);
+        foreach (var s in v)
+            String(s);
         return this;
     }
 
     public JuteWriter Acls(Acl[]? v)
     {
-        if (v is null) return Int(-1);
+        if (v is null)
+            return Int(-1);
         Int(v.Length);
-        foreach (var a in v) Int(a.Perms).String(a.Scheme).String(a.Id);
+        foreach (var a in v)
+            Int(a.Perms).String(a.Scheme).String(a.Id);
         return this;
     }
 }
@@ -65,10 +69,15 @@ internal sealed class JuteReader(byte[] bytes, int at = 0)
     private int _at = at;
 
     public int Left => bytes.Length - _at;
+
     public byte[] Rest() => Take(Left);
+
     public int Byte() => Take(1)[0];
+
     public bool Bool() => Byte() != 0;
+
     public int Int() => BinaryPrimitives.ReadInt32BigEndian(Take(4));
+
     public long Long() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
 
     public byte[]? Buffer()
@@ -83,7 +92,8 @@ internal sealed class JuteReader(byte[] bytes, int at = 0)
     {
         var n = Int();
         var v = new string?[Math.Max(0, n)];
-        for (var i = 0; i < v.Length; i++) v[i] = String();
+        for (var i = 0; i < v.Length; i++)
+            v[i] = String();
         return v;
     }
 
@@ -91,7 +101,8 @@ internal sealed class JuteReader(byte[] bytes, int at = 0)
     {
         var n = Int();
         var v = new Acl[Math.Max(0, n)];
-        for (var i = 0; i < v.Length; i++) v[i] = new Acl(Int(), String(), String());
+        for (var i = 0; i < v.Length; i++)
+            v[i] = new Acl(Int(), String(), String());
         return v;
     }
 
@@ -99,7 +110,8 @@ internal sealed class JuteReader(byte[] bytes, int at = 0)
 
     private byte[] Take(int n)
     {
-        if (n < 0 || n > Left) throw new InvalidDataException($"{n} bytes wanted, {Left} left");
+        if (n < 0 || n > Left)
+            throw new InvalidDataException($"{n} bytes wanted, {Left} left");
         var b = bytes[_at..(_at + n)];
         _at += n;
         return b;
@@ -111,4 +123,16 @@ internal sealed record Acl(int Perms, string? Scheme, string? Id)
     public static readonly Acl[] Open = [new(31, "world", "anyone")];
 }
 
-internal sealed record Stat(long Czxid, long Mzxid, long Ctime, long Mtime, int Version, int Cversion, int Aversion, long EphemeralOwner, int DataLength, int NumChildren, long Pzxid);
+internal sealed record Stat(
+    long Czxid,
+    long Mzxid,
+    long Ctime,
+    long Mtime,
+    int Version,
+    int Cversion,
+    int Aversion,
+    long EphemeralOwner,
+    int DataLength,
+    int NumChildren,
+    long Pzxid
+);

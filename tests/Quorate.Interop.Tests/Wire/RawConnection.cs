@@ -9,7 +9,8 @@ internal sealed class RawConnection : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private byte[] _held = new byte[4096];
-    private int _from, _to;
+    private int _from,
+        _to;
 
     public RawConnection(int port, double sendSeconds = 10)
     {
@@ -31,17 +32,21 @@ internal sealed class RawConnection : IDisposable
 
     public void Send(ReadOnlySpan<byte> bytes)
     {
-        while (bytes.Length > 0) bytes = bytes[_socket.Send(bytes)..];
+        while (bytes.Length > 0)
+            bytes = bytes[_socket.Send(bytes)..];
     }
 
     /// <summary>The next frame's body; null when the peer closed; <see cref="TimeoutException"/> when nothing came.</summary>
     public byte[]? ReadFrame(double seconds = 10)
     {
         var end = DateTime.UtcNow.AddSeconds(seconds);
-        if (!Fill(4, end)) return null;
+        if (!Fill(4, end))
+            return null;
         var n = BinaryPrimitives.ReadInt32BigEndian(_held.AsSpan(_from, 4));
-        if (n < 0 || n > 64 << 20) throw new InvalidDataException("a frame of length " + n);
-        if (!Fill(4 + n, end)) return null;
+        if (n < 0 || n > 64 << 20)
+            throw new InvalidDataException("a frame of length " + n);
+        if (!Fill(4 + n, end))
+            return null;
         var body = _held[(_from + 4)..(_from + 4 + n)];
         _from += 4 + n;
         return body;
@@ -51,9 +56,7 @@ internal sealed class RawConnection : IDisposable
     public byte[] ReadToEnd(double seconds = 10)
     {
         var end = DateTime.UtcNow.AddSeconds(seconds);
-        while (Fill(_to - _from + 1, end))
-        {
-        }
+        while (Fill(_to - _from + 1, end)) { }
         var all = _held[_from.._to];
         _from = _to;
         return all;
@@ -69,14 +72,17 @@ internal sealed class RawConnection : IDisposable
                 _to -= _from;
                 _from = 0;
             }
-            if (_held.Length < Math.Max(n, _to + 1)) Array.Resize(ref _held, Math.Max(n, _to) * 2);
+            if (_held.Length < Math.Max(n, _to + 1))
+                Array.Resize(ref _held, Math.Max(n, _to) * 2);
             var left = (int)(end - DateTime.UtcNow).TotalMilliseconds;
-            if (left <= 0) throw new TimeoutException();
+            if (left <= 0)
+                throw new TimeoutException();
             _socket.ReceiveTimeout = left;
             try
             {
                 var got = _socket.Receive(_held.AsSpan(_to));
-                if (got == 0) return false;
+                if (got == 0)
+                    return false;
                 _to += got;
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
@@ -102,13 +108,15 @@ internal sealed record Hello
     public int TimeOut { get; init; } = 10000;
     public long SessionId { get; init; }
     public byte[]? Password { get; init; } = new byte[16];
+
     /// <summary>null leaves the byte out, as old clients do.</summary>
     public bool? ReadOnly { get; init; } = false;
 
     public byte[] ToFrame()
     {
         var w = new JuteWriter().Int(Version).Long(LastZxid).Int(TimeOut).Long(SessionId).Buffer(Password);
-        if (ReadOnly is { } r) w.Bool(r);
+        if (ReadOnly is { } r)
+            w.Bool(r);
         return RawConnection.Frame(w.ToArray());
     }
 }

@@ -10,10 +10,19 @@ internal sealed class RawSession : IDisposable
         Connection = new RawConnection(port, seconds);
         try
         {
-            Connection.Send(new Hello { TimeOut = timeOut, SessionId = sessionId, Password = password ?? new byte[16], LastZxid = lastZxid }.ToFrame());
+            Connection.Send(
+                new Hello
+                {
+                    TimeOut = timeOut,
+                    SessionId = sessionId,
+                    Password = password ?? new byte[16],
+                    LastZxid = lastZxid,
+                }.ToFrame()
+            );
             var frame = Connection.ReadFrame(seconds) ?? throw new IOException("closed in the handshake");
             Welcome = Welcome.Parse(frame);
-            if (Welcome.TimeOut == 0) throw new SessionGoneException();
+            if (Welcome.TimeOut == 0)
+                throw new SessionGoneException();
         }
         catch
         {
@@ -47,10 +56,12 @@ internal sealed class RawSession : IDisposable
                 Events.Add((type, r.String() ?? ""));
                 continue;
             }
-            if (reply.Xid != xid) throw new InvalidDataException($"reply {reply.Xid} where {xid} was due");
+            if (reply.Xid != xid)
+                throw new InvalidDataException($"reply {reply.Xid} where {xid} was due");
             if (reply.Zxid > 0)
             {
-                if (reply.Zxid < LastZxid) throw new InvalidDataException($"zxid went back from {LastZxid:x} to {reply.Zxid:x}");
+                if (reply.Zxid < LastZxid)
+                    throw new InvalidDataException($"zxid went back from {LastZxid:x} to {reply.Zxid:x}");
                 LastZxid = reply.Zxid;
             }
             return reply;
@@ -70,5 +81,6 @@ internal sealed class RawSession : IDisposable
 
 internal sealed class SessionGoneException : Exception
 {
-    public SessionGoneException() : base("the session is gone") { }
+    public SessionGoneException()
+        : base("the session is gone") { }
 }

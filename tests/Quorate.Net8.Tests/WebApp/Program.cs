@@ -10,12 +10,20 @@ builder.Configuration.AddQuorate(optional: true);
 builder.Services.AddQuorateClient().AddQuorateCache().AddSession().AddHybridCache();
 builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToQuorate();
 builder.Services.AddSingleton<IDistributedLockProvider, QuorateDistributedSynchronizationProvider>();
-var bucket = new TokenBucketRateLimiterOptions { TokenLimit = 1000, TokensPerPeriod = 1000, ReplenishmentPeriod = TimeSpan.FromSeconds(1) };
+var bucket = new TokenBucketRateLimiterOptions
+{
+    TokenLimit = 1000,
+    TokensPerPeriod = 1000,
+    ReplenishmentPeriod = TimeSpan.FromSeconds(1),
+};
 builder.Services.AddRateLimiter(limiting =>
 {
     foreach (var outage in new[] { RateLimiterOutage.Allow, RateLimiterOutage.Reject })
-        limiting.AddPolicy(outage.ToString(), context => RateLimitPartition.Get(
-            outage, _ => context.RequestServices.GetRequiredService<QuorateClient>().GetRateLimiter("api", bucket, outage)));
+        limiting.AddPolicy(outage.ToString(), context =>
+            RateLimitPartition.Get(outage, _ =>
+                context.RequestServices.GetRequiredService<QuorateClient>().GetRateLimiter("api", bucket, outage)
+            )
+        );
 });
 
 var app = builder.Build();
@@ -28,7 +36,8 @@ app.MapGet("/visits", (HttpContext context) =>
     return visits;
 });
 app.MapGet("/cached/{key}", async (string key, HybridCache cache, CancellationToken token) =>
-    await cache.GetOrCreateAsync(key, _ => ValueTask.FromResult(Environment.Version.Major), cancellationToken: token));
+    await cache.GetOrCreateAsync(key, _ => ValueTask.FromResult(Environment.Version.Major), cancellationToken: token)
+);
 app.MapGet("/setting", (IConfiguration settings) => settings["Color"] ?? "none");
 app.MapGet("/lock", async (IDistributedLockProvider locks, CancellationToken token) =>
 {

@@ -25,7 +25,9 @@ await using (var grant = await quorate.GetLock("report").AcquireAsync())
     Console.WriteLine($"locked: {grant.IsHeld}");
 
 // Another program at the same member.
-if (args.Length < 2) return;
+if (args.Length < 2)
+    return;
 using var client = System.Diagnostics.Process.Start(
-    new System.Diagnostics.ProcessStartInfo(args[1], [inMemory.ZooKeeper]) { RedirectStandardOutput = true })!;
+    new System.Diagnostics.ProcessStartInfo(args[1], [inMemory.ZooKeeper]) { RedirectStandardOutput = true }
+)!;
 Console.Write(await client.StandardOutput.ReadToEndAsync());

@@ -4,18 +4,29 @@ using Quorate;
 
 var options = new QuorateClientOptions { ConnectionString = args[0], Json = { TypeInfoResolver = Types.Default } };
 await using var quorate = QuorateClient.Create(options);
-await quorate.GetLock("report").RunAsync((grant, cancellationToken) =>
-{
-    Console.WriteLine($"ahead of time: {grant.Name} {grant.IsHeld} {grant.Fence.Token > 0}");
-    return Task.CompletedTask;
-});
+await quorate
+    .GetLock("report")
+    .RunAsync(
+        (grant, cancellationToken) =>
+        {
+            Console.WriteLine($"ahead of time: {grant.Name} {grant.IsHeld} {grant.Fence.Token > 0}");
+            return Task.CompletedTask;
+        }
+    );
 
 var parts = quorate.GetMap<(string, DayOfWeek), (int, string)>("parts");
 await parts.SetAsync(("north", DayOfWeek.Friday), (7, "bolt"));
 var part = await parts.ReadAllAsync().SingleAsync();
 
 var baskets = quorate.GetVariable<Basket>("basket");
-await baskets.SetAsync(new Basket { Number = 5, Lines = { "a", "b" }, Tags = { "x" } });
+await baskets.SetAsync(
+    new Basket
+    {
+        Number = 5,
+        Lines = { "a", "b" },
+        Tags = { "x" },
+    }
+);
 var basket = (await baskets.GetAsync())!.Value;
 
 // A private setter is out of the source generator's reach, so the value must be either stored whole or refused.

@@ -11,13 +11,17 @@ public class ConvergentMemoryTests
     public void Deleted_values_count_until_compaction_releases_them()
     {
         var (state, other) = (new ConvergentState(1), new ConvergentState(2));
-        for (int key = 0; key < 10_000; key++) Tell(state.Write(KeyOf(key), new byte[500], 1, null));
         for (int key = 0; key < 10_000; key++)
-            if (key % 100 > 0) Tell(state.Remove(KeyOf(key), null));
+            Tell(state.Write(KeyOf(key), new byte[500], 1, null));
+        for (int key = 0; key < 10_000; key++)
+            if (key % 100 > 0)
+                Tell(state.Remove(KeyOf(key), null));
         Assert.InRange(state.UnusedBytes, 5_000_000, 9_000_000);
-        for (int steps = 0; state.Compact(); steps++) Assert.True(steps < 1_000);
+        for (int steps = 0; state.Compact(); steps++)
+            Assert.True(steps < 1_000);
         Assert.InRange(state.UnusedBytes, 0, 300_000);
-        for (int key = 0; key < 10_000; key++) Assert.True(state.Find(KeyOf(key)).SequenceEqual(other.Find(KeyOf(key))));
+        for (int key = 0; key < 10_000; key++)
+            Assert.True(state.Find(KeyOf(key)).SequenceEqual(other.Find(KeyOf(key))));
 
         void Tell(ReadOnlySpan<byte> change)
         {
@@ -31,7 +35,8 @@ public class ConvergentMemoryTests
     {
         var changed = new ChangedKeys(1);
         changed.Begin();
-        for (int i = 0; i < 10_000; i++) changed.Add(new byte[keyBytes]);
+        for (int i = 0; i < 10_000; i++)
+            changed.Add(new byte[keyBytes]);
         Assert.True(changed.Has(changed.End - kept));
         Assert.Equal(keyBytes, changed[changed.End - kept].Length);
         Assert.False(changed.Has(changed.End - kept - 1));

@@ -7,7 +7,8 @@ namespace Quorate.Primitives.Tests.Convergent;
 /// <summary>What every type of a group of protocol `gossip` relies on (src/Quorate.Primitives/Convergent/README.md).</summary>
 public sealed class ConvergentTests
 {
-    private static readonly byte[] s_key = [(byte)PrimitiveKind.Map], s_counter = [(byte)PrimitiveKind.Counter];
+    private static readonly byte[] s_key = [(byte)PrimitiveKind.Map],
+        s_counter = [(byte)PrimitiveKind.Counter];
 
     private static byte[] Entry(int number) => [.. s_key, .. BitConverter.GetBytes(number)];
 
@@ -22,7 +23,7 @@ public sealed class ConvergentTests
     private static List<long> Values(ConvergentState state, byte[] key)
     {
         var values = new List<long>();
-        for (var r = new ByteReader(state.Find(key)); !r.AtEnd;)
+        for (var r = new ByteReader(state.Find(key)); !r.AtEnd; )
             values.Add(BinaryPrimitives.ReadInt64LittleEndian(Sibling.Read(ref r).Value));
         return values;
     }
@@ -39,17 +40,23 @@ public sealed class ConvergentTests
             {
                 var at = replicas[prng.Below(3)];
                 byte[] key = [(byte)prng.Below(4)];
-                if (key[0] == 0) changes.Add(at.Add(s_counter, prng.Below(9) - 3, i).ToArray());
-                else if (prng.Chance(0.3)) changes.Add(at.Remove(key, null).ToArray());
-                else changes.Add(at.Write(key, BitConverter.GetBytes((long)i), prng.Below(100), null).ToArray());
-                if (prng.Chance(0.5)) Assert.True(Take(replicas[prng.Below(3)], changes[(int)prng.Below(changes.Count)]));
+                if (key[0] == 0)
+                    changes.Add(at.Add(s_counter, prng.Below(9) - 3, i).ToArray());
+                else if (prng.Chance(0.3))
+                    changes.Add(at.Remove(key, null).ToArray());
+                else
+                    changes.Add(at.Write(key, BitConverter.GetBytes((long)i), prng.Below(100), null).ToArray());
+                if (prng.Chance(0.5))
+                    Assert.True(Take(replicas[prng.Below(3)], changes[(int)prng.Below(changes.Count)]));
             }
             foreach (var replica in replicas)
             {
                 var order = changes.Concat(changes.Take(10)).OrderBy(_ => prng.Next()).ToList();
-                foreach (byte[] change in order) Assert.True(Take(replica, change));
+                foreach (byte[] change in order)
+                    Assert.True(Take(replica, change));
                 Assert.Equal(replicas[0].Tree.Sum, replica.Tree.Sum);
-                for (byte key = 0; key < 4; key++) Assert.Equal(replicas[0].Find([key]).ToArray(), replica.Find([key]).ToArray());
+                for (byte key = 0; key < 4; key++)
+                    Assert.Equal(replicas[0].Find([key]).ToArray(), replica.Find([key]).ToArray());
             }
         }
     }
@@ -90,8 +97,15 @@ public sealed class ConvergentTests
     public void What_is_written_again_after_its_removal_is_there_everywhere()
     {
         var (one, two) = (Replica(1), Replica(2));
-        foreach (byte[] change in new[] { one.Write(s_key, [1], 1, null).ToArray(), one.Remove(s_key, null).ToArray(),
-            one.Write(s_key, [2], 2, null).ToArray() }) Take(two, change);
+        foreach (
+            byte[] change in new[]
+            {
+                one.Write(s_key, [1], 1, null).ToArray(),
+                one.Remove(s_key, null).ToArray(),
+                one.Write(s_key, [2], 2, null).ToArray(),
+            }
+        )
+            Take(two, change);
         Assert.Equal((1, 1), (one.Count, two.Count));
         Assert.Equal(one.Tree.Sum, two.Tree.Sum);
     }
@@ -127,7 +141,8 @@ public sealed class ConvergentTests
     {
         var one = Replica(1);
         int written = 0;
-        for (; one.CanAddSibling(s_key, []) && written < 1_000; written++) one.Write(s_key, [], written, []);
+        for (; one.CanAddSibling(s_key, []) && written < 1_000; written++)
+            one.Write(s_key, [], written, []);
         Assert.Equal(ConvergentState.MaxSiblings, written);
         Assert.True(one.CanAddSibling(s_key, null));
         one.Write(s_key, [], 0, null); // which has seen them all
@@ -140,7 +155,8 @@ public sealed class ConvergentTests
         var (one, two) = (Replica(1), Replica(2));
         for (int i = 0; i < 3; i++)
         {
-            byte[] first = one.Add(s_counter, 5, 1).ToArray(), second = two.Add(s_counter, -2, 1).ToArray(); // at the same time
+            byte[] first = one.Add(s_counter, 5, 1).ToArray(),
+                second = two.Add(s_counter, -2, 1).ToArray(); // at the same time
             Take(one, second);
             Take(two, first);
         }
@@ -180,15 +196,17 @@ public sealed class ConvergentTests
         {
             var added = all[prng.Below(all.Length)];
             context.Add(added);
-            if (!model.Add(added)) continue;
+            if (!model.Add(added))
+                continue;
             var w = new ByteWriter();
             context.WriteRanges(w, int.MaxValue);
             context.WriteDots(w, int.MaxValue, []);
             context.WriteRanges(w, 100);
             var r = new ByteReader(w.Written);
             var (ranges, dots, part) = (CausalContext.ReadRanges(ref r), CausalContext.ReadDots(ref r), CausalContext.ReadRanges(ref r));
-            Assert.All(all, dot => Assert.True(model.Contains(dot) ? ranges.Has(dot) && dots.Has(dot)
-                : !ranges.Has(dot) && !dots.Has(dot) && !part.Has(dot)));
+            Assert.All(all, dot =>
+                Assert.True(model.Contains(dot) ? ranges.Has(dot) && dots.Has(dot) : !ranges.Has(dot) && !dots.Has(dot) && !part.Has(dot))
+            );
             Assert.InRange(part.RangeCount, 1, 4);
         }
         Assert.Equal(2, context.RangeCount);
@@ -197,17 +215,21 @@ public sealed class ConvergentTests
     [Fact]
     public void More_differences_than_fit_into_a_message_are_found_one_after_the_other()
     {
-        var (one, two) = (new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1) { Limits = new() { PageBytes = 16_384 } },
-            new ConvergentCore(Dot.ReplicaOf(new ReplicaId(2), 1), 2));
+        var (one, two) = (
+            new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1) { Limits = new() { PageBytes = 16_384 } },
+            new ConvergentCore(Dot.ReplicaOf(new ReplicaId(2), 1), 2)
+        );
         for (int round = 0; round < 2; round++)
-            for (int i = 0; i < 5_000; i++)
-            {
-                var r = new ByteReader(one.State.Write(Entry(i), BitConverter.GetBytes((long)round), i, []));
-                if (round == 0) two.State.Merge(ref r); // the second round is lost on the way
-            }
+        for (int i = 0; i < 5_000; i++)
+        {
+            var r = new ByteReader(one.State.Write(Entry(i), BitConverter.GetBytes((long)round), i, []));
+            if (round == 0)
+                two.State.Merge(ref r); // the second round is lost on the way
+        }
         Pull(one, two);
         Assert.Equal((5_000, one.State.Tree.Sum), (two.State.Count, two.State.Tree.Sum));
-        for (int i = 0; i < 5_000; i++) Assert.Equal([0, 1], Values(two.State, Entry(i)));
+        for (int i = 0; i < 5_000; i++)
+            Assert.Equal([0, 1], Values(two.State, Entry(i)));
     }
 
     [Fact]
@@ -225,7 +247,8 @@ public sealed class ConvergentTests
         one.Remove([1], null);
         Assert.Equal((9, 2), (changed.End, changed[7].Length));
         Assert.Equal([1], changed[8].ToArray());
-        for (int i = 0; i < ChangedKeys.Max; i++) one.Write([4], [], i, null);
+        for (int i = 0; i < ChangedKeys.Max; i++)
+            one.Write([4], [], i, null);
         Assert.Equal((false, true), (changed.Has(8), changed.Has(9)));
     }
 
@@ -233,13 +256,16 @@ public sealed class ConvergentTests
     [Fact]
     public void Few_differences_cost_few_bytes()
     {
-        var (one, two) = (new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1),
-            new ConvergentCore(Dot.ReplicaOf(new ReplicaId(2), 1), 2));
+        var (one, two) = (
+            new ConvergentCore(Dot.ReplicaOf(new ReplicaId(1), 1), 1),
+            new ConvergentCore(Dot.ReplicaOf(new ReplicaId(2), 1), 2)
+        );
         int count = (int)Amounts.Of(100_000, 1_000_000);
         for (int i = 0; i < count; i++)
         {
             var r = new ByteReader(one.State.Write(Entry(i), new byte[20], i, null));
-            if (i % (count / 100) != 0) two.State.Merge(ref r);
+            if (i % (count / 100) != 0)
+                two.State.Merge(ref r);
         }
         long bytes = Pull(one, two);
         Assert.Equal(one.State.Tree.Sum, two.State.Tree.Sum);
@@ -259,7 +285,8 @@ public sealed class ConvergentTests
             Assert.NotEmpty(two.Outbox);
             foreach (var (from, to, name) in new[] { (two, one, (byte)2), (one, two, (byte)1) })
             {
-                foreach (var (_, message) in from.Outbox) Assert.True(to.Receive(name, message));
+                foreach (var (_, message) in from.Outbox)
+                    Assert.True(to.Receive(name, message));
                 bytes += from.Outbox.Sum(static m => m.Bytes.Length);
                 from.Outbox.Clear();
             }

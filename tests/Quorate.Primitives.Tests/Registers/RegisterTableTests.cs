@@ -34,21 +34,24 @@ public class RegisterTableTests
     [Fact]
     public void A_snapshot_is_of_its_beginning()
     {
-        for (ulong seed = 1; seed <= 300; seed++) SnapshotWhileItChanges(new Prng(seed));
+        for (ulong seed = 1; seed <= 300; seed++)
+            SnapshotWhileItChanges(new Prng(seed));
     }
 
     private static void SnapshotWhileItChanges(Prng prng)
     {
         var table = new RegisterTable();
-        for (int i = 0; i < 40; i++) Change(table, ref prng);
+        for (int i = 0; i < 40; i++)
+            Change(table, ref prng);
         var before = Shown(table);
         ulong digest = table.Digest;
         table.BeginSnapshot();
         var slices = new List<byte[]>();
         var slice = new ByteWriter();
-        for (bool last = false; !last;)
+        for (bool last = false; !last; )
         {
-            for (int i = 0; i < 3; i++) Change(table, ref prng);
+            for (int i = 0; i < 3; i++)
+                Change(table, ref prng);
             slice.Clear();
             last = table.WriteSlice(20, slice);
             slices.Add(slice.Written.ToArray());
@@ -61,7 +64,12 @@ public class RegisterTableTests
     }
 
     private static void Change(RegisterTable table, ref Prng prng) =>
-        table.Put(Record("k" + prng.Below(15), prng.Below(4) == 0 ? "" : prng.Next().ToString("x16", System.Globalization.CultureInfo.InvariantCulture)));
+        table.Put(
+            Record(
+                "k" + prng.Below(15),
+                prng.Below(4) == 0 ? "" : prng.Next().ToString("x16", System.Globalization.CultureInfo.InvariantCulture)
+            )
+        );
 
     private static byte[] Record(string key, string rest)
     {
@@ -71,10 +79,15 @@ public class RegisterTableTests
         return w.Written.ToArray();
     }
 
-    private static List<string> Shown(RegisterTable table) => [.. table.Records().Select(r =>
-    {
-        var reader = new ByteReader(r.Span);
-        string key = Encoding.UTF8.GetString(reader.Sized());
-        return key + "=" + Encoding.UTF8.GetString(reader.Bytes(reader.Remaining));
-    })];
+    private static List<string> Shown(RegisterTable table) =>
+        [
+            .. table
+                .Records()
+                .Select(r =>
+                {
+                    var reader = new ByteReader(r.Span);
+                    string key = Encoding.UTF8.GetString(reader.Sized());
+                    return key + "=" + Encoding.UTF8.GetString(reader.Bytes(reader.Remaining));
+                }),
+        ];
 }

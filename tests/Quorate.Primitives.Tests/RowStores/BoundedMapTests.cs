@@ -27,10 +27,14 @@ public sealed class BoundedMapTests
         {
             Send($"{random.Next(600)}", random.Next(20) == 0 ? 3_000 : random.Next(100), Limit, ttlMillis: random.Next(3) * 100);
             _partition.ClockMillis++;
-            if (random.Next(20) == 0) _partition.RunDue();
-            if (random.Next(50) == 0) _partition.Apply(random.Next(_partition.Waiting + 1));
-            if (i % 900 == 0) _partition.ChangeLeader(_partition.Waiting / 2);
-            if (i % 700 != 0) continue;
+            if (random.Next(20) == 0)
+                _partition.RunDue();
+            if (random.Next(50) == 0)
+                _partition.Apply(random.Next(_partition.Waiting + 1));
+            if (i % 900 == 0)
+                _partition.ChangeLeader(_partition.Waiting / 2);
+            if (i % 700 != 0)
+                continue;
             _partition.Settle();
             _partition.Restore(slice: 100);
         }
@@ -49,7 +53,8 @@ public sealed class BoundedMapTests
     [Fact]
     public void The_least_recently_written_entry_is_evicted_and_an_overwrite_evicts_none()
     {
-        foreach (char key in "cabccc") Set($"{key}", 0, 3 * Small);
+        foreach (char key in "cabccc")
+            Set($"{key}", 0, 3 * Small);
         Assert.Equal("abc", Keys());
         Set("d", 0, 3 * Small);
         Assert.Equal("bcd", Keys());
@@ -60,12 +65,18 @@ public sealed class BoundedMapTests
     [Fact]
     public void A_renewal_counts_as_a_write()
     {
-        foreach (char key in "abc") Set($"{key}", 0, 3 * Small, ttlMillis: 60_000);
+        foreach (char key in "abc")
+            Set($"{key}", 0, 3 * Small, ttlMillis: 60_000);
         _partition.ClockMillis += 10;
         _partition.Send(1, PrimitiveKind.Map, "c", (byte)DataOperation.Change, w =>
         {
             PlainMark.Write(null, w);
-            new DataChange { Action = DataAction.Expire, Key = "a"u8, TtlMillis = 60_000 }.WriteAsList(w);
+            new DataChange
+            {
+                Action = DataAction.Expire,
+                Key = "a"u8,
+                TtlMillis = 60_000,
+            }.WriteAsList(w);
         });
         Set("d", 0, 3 * Small);
         Assert.Equal("acd", Keys());
@@ -74,9 +85,11 @@ public sealed class BoundedMapTests
     [Fact]
     public void A_map_far_above_its_limit_shrinks_in_steps_and_keeps_its_newest_entries()
     {
-        for (int i = 1_000; i < 6_000; i++) Send($"{i}", 0, long.MaxValue);
+        for (int i = 1_000; i < 6_000; i++)
+            Send($"{i}", 0, long.MaxValue);
         int steps = 1;
-        for (; Set("last", 0, 100 * (Small + 3)) == AnswerCode.No; steps++) Assert.DoesNotContain("last", Keys());
+        for (; Set("last", 0, 100 * (Small + 3)) == AnswerCode.No; steps++)
+            Assert.DoesNotContain("last", Keys());
         Assert.InRange(steps, 2, 10);
         Assert.Equal(100, Entries().Count);
         Assert.EndsWith(string.Concat(Enumerable.Range(5_985, 15)) + "last", Keys());
@@ -102,7 +115,7 @@ public sealed class BoundedMapTests
     private List<(string Key, long Size)> Entries()
     {
         var entries = new List<(string, long)>();
-        for (var scan = _partition.Leader.Store.RowsOf(PrimitiveKind.Map, "c"u8).Scan([]); scan.TryNext(out var row);)
+        for (var scan = _partition.Leader.Store.RowsOf(PrimitiveKind.Map, "c"u8).Scan([]); scan.TryNext(out var row); )
             entries.Add((Encoding.UTF8.GetString(row.Key), Small - 1 + row.Key.Length + row.Value.Length));
         return entries;
     }
@@ -115,11 +128,23 @@ public sealed class BoundedMapTests
     }
 
     private void Send(string key, int bytes, long limit, long ttlMillis = 0) =>
-        _partition.Send(1, PrimitiveKind.Map, "c", (byte)DataOperation.SetBounded, w =>
-        {
-            PlainMark.Write(null, w);
-            new DataChange { Action = DataAction.Set, Key = Encoding.UTF8.GetBytes(key), Value = new byte[bytes], TtlMillis = ttlMillis }
-                .WriteAsList(w);
-            w.Int64(limit);
-        }, answer => _last = answer.Code);
+        _partition.Send(
+            1,
+            PrimitiveKind.Map,
+            "c",
+            (byte)DataOperation.SetBounded,
+            w =>
+            {
+                PlainMark.Write(null, w);
+                new DataChange
+                {
+                    Action = DataAction.Set,
+                    Key = Encoding.UTF8.GetBytes(key),
+                    Value = new byte[bytes],
+                    TtlMillis = ttlMillis,
+                }.WriteAsList(w);
+                w.Int64(limit);
+            },
+            answer => _last = answer.Code
+        );
 }

@@ -8,8 +8,11 @@ namespace Quorate.Primitives.Tests.RowStores;
 public sealed class CostTests(ITestOutputHelper output) : IApplySink
 {
     private readonly PartitionStateMachine _machine = new();
-    private readonly ByteWriter _request = new(256), _transaction = new(4096), _result = new(4096);
-    private long _zxid, _number;
+    private readonly ByteWriter _request = new(256),
+        _transaction = new(4096),
+        _result = new(4096);
+    private long _zxid,
+        _number;
 
     private void Begin(PrimitiveKind kind, byte operation)
     {
@@ -25,7 +28,8 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
     private AnswerCode Do(long session, WaitQueueOperation operation, long left = 0)
     {
         Begin(PrimitiveKind.Lock, (byte)operation);
-        if (operation == WaitQueueOperation.Leave) _request.Int64(left);
+        if (operation == WaitQueueOperation.Leave)
+            _request.Int64(left);
         else
         {
             _request.Int32(1);
@@ -53,8 +57,10 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
     {
         for (int i = 0; i < times; i++)
         {
-            if (Do(1 + (i & 63), WaitQueueOperation.Join) != AnswerCode.Done) throw new InvalidOperationException();
-            if (Do(1 + (i & 63), WaitQueueOperation.Leave, _number) != AnswerCode.Done) throw new InvalidOperationException();
+            if (Do(1 + (i & 63), WaitQueueOperation.Join) != AnswerCode.Done)
+                throw new InvalidOperationException();
+            if (Do(1 + (i & 63), WaitQueueOperation.Leave, _number) != AnswerCode.Done)
+                throw new InvalidOperationException();
         }
     }
 
@@ -73,8 +79,9 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         var watch = Stopwatch.StartNew();
         AcquireAndRelease(50_000);
         output.WriteLine(
-            $"{watch.Elapsed.TotalMicroseconds / 100_000:0.00} us a command, prepared and applied; " +
-            $"{_transaction.Length} bytes the last transaction");
+            $"{watch.Elapsed.TotalMicroseconds / 100_000:0.00} us a command, prepared and applied; "
+                + $"{_transaction.Length} bytes the last transaction"
+        );
     }
 
     private void SetAndGet(int times)
@@ -86,9 +93,16 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             Begin(PrimitiveKind.Map, (byte)DataOperation.Change);
             new FenceMark().Write(_request);
             _request.Int32(1);
-            var set = new DataChange { Action = DataAction.Set, Key = key, Value = "twelve pieces"u8, TtlMillis = i % 4 * 1_000_000 };
+            var set = new DataChange
+            {
+                Action = DataAction.Set,
+                Key = key,
+                Value = "twelve pieces"u8,
+                TtlMillis = i % 4 * 1_000_000,
+            };
             set.Write(_request);
-            if (Do(1) != AnswerCode.Done) throw new InvalidOperationException();
+            if (Do(1) != AnswerCode.Done)
+                throw new InvalidOperationException();
             _request.Clear();
             _request.Byte((byte)PrimitiveKind.Map);
             _request.Sized("orders"u8);
@@ -97,7 +111,8 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
             _request.Sized(key);
             _result.Clear();
             _machine.Store.Query(_request.Written, _result);
-            if ((AnswerCode)_result.Written[0] != AnswerCode.Done) throw new InvalidOperationException();
+            if ((AnswerCode)_result.Written[0] != AnswerCode.Done)
+                throw new InvalidOperationException();
         }
     }
 
@@ -134,16 +149,16 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
     {
         const int Waiters = 100_000;
         var watch = Stopwatch.StartNew();
-        for (int i = 0; i < Waiters; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Join));
+        for (int i = 0; i < Waiters; i++)
+            Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Join));
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / Waiters:0.00} us a join");
         watch.Restart();
-        for (int i = 0; i < 10_000; i++) Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Leave, i + 1));
+        for (int i = 0; i < 10_000; i++)
+            Assert.Equal(AnswerCode.Done, Do(1 + (i % 1000), WaitQueueOperation.Leave, i + 1));
         for (int i = Waiters; i > Waiters - 10_000; i--)
             Assert.Equal(AnswerCode.Done, Do(1 + ((i - 1) % 1000), WaitQueueOperation.Leave, i));
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 20_000:0.00} us a leave");
     }
 
-    void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-    {
-    }
+    void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
 }

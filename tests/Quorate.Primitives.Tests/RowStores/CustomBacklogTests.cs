@@ -9,7 +9,11 @@ public sealed class CustomBacklogTests
 
     [Theory, InlineData(7, 0, 0, true), InlineData(7, 0, 1, false), InlineData(7, 1, 0, false), InlineData(8, 0, 0, false)]
     public void Unapplied_results_of_all_partitions_and_unconfirmed_ones_of_the_caller_share_one_limit(
-        long session, long confirmed, int missingBytes, bool waits)
+        long session,
+        long confirmed,
+        int missingBytes,
+        bool waits
+    )
     {
         var rows = new RowTable(findsEnds: true);
         byte[] key = new byte[RowKeys.AnswerBytes];

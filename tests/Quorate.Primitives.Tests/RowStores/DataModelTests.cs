@@ -44,18 +44,32 @@ public sealed class DataModelTests
         public Run(bool atApply, ulong seed, Dictionary<AnswerCode, int> seen)
         {
             (_prng, _seen) = (new Prng(seed), seen);
-            _partition = new Partition { JudgesAtApply = atApply, Applied = Check, Before = 1L << 32 };
+            _partition = new Partition
+            {
+                JudgesAtApply = atApply,
+                Applied = Check,
+                Before = 1L << 32,
+            };
         }
 
         public void Go(int steps)
         {
-            for (int i = 0; i < steps; i++) Step();
-            for (int i = 0; i < 50; i++) PassTime(); // whatever has a time to live is gone after that
+            for (int i = 0; i < steps; i++)
+                Step();
+            for (int i = 0; i < 50; i++)
+                PassTime(); // whatever has a time to live is gone after that
             _partition.Settle();
             Assert.All(_data.Rows.Values, r => Assert.Equal(0, r.LifeMillis));
-            foreach (long session in _sessions) _partition.End(session);
-            _partition.Send(1000, PrimitiveKind.Map, Name, (byte)DataOperation.Change,
-                w => PlainChange.Write([new PlainChange(DataAction.RemoveRange, [], [])], w), _ => _data.Rows.Clear());
+            foreach (long session in _sessions)
+                _partition.End(session);
+            _partition.Send(
+                1000,
+                PrimitiveKind.Map,
+                Name,
+                (byte)DataOperation.Change,
+                w => PlainChange.Write([new PlainChange(DataAction.RemoveRange, [], [])], w),
+                _ => _data.Rows.Clear()
+            );
             _partition.End(1000);
             _partition.Apply(int.MaxValue);
             int marks = _data.Marks.Count; // each has its place by age, too, and there is a head
@@ -68,13 +82,27 @@ public sealed class DataModelTests
         {
             switch (_prng.Below(100))
             {
-                case < 60: Change(); break;
-                case < 63: Mark(); break;
-                case < 73: PassTime(); break;
-                case < 75: EndSession(); break;
-                case < 77: ChangeLeader(); break;
-                case < 79: _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2)); break;
-                default: _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4)); break;
+                case < 60:
+                    Change();
+                    break;
+                case < 63:
+                    Mark();
+                    break;
+                case < 73:
+                    PassTime();
+                    break;
+                case < 75:
+                    EndSession();
+                    break;
+                case < 77:
+                    ChangeLeader();
+                    break;
+                case < 79:
+                    _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2));
+                    break;
+                default:
+                    _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4));
+                    break;
             }
         }
 
@@ -84,7 +112,8 @@ public sealed class DataModelTests
             var mark = _prng.Below(4) == 0 ? AnyMark() : null;
             long now = _partition.ClockMillis;
             List<PlainChange> changes = [];
-            for (long n = _prng.Below(3) == 0 ? 1 + _prng.Below(5) : 1; n > 0; n--) changes.Add(AnyChange());
+            for (long n = _prng.Below(3) == 0 ? 1 + _prng.Below(5) : 1; n > 0; n--)
+                changes.Add(AnyChange());
             void Write(ByteWriter w) => PlainChange.Write(changes, w, mark);
             _partition.Send(session, PrimitiveKind.Map, Name, (byte)DataOperation.Change, Write, answer =>
             {
@@ -101,11 +130,19 @@ public sealed class DataModelTests
         private void Mark()
         {
             var mark = AnyMark();
-            _partition.Send(_sessions[0], PrimitiveKind.Map, Name, (byte)DataOperation.Mark, w => PlainMark.Write(mark, w), answer =>
-            {
-                Assert.Equal(_data.IsFenced(mark) ? AnswerCode.Fenced : AnswerCode.Done, answer.Code);
-                if (answer.Code == AnswerCode.Done) _data.Marks[mark.Name] = mark.Token;
-            });
+            _partition.Send(
+                _sessions[0],
+                PrimitiveKind.Map,
+                Name,
+                (byte)DataOperation.Mark,
+                w => PlainMark.Write(mark, w),
+                answer =>
+                {
+                    Assert.Equal(_data.IsFenced(mark) ? AnswerCode.Fenced : AnswerCode.Done, answer.Code);
+                    if (answer.Code == AnswerCode.Done)
+                        _data.Marks[mark.Name] = mark.Token;
+                }
+            );
         }
 
         private PlainChange AnyChange()
@@ -128,7 +165,8 @@ public sealed class DataModelTests
             byte[] key = Key();
             long version = _data.Rows.GetValueOrDefault(key)?.Version ?? 0;
             bool isUnderWay = condition == DataCondition.HasVersion && _prng.Below(3) == 0;
-            if (isUnderWay) version = _partition.Zxid + _partition.Waiting; // the last one of those
+            if (isUnderWay)
+                version = _partition.Zxid + _partition.Waiting; // the last one of those
             long life = _prng.Below(5) switch
             {
                 0 => DataChange.KeepTtl,
@@ -163,13 +201,15 @@ public sealed class DataModelTests
         private void ChangeLeader()
         {
             foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
-                if (lost.Transaction is null) _sessions.Add(lost.Session); // its end was not to be
+                if (lost.Transaction is null)
+                    _sessions.Add(lost.Session); // its end was not to be
         }
 
         /// <summary>After each entry a random range reads as the dictionary has it, from either end, page by page.</summary>
         private void Check(Answer answer)
         {
-            if (answer.Entry.Transaction is null) _data.End(answer.Entry.Session);
+            if (answer.Entry.Transaction is null)
+                _data.End(answer.Entry.Session);
             if (answer.Entry.Session == 0)
             {
                 var gone = _data.Rows.Keys.Where(k => Get(k) == AnswerCode.No).ToList();
@@ -177,11 +217,13 @@ public sealed class DataModelTests
                 Expired += gone.Count;
                 _data.Expire(gone, _partition.ClockMillis);
             }
-            byte[] first = Key(), until = Key();
+            byte[] first = Key(),
+                until = Key();
             bool backwards = _prng.Below(2) == 0;
             int most = 1 + (int)_prng.Below(4);
             var expected = _data.Range(first, until);
-            if (backwards) expected.Reverse();
+            if (backwards)
+                expected.Reverse();
             var read = DataTests.ReadAll(_partition, PrimitiveKind.Map, Name, first, until, backwards, most);
             Assert.Equal(expected, read.Select(r => r.Key));
             Assert.All(read, r => Assert.Equal((_data.Rows[r.Key].Version, _data.Rows[r.Key].Value), (r.Version, r.Value), Same));
@@ -190,10 +232,10 @@ public sealed class DataModelTests
             var present = _data.Rows.ContainsKey(first) ? AnswerCode.Done : AnswerCode.No;
             Assert.Equal(_data.Refusal(mark) ?? present, Get(first, mark));
             var counted = new ByteReader(DataTests.Ask(_partition, PrimitiveKind.Map, Name, DataOperation.Count, w =>
-            {
-                w.Sized(first);
-                w.Sized(until);
-            }));
+                {
+                    w.Sized(first);
+                    w.Sized(until);
+                }));
             Assert.Equal((AnswerCode.Done, expected.Count, 0), ((AnswerCode)counted.Byte(), counted.Int64(), counted.Sized().Length));
         }
 

@@ -8,9 +8,13 @@ public sealed class DataTests
     private readonly Partition _partition = new();
 
     internal static byte[] Ask(
-        Partition partition, PrimitiveKind kind, string name, DataOperation operation, Action<ByteWriter> arguments,
-        PlainMark? mark = null) =>
-        partition.Ask(kind, name, (byte)operation, w =>
+        Partition partition,
+        PrimitiveKind kind,
+        string name,
+        DataOperation operation,
+        Action<ByteWriter> arguments,
+        PlainMark? mark = null
+    ) => partition.Ask(kind, name, (byte)operation, w =>
         {
             PlainMark.Write(mark, w);
             arguments(w);
@@ -20,29 +24,40 @@ public sealed class DataTests
 
     /// <summary>Page after page, as a client does it.</summary>
     internal static List<Read> ReadAll(
-        Partition partition, PrimitiveKind kind, string name, byte[] first, byte[] until, bool backwards, int most = 1000,
-        bool values = true)
+        Partition partition,
+        PrimitiveKind kind,
+        string name,
+        byte[] first,
+        byte[] until,
+        bool backwards,
+        int most = 1000,
+        bool values = true
+    )
     {
         var read = new List<Read>();
-        for (bool more = true; more;)
+        for (bool more = true; more; )
         {
             var r = new ByteReader(Ask(partition, kind, name, DataOperation.Read, w =>
-            {
-                w.Sized(first);
-                w.Sized(until);
-                w.Bool(backwards);
-                w.Bool(values);
-                w.Int32(most);
-            }));
+                {
+                    w.Sized(first);
+                    w.Sized(until);
+                    w.Bool(backwards);
+                    w.Bool(values);
+                    w.Int32(most);
+                }));
             Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
             int count = r.Int32();
             Assert.InRange(count, 0, most);
-            for (int i = 0; i < count; i++) read.Add(new Read(r.Sized().ToArray(), r.Int64(), r.Sized().ToArray()));
+            for (int i = 0; i < count; i++)
+                read.Add(new Read(r.Sized().ToArray(), r.Int64(), r.Sized().ToArray()));
             more = r.Bool();
             Assert.True(r.Ok && r.AtEnd);
-            if (!more) break;
-            if (backwards) until = read[^1].Key;
-            else first = [.. read[^1].Key, 0];
+            if (!more)
+                break;
+            if (backwards)
+                until = read[^1].Key;
+            else
+                first = [.. read[^1].Key, 0];
             Assert.False(backwards && until.Length == 0, "nothing comes before the empty key");
         }
         return read;
@@ -66,7 +81,8 @@ public sealed class DataTests
     [Fact]
     public void A_page_ends_before_it_is_too_large_and_has_one_row_at_least()
     {
-        for (byte i = 0; i < 20; i++) Change(1, _ => { }, new PlainChange(DataAction.Set, [i], new byte[i == 9 ? 600_000 : 50_000]));
+        for (byte i = 0; i < 20; i++)
+            Change(1, _ => { }, new PlainChange(DataAction.Set, [i], new byte[i == 9 ? 600_000 : 50_000]));
         _partition.Settle();
         byte[] page = Ask(_partition, PrimitiveKind.Map, "stock", DataOperation.Read, w =>
         {
@@ -92,8 +108,9 @@ public sealed class DataTests
         const int Rows = 120_000;
         for (int i = 0; i < Rows; i += 1000)
         {
-            var changes = Enumerable.Range(i, 1000).Select(n =>
-                new PlainChange(DataAction.Set, [1, (byte)(n >> 16), (byte)(n >> 8), (byte)n], []));
+            var changes = Enumerable
+                .Range(i, 1000)
+                .Select(n => new PlainChange(DataAction.Set, [1, (byte)(n >> 16), (byte)(n >> 8), (byte)n], []));
             Change(1, a => Assert.Equal(AnswerCode.Done, a.Code), [.. changes]);
         }
         _partition.Settle();
@@ -103,20 +120,20 @@ public sealed class DataTests
         do
         {
             var r = new ByteReader(Ask(_partition, PrimitiveKind.Map, "stock", DataOperation.Count, w =>
-            {
-                w.Sized(from);
-                w.Sized([]);
-            }));
+                {
+                    w.Sized(from);
+                    w.Sized([]);
+                }));
             Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
             counted += r.Int64();
             from = r.Sized().ToArray();
             reads++;
-        }
-        while (from.Length > 0);
+        } while (from.Length > 0);
         Assert.Equal(Rows, counted);
         Assert.InRange(reads, 2, 10);
 
-        long removed = 0, last = -1;
+        long removed = 0,
+            last = -1;
         int commands = 0;
         for (; last != 0; commands++)
         {

@@ -20,24 +20,30 @@ public sealed class DerivedIndexTests
         {
             for (int i = 0; i < 25_000; i++)
             {
-                long session = prng.Below(sessions), number = 1 + prng.Below(numbers);
+                long session = prng.Below(sessions),
+                    number = 1 + prng.Below(numbers);
                 int row = table.Find(KeyOf(session, number));
                 Assert.Equal(model.Contains((session, number)), row != 0);
                 bool adds = prng.Chance(phase % 2 == 0 ? 0.9 : 0.03);
-                if (adds && model.Add((session, number))) table.Add(KeyOf(session, number), default, 0);
-                else if (!adds && model.Remove((session, number))) table.Remove(row);
+                if (adds && model.Add((session, number)))
+                    table.Add(KeyOf(session, number), default, 0);
+                else if (!adds && model.Remove((session, number)))
+                    table.Remove(row);
             }
-            while (table.Compact() || table.Shrink()) Assert.Equal(model.Count, table.Count);
+            while (table.Compact() || table.Shrink())
+                Assert.Equal(model.Count, table.Count);
             for (long session = 0; session < sessions; session++)
             {
                 var listed = table.Answers.From(session, 2).ToArray();
                 Assert.Equal(model.GetViewBetween((session, 2), (session, numbers)).Select(a => a.Number), listed.Select(a => a.Number));
-                foreach (var (number, row) in listed) Assert.Equal(KeyOf(session, number), table.Key(row).ToArray());
+                foreach (var (number, row) in listed)
+                    Assert.Equal(KeyOf(session, number), table.Key(row).ToArray());
             }
         }
         Assert.Equal(table.Count + 1, table.Limit);
         table.Clear();
-        for (long session = 0; session < sessions; session++) Assert.True(table.Answers.Of(session).IsEmpty);
+        for (long session = 0; session < sessions; session++)
+            Assert.True(table.Answers.Of(session).IsEmpty);
     }
 
     [Fact]
@@ -47,7 +53,8 @@ public sealed class DerivedIndexTests
         int[] others = [.. Enumerable.Range(1, 5_000).Select(i => table.Add(KeyOf(1, i), default, 0))];
         table.Add(RowKeys.WasUsed, default, 0);
         table.Add(RowKeys.RunningTime, default, 0);
-        foreach (int row in others) table.Remove(row);
+        foreach (int row in others)
+            table.Remove(row);
         while (table.Compact() || table.Shrink())
             Assert.Equal((table.Find(RowKeys.WasUsed), table.Find(RowKeys.RunningTime)), (table.WasUsedRow, table.RunningTimeRow));
         Assert.Equal(3, table.Limit);
@@ -72,7 +79,8 @@ public sealed class DerivedIndexTests
         pending.Release(10);
         var rows = pending.InKeyOrder();
         var versions = new List<int>();
-        for (var at = rows.Seek(default); rows.At(at) != 0; at = rows.Next(at)) versions.Add((int)rows[rows.At(at)].Version);
+        for (var at = rows.Seek(default); rows.At(at) != 0; at = rows.Next(at))
+            versions.Add((int)rows[rows.At(at)].Version);
         Assert.Equal(Enumerable.Range(11, count - 10).Reverse(), versions);
     }
 }

@@ -93,7 +93,8 @@ public sealed class FenceTests
     {
         Assert.Equal(100_000, new RowStoreLimits().FenceMarks);
         KeepOnly(3);
-        foreach (string name in "east@a east@b east@c".Split(' ')) Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7)));
+        foreach (string name in "east@a east@b east@c".Split(' '))
+            Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7)));
         Assert.Equal(AnswerCode.Done, Confirm("east@a", 8, Held(8))); // now it is the newest
         Assert.Equal(AnswerCode.Done, Set("east@b", 7));
         int rows = CountRows();
@@ -108,7 +109,8 @@ public sealed class FenceTests
     public void After_an_eviction_only_the_current_holder_passes()
     {
         KeepOnly(1);
-        long far = _partition.Zxid << 8, local = Acquire("night");
+        long far = _partition.Zxid << 8,
+            local = Acquire("night");
         Assert.Equal(AnswerCode.Done, Confirm("east@night", far, Held(far)));
         Assert.Equal(AnswerCode.Done, Mark("night", local));
         Assert.Equal(AnswerCode.Done, Confirm("quiet@night", 3, Held(3)));
@@ -160,8 +162,15 @@ public sealed class FenceTests
     [Fact]
     public void Old_spellings_are_merged_by_their_maximum()
     {
-        MarkUnderInitialRules(("east@night", 5), ("eaST@night", 9), ("East@night", 7), ("East@Night", 50), ("Eastern@night", 60),
-            ("night", 3), ("Default@night", 4));
+        MarkUnderInitialRules(
+            ("east@night", 5),
+            ("eaST@night", 9),
+            ("East@night", 7),
+            ("East@Night", 50),
+            ("Eastern@night", 60),
+            ("night", 3),
+            ("Default@night", 4)
+        );
         var free = new FenceFloor(100, IsHeld: false);
         Assert.Equal(AnswerCode.Fenced, Confirm("east@night", 7, free));
         Assert.Equal(AnswerCode.Done, Set("EAST@night", 9));
@@ -173,8 +182,13 @@ public sealed class FenceTests
     [InlineData(OldSpellings.MaxSpellings, (byte)AnswerCode.Done), InlineData(OldSpellings.MaxSpellings + 1, (byte)AnswerCode.Fenced)]
     public void Too_many_old_spellings_count_as_an_evicted_mark(int spellings, byte expected)
     {
-        MarkUnderInitialRules([.. Enumerable.Range(0, spellings).Select(static bits =>
-            (string.Concat("orders".Select((c, i) => (bits >> i & 1) == 0 ? c : char.ToUpperInvariant(c))) + "@night", 5L))]);
+        MarkUnderInitialRules([
+            .. Enumerable
+                .Range(0, spellings)
+                .Select(static bits =>
+                    (string.Concat("orders".Select((c, i) => (bits >> i & 1) == 0 ? c : char.ToUpperInvariant(c))) + "@night", 5L)
+                ),
+        ]);
         Assert.Equal((AnswerCode)expected, Confirm("orders@night", 5, new FenceFloor(100, IsHeld: false)));
         Assert.Equal(AnswerCode.Done, Confirm("orders@night", 120, Held(120)));
     }
@@ -244,7 +258,8 @@ public sealed class FenceTests
     public void Aliases_count_as_marks_and_are_evicted()
     {
         KeepOnly(3);
-        foreach (string name in "a b".Split(' ')) Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7), group: "East"));
+        foreach (string name in "a b".Split(' '))
+            Assert.Equal(AnswerCode.Done, Confirm(name, 7, Held(7), group: "East"));
         int rows = CountRows();
         foreach (string name in "c d d e".Split(' '))
             Assert.Equal(AnswerCode.Done, Confirm(name, _partition.Zxid, Held(_partition.Zxid), group: "East"));
@@ -284,13 +299,21 @@ public sealed class FenceTests
     private static FenceFloor Held(long token) => new(token, IsHeld: true);
 
     private static FenceMark FenceOf(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
-        new() { Kind = kind, Name = Encoding.Latin1.GetBytes(name.Replace('@', (char)FenceName.Separator)), Token = token };
+        new()
+        {
+            Kind = kind,
+            Name = Encoding.Latin1.GetBytes(name.Replace('@', (char)FenceName.Separator)),
+            Token = token,
+        };
 
     private static Partition NewPartition(int maxMarks, bool judgesAtApply = false)
     {
         var limits = new RowStoreLimits { FenceMarks = maxMarks };
-        return new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits)) { Before = 1L << 32,
-            JudgesAtApply = judgesAtApply };
+        return new(new PartitionStateMachine(limits: limits), new PartitionStateMachine(limits: limits))
+        {
+            Before = 1L << 32,
+            JudgesAtApply = judgesAtApply,
+        };
     }
 
     private void KeepOnly(int marks) => _partition = NewPartition(marks);
@@ -298,7 +321,8 @@ public sealed class FenceTests
     private void MarkUnderInitialRules(params (string Name, long Token)[] marks)
     {
         _partition.Level = RulesLevel.Initial;
-        foreach (var (name, token) in marks) Assert.Equal(AnswerCode.Done, Mark(name, token));
+        foreach (var (name, token) in marks)
+            Assert.Equal(AnswerCode.Done, Mark(name, token));
         _partition.Level = RulesLevel.V1;
     }
 
@@ -308,15 +332,19 @@ public sealed class FenceTests
     private AnswerCode Mark(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock) =>
         Command(PrimitiveKind.Map, "stock", (byte)DataOperation.Mark, w => FenceOf(name, token, kind).Write(w));
 
-    private AnswerCode Set(string name, long token, PrimitiveKind kind = PrimitiveKind.Lock, string map = "stock",
-        DataCondition condition = DataCondition.Always) =>
-        Command(PrimitiveKind.Map, map, (byte)DataOperation.Change, w => WriteSet(w, FenceOf(name, token, kind), condition));
+    private AnswerCode Set(
+        string name,
+        long token,
+        PrimitiveKind kind = PrimitiveKind.Lock,
+        string map = "stock",
+        DataCondition condition = DataCondition.Always
+    ) => Command(PrimitiveKind.Map, map, (byte)DataOperation.Change, w => WriteSet(w, FenceOf(name, token, kind), condition));
 
     private AnswerCode Get(string name, long token) => (AnswerCode)_partition.Ask(PrimitiveKind.Map, "stock", (byte)DataOperation.Get, w =>
-    {
-        FenceOf(name, token).Write(w);
-        w.Sized([1]);
-    })[0];
+            {
+                FenceOf(name, token).Write(w);
+                w.Sized([1]);
+            })[0];
 
     private AnswerCode Prepare(TransactionId id, string name, long token, byte key = 1) =>
         Command(PrimitiveKind.Transaction, "m", (byte)TransactionOperation.Prepare, w =>
@@ -326,22 +354,38 @@ public sealed class FenceTests
             id.Write(w);
             w.Bool(false);
             w.Int32(1);
-            new TransactionPart { Kind = PrimitiveKind.Map, Name = "m"u8, Operation = (byte)DataOperation.Change, Arguments = part.Written }
-                .Write(w);
+            new TransactionPart
+            {
+                Kind = PrimitiveKind.Map,
+                Name = "m"u8,
+                Operation = (byte)DataOperation.Change,
+                Arguments = part.Written,
+            }.Write(w);
         });
 
     private AnswerCode Finish(TransactionId id) => Command(PrimitiveKind.Transaction, "m", (byte)TransactionOperation.Finish, w =>
-    {
-        id.Write(w);
-        w.Bool(true);
-    });
+        {
+            id.Write(w);
+            w.Bool(true);
+        });
 
     private AnswerCode Confirm(
-        string name, long token, FenceFloor floor, long? askedAt = null, PrimitiveKind kind = PrimitiveKind.Lock, string? group = null)
+        string name,
+        long token,
+        FenceFloor floor,
+        long? askedAt = null,
+        PrimitiveKind kind = PrimitiveKind.Lock,
+        string? group = null
+    )
     {
         var w = new ByteWriter();
-        new FenceConfirmation { Fence = FenceOf(name, token, kind), Floor = floor, AskedAt = askedAt ?? _partition.Zxid, Group = group }
-            .Write(w);
+        new FenceConfirmation
+        {
+            Fence = FenceOf(name, token, kind),
+            Floor = floor,
+            AskedAt = askedAt ?? _partition.Zxid,
+            Group = group,
+        }.Write(w);
         return Run(then => _partition.Prepare(1, w.Written, then)).Code;
     }
 

@@ -4,7 +4,8 @@ namespace Quorate.Primitives.Tests.RowStores;
 
 public sealed class HashIndexTests
 {
-    [ThreadStatic] private static int t_loads;
+    [ThreadStatic]
+    private static int t_loads;
 
     [Theory]
     [InlineData(1, false)]
@@ -12,11 +13,11 @@ public sealed class HashIndexTests
     [InlineData(HashSlot.MaxTaggedRow + 1, true)]
     [InlineData(int.MaxValue, true)]
     public void A_slot_holds_any_row_number(int row, bool matchesAnyHash) => Assert.All([0UL, ulong.MaxValue], hash =>
-    {
-        var slot = HashSlot.Of(row, hash);
-        Assert.Equal((row, false, true, matchesAnyHash), (slot.Row, slot.IsEmpty, slot.MayHave(hash), slot.MayHave(~hash)));
-        Assert.False(HashSlot.Tombstone.MayHave(hash));
-    });
+        {
+            var slot = HashSlot.Of(row, hash);
+            Assert.Equal((row, false, true, matchesAnyHash), (slot.Row, slot.IsEmpty, slot.MayHave(hash), slot.MayHave(~hash)));
+            Assert.False(HashSlot.Tombstone.MayHave(hash));
+        });
 
     [Fact]
     public void A_search_for_a_missing_key_rarely_loads_a_row()

@@ -56,7 +56,8 @@ public sealed class IdFloorTests
     {
         var partition = new Partition();
         Add(partition, PrimitiveKind.IdGenerator, "loaded", 10 * Floor);
-        for (uint i = 1; i <= recoveries; i++) Recover(partition, i * Recovered);
+        for (uint i = 1; i <= recoveries; i++)
+            Recover(partition, i * Recovered);
         Assert.Equal(10 * Floor + recoveries * (1L << 44) + 16, Add(partition, PrimitiveKind.IdGenerator, "loaded"));
     }
 
@@ -70,12 +71,19 @@ public sealed class IdFloorTests
     private static long Add(Partition partition, PrimitiveKind kind, string name, long amount = 16)
     {
         long sum = 0;
-        partition.Send(1, kind, name, (byte)DataOperation.Change, w =>
-        {
-            PlainMark.Write(null, w);
-            w.Int32(1);
-            new DataChange { Action = DataAction.Add, Value = BitConverter.GetBytes(amount) }.Write(w);
-        }, answer => sum = answer.Fields.Int64());
+        partition.Send(
+            1,
+            kind,
+            name,
+            (byte)DataOperation.Change,
+            w =>
+            {
+                PlainMark.Write(null, w);
+                w.Int32(1);
+                new DataChange { Action = DataAction.Add, Value = BitConverter.GetBytes(amount) }.Write(w);
+            },
+            answer => sum = answer.Fields.Int64()
+        );
         partition.Settle();
         return sum;
     }

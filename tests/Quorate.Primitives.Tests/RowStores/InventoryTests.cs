@@ -15,17 +15,20 @@ public sealed class InventoryTests
         int mostRecords = 0;
         for (long session = 1; session <= 24; session++)
         {
-            for (int i = 0; i < 400; i++) SendRandom(partition, session, chance);
+            for (int i = 0; i < 400; i++)
+                SendRandom(partition, session, chance);
             partition.Settle();
             var id = new TransactionId(session, 1);
             Prepare(partition, session, id, [.. Enumerable.Range(0, 20).Select(i => Set($"t{session}-{i}", i, lifeMillis: i * 1_000))]);
             Partition.AssertSizes(partition.Leader);
             Finish(partition, session, id, happens: session % 3 != 0);
-            if (session > 6) partition.End(session - 6);
+            if (session > 6)
+                partition.End(session - 6);
             partition.ClockMillis += 2_000;
             partition.Settle();
             partition.Restore(slice: 4_096);
-            if (session % 8 == 0) partition.ChangeLeader();
+            if (session % 8 == 0)
+                partition.ChangeLeader();
             mostRecords = Math.Max(mostRecords, PrimitiveListing.Of(partition.Leader.Store).Sizes.Records);
         }
         Assert.InRange(mostRecords, 15, 30);
@@ -47,10 +50,12 @@ public sealed class InventoryTests
         Assert.Equal(InventoryQuery.MaxPage, Page(table, [], int.MaxValue, "", [""], out _).Count);
         Assert.Equal(visited + InventoryQuery.MaxPage, table.Sizes.VisitedRows);
 
-        foreach (string key in keys[100..]) table.Remove(table.Find(Key("10000-large", key)));
+        foreach (string key in keys[100..])
+            table.Remove(table.Find(Key("10000-large", key)));
         while (table.Compact() || table.Shrink()) { }
         Partition.AssertSizes(table);
-        foreach (string key in keys[1..100]) table.Remove(table.Find(Key("10000-large", key)));
+        foreach (string key in keys[1..100])
+            table.Remove(table.Find(Key("10000-large", key)));
         Assert.Equal(0, table.Sizes.Records);
         Partition.AssertSizes(table);
     }
@@ -63,7 +68,8 @@ public sealed class InventoryTests
     public void Neither_a_page_nor_its_position_has_an_unreadable_name(string prefix, string readable, string expected)
     {
         var table = new RowTable(findsEnds: false, tracksSizes: true);
-        foreach (string name in new[] { "a", "ab", "abc", "b", "c", "d" }) table.Add(Key(name, "key"), default, 0);
+        foreach (string name in new[] { "a", "ab", "abc", "b", "c", "d" })
+            table.Add(Key(name, "key"), default, 0);
         Assert.Equal(expected, string.Join(',', Page(table, [], 100, prefix, readable.Split(','), out _)));
         var names = Page(table, [], 1, prefix, readable.Split(','), out byte[] next);
         while (next.Length > 0)
@@ -105,7 +111,8 @@ public sealed class InventoryTests
         new PrimitiveListing(table, null).Answer(query.Written, Array.ConvertAll(readable, Encoding.UTF8.GetBytes), answer);
         var r = new ByteReader(answer.Written);
         Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
-        for (int left = r.Int32(); left > 0; left--, r.Bytes(16)) names.Add(Encoding.UTF8.GetString(r.Sized()[1..]));
+        for (int left = r.Int32(); left > 0; left--, r.Bytes(16))
+            names.Add(Encoding.UTF8.GetString(r.Sized()[1..]));
         next = r.Sized().ToArray();
         return names;
     }
@@ -113,26 +120,39 @@ public sealed class InventoryTests
     private static void SendRandom(Partition partition, long session, Random chance)
     {
         var kind = (PrimitiveKind)chance.Next(1, 23);
-        if (kind is PrimitiveKind.Transaction or PrimitiveKind.Own or PrimitiveKind.Groups) kind = PrimitiveKind.Map;
-        int length = chance.Next(40), roll = chance.Next(300);
+        if (kind is PrimitiveKind.Transaction or PrimitiveKind.Own or PrimitiveKind.Groups)
+            kind = PrimitiveKind.Map;
+        int length = chance.Next(40),
+            roll = chance.Next(300);
         byte[] value = [.. BitConverter.GetBytes(length), .. new byte[length]];
         var (change, take) = (new ByteWriter(), new ByteWriter());
-        var action = roll == 0 ? DataAction.RemoveRange : roll < 60 ? DataAction.Remove : DataAction.Set;
+        var action =
+            roll == 0 ? DataAction.RemoveRange
+            : roll < 60 ? DataAction.Remove
+            : DataAction.Set;
         PlainChange.Write(
             [new(action, [(byte)chance.Next(256)], roll == 0 ? [] : value, IsOwned: roll % 7 == 0, LifeMillis: roll % 5 == 0 ? 3_000 : 0)],
-            change);
+            change
+        );
         new TakeTerms(QueuePart.Items, 1_000, 2, 500).Write(take);
         byte[] request = kind switch
         {
             <= PrimitiveKind.Election => [(byte)WaitQueueOperation.Join, 1, 0, 0, 0, 1, 0, 0, 0, 0, 1, .. value],
             PrimitiveKind.Barrier => [(byte)BarrierOperation.Arrive, 50, 0, 0, 0],
             PrimitiveKind.Queue or PrimitiveKind.WorkQueue => roll == 0 ? [(byte)QueueOperation.Clear, 0, 0]
-                : roll < 60 ? [(byte)QueueOperation.Take, 0, .. take.Written] : [(byte)QueueOperation.Add, .. new byte[10], .. value],
+            : roll < 60 ? [(byte)QueueOperation.Take, 0, .. take.Written]
+            : [(byte)QueueOperation.Add, .. new byte[10], .. value],
             PrimitiveKind.List => roll == 0 ? [(byte)ListOperation.Clear, 0] : [(byte)ListOperation.Add, 0, .. value],
             PrimitiveKind.Log or PrimitiveKind.Topic => [(byte)RecordOperation.Append, 0, .. value],
             _ => [(byte)DataOperation.Change, .. change.Written],
         };
-        partition.Send(session, kind, chance.Next(10) == 0 ? $"m{chance.Next(9)}" : "m", request[0], w => w.Bytes(request.AsSpan(1)),
-            static answer => Assert.Equal("", answer.Reason));
+        partition.Send(
+            session,
+            kind,
+            chance.Next(10) == 0 ? $"m{chance.Next(9)}" : "m",
+            request[0],
+            w => w.Bytes(request.AsSpan(1)),
+            static answer => Assert.Equal("", answer.Reason)
+        );
     }
 }

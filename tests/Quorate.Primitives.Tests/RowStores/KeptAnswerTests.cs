@@ -30,7 +30,8 @@ public sealed class KeptAnswerTests
     [Fact]
     public void Answers_are_kept_until_they_are_confirmed()
     {
-        for (int i = 0; i < 4; i++) Join(7);
+        for (int i = 0; i < 4; i++)
+            Join(7);
         Join(8);
         _partition.Apply(3);
         Assert.Equal(3, _partition.Leader.Store.LastNumberOf(7));

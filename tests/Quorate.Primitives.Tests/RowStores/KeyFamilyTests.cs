@@ -45,12 +45,26 @@ public sealed class KeyFamilyTests
     private AnswerCode Set(string map, KeyFamily family, long lifeMillis = 0)
     {
         Answer? answer = null;
-        _partition.Send(1, PrimitiveKind.Map, map, (byte)DataOperation.Change, w =>
-        {
-            PlainMark.Write(null, w);
-            w.Int32(1);
-            new DataChange { Action = DataAction.Set, Version = family.Code, Key = "k"u8, TtlMillis = lifeMillis }.Write(w);
-        }, given => answer = given, confirmed: _confirmed++);
+        _partition.Send(
+            1,
+            PrimitiveKind.Map,
+            map,
+            (byte)DataOperation.Change,
+            w =>
+            {
+                PlainMark.Write(null, w);
+                w.Int32(1);
+                new DataChange
+                {
+                    Action = DataAction.Set,
+                    Version = family.Code,
+                    Key = "k"u8,
+                    TtlMillis = lifeMillis,
+                }.Write(w);
+            },
+            given => answer = given,
+            confirmed: _confirmed++
+        );
         _partition.Settle();
         return answer!.Code;
     }

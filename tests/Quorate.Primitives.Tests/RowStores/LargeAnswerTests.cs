@@ -11,13 +11,26 @@ public sealed class LargeAnswerTests
     private const int HeadBytes = 18;
 
     private static long Send(Partition partition, DataCondition condition, int valueBytes, int changes = 1, Action<Answer>? then = null) =>
-        partition.Send(Session, PrimitiveKind.Map, "m", (byte)DataOperation.Change, w =>
-        {
-            default(FenceMark).Write(w);
-            w.Int32(changes);
-            for (int i = 0; i < changes; i++)
-                new DataChange { Action = DataAction.Set, Condition = condition, Key = "k"u8, Value = new byte[valueBytes] }.Write(w);
-        }, then);
+        partition.Send(
+            Session,
+            PrimitiveKind.Map,
+            "m",
+            (byte)DataOperation.Change,
+            w =>
+            {
+                default(FenceMark).Write(w);
+                w.Int32(changes);
+                for (int i = 0; i < changes; i++)
+                    new DataChange
+                    {
+                        Action = DataAction.Set,
+                        Condition = condition,
+                        Key = "k"u8,
+                        Value = new byte[valueBytes],
+                    }.Write(w);
+            },
+            then
+        );
 
     private static bool IsKept(Partition partition, long number)
     {
@@ -58,12 +71,14 @@ public sealed class LargeAnswerTests
         {
             if (round == 2)
             {
-                for (int i = 0; i < fitting; i++) Send(partition, DataCondition.IsAbsent, 0);
+                for (int i = 0; i < fitting; i++)
+                    Send(partition, DataCondition.IsAbsent, 0);
                 partition.ChangeLeader();
                 partition.ChangeLeader();
             }
             var codes = new List<AnswerCode>();
-            for (int i = 0; i <= fitting; i++) Send(partition, DataCondition.IsAbsent, 0, then: answer => codes.Add(answer.Code));
+            for (int i = 0; i <= fitting; i++)
+                Send(partition, DataCondition.IsAbsent, 0, then: answer => codes.Add(answer.Code));
             partition.Settle();
             Assert.Equal([.. Enumerable.Repeat(AnswerCode.No, fitting), AnswerCode.Locked], codes);
         }

@@ -8,12 +8,20 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// </summary>
 public sealed class LifeTests
 {
-    private const long Second = 1000, Minute = 60 * Second, Hour = 60 * Minute;
+    private const long Second = 1000,
+        Minute = 60 * Second,
+        Hour = 60 * Minute;
     private Partition _partition = new();
 
     private void Change(params PlainChange[] changes) =>
-        _partition.Send(1, PrimitiveKind.Map, "stock", (byte)DataOperation.Change, w => PlainChange.Write(changes, w), a =>
-            Assert.Equal(AnswerCode.Done, a.Code));
+        _partition.Send(
+            1,
+            PrimitiveKind.Map,
+            "stock",
+            (byte)DataOperation.Change,
+            w => PlainChange.Write(changes, w),
+            a => Assert.Equal(AnswerCode.Done, a.Code)
+        );
 
     private static PlainChange Set(byte key, long lifeMillis) => new(DataAction.Set, [key], [1], LifeMillis: lifeMillis);
 
@@ -66,8 +74,11 @@ public sealed class LifeTests
         Change(Set(1, 10 * Second), Set(2, 10 * Second), Set(3, 0));
         Pass(8 * Second);
         Change(
-            new(DataAction.Expire, [1], [], LifeMillis: DataChange.KeepTtl), new(DataAction.Expire, [2], [], LifeMillis: 0),
-            new(DataAction.Expire, [3], [], LifeMillis: DataChange.KeepTtl), new(DataAction.Expire, [4], [], LifeMillis: 5));
+            new(DataAction.Expire, [1], [], LifeMillis: DataChange.KeepTtl),
+            new(DataAction.Expire, [2], [], LifeMillis: 0),
+            new(DataAction.Expire, [3], [], LifeMillis: DataChange.KeepTtl),
+            new(DataAction.Expire, [4], [], LifeMillis: 5)
+        );
         Pass(9 * Second);
         var rows = DataTests.ReadAll(_partition, PrimitiveKind.Map, "stock", [], [], false);
         Assert.Equal([1, 2, 3], rows.Select(r => (int)r.Key[0]));
@@ -131,8 +142,10 @@ public sealed class LifeTests
             {
                 var machine = member == 1 ? _partition.Leader : _partition.Follower;
                 var requests = new List<byte[]>();
-                if (machine.HasDue(_partition.ClockMillis)) machine.CollectDue(0, requests);
-                foreach (byte[] request in requests) _partition.Prepare(0, request, member: member);
+                if (machine.HasDue(_partition.ClockMillis))
+                    machine.CollectDue(0, requests);
+                foreach (byte[] request in requests)
+                    _partition.Prepare(0, request, member: member);
             }
         }
     }
@@ -146,7 +159,8 @@ public sealed class LifeTests
     {
         _partition = new Partition { JudgesAtApply = true, Witnesses = 2 };
         Change(Set(1, Minute));
-        for (int i = 0; i < 1000; i++) Say(3, lie);
+        for (int i = 0; i < 1000; i++)
+            Say(3, lie);
         Assert.Single(_partition.Watched);
         for (int i = 0; i < 59; i++)
         {
@@ -175,7 +189,8 @@ public sealed class LifeTests
             Assert.False(member.HasDue(_partition.ClockMillis)); // it is under way
         }
         Change(Set(2, 100));
-        foreach (byte[] request in asked) _partition.Prepare(0, request);
+        foreach (byte[] request in asked)
+            _partition.Prepare(0, request);
         Assert.Equal(2, _partition.Watched.Count);
         Pass(4 * Second, 100);
         Assert.Single(_partition.Watched);

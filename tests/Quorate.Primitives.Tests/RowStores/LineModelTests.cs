@@ -26,7 +26,10 @@ public sealed class LineModelTests
     [MemberData(nameof(Kinds))]
     public void A_line_does_what_a_list_does(object kind, bool atApply)
     {
-        long granted = 0, waited = 0, refused = 0, promoted = 0;
+        long granted = 0,
+            waited = 0,
+            refused = 0,
+            promoted = 0;
         for (ulong seed = 1; seed <= 25; seed++)
         {
             var run = new Run((PrimitiveKind)kind, atApply, seed);
@@ -35,8 +38,10 @@ public sealed class LineModelTests
             promoted += run.Promoted;
         }
         Assert.Equal(kind is PrimitiveKind.Election, promoted > 100);
-        Assert.True(granted > 50 && waited > 200 && refused > 100,
-            $"saw too little: {granted} granted at once, {waited} waited, {refused} refused");
+        Assert.True(
+            granted > 50 && waited > 200 && refused > 100,
+            $"saw too little: {granted} granted at once, {waited} waited, {refused} refused"
+        );
     }
 
     [Fact]
@@ -66,10 +71,14 @@ public sealed class LineModelTests
         private readonly List<(long Session, long Number)> _joined = [];
         private readonly int _joins;
         private Prng _prng;
-        private long _nextSession = 4, _lastToken;
+        private long _nextSession = 4,
+            _lastToken;
         private int _capacity = 3;
 
-        public long Granted, Waited, Refused, Promoted;
+        public long Granted,
+            Waited,
+            Refused,
+            Promoted;
 
         public Run(PrimitiveKind kind, bool atApply, ulong seed)
         {
@@ -80,10 +89,12 @@ public sealed class LineModelTests
 
         public void Go(int steps)
         {
-            for (int i = 0; i < steps; i++) Step();
+            for (int i = 0; i < steps; i++)
+                Step();
             _partition.Settle();
             Assert.False(_line.WaitsForNothing, "nobody waits while there is room");
-            foreach (long session in _sessions) _partition.End(session);
+            foreach (long session in _sessions)
+                _partition.End(session);
             _partition.Settle();
             Assert.Equal(1, _partition.Leader.Store.Count); // that it was used
             Assert.Empty(_partition.Watched);
@@ -93,54 +104,105 @@ public sealed class LineModelTests
         {
             switch (_prng.Below(100))
             {
-                case var n when n < _joins: Join(); break;
-                case < 65 when _joined.Count > 0: Leave(); break;
-                case < 70 when _joined.Count > 0 && _kind == PrimitiveKind.ReaderWriterLock: Share(); break;
-                case < 70 when _kind == PrimitiveKind.Election: Displace(); break;
-                case < 74: EndSession(); break;
-                case < 84: _partition.RunDue(1 + (int)_prng.Below(3)); break;
-                case < 86: ChangeLeader(); break;
-                case < 88: _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2)); break;
-                default: _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4)); break;
+                case var n when n < _joins:
+                    Join();
+                    break;
+                case < 65 when _joined.Count > 0:
+                    Leave();
+                    break;
+                case < 70 when _joined.Count > 0 && _kind == PrimitiveKind.ReaderWriterLock:
+                    Share();
+                    break;
+                case < 70 when _kind == PrimitiveKind.Election:
+                    Displace();
+                    break;
+                case < 74:
+                    EndSession();
+                    break;
+                case < 84:
+                    _partition.RunDue(1 + (int)_prng.Below(3));
+                    break;
+                case < 86:
+                    ChangeLeader();
+                    break;
+                case < 88:
+                    _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2));
+                    break;
+                default:
+                    _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4));
+                    break;
             }
         }
 
         private void Join()
         {
             long session = _sessions[(int)_prng.Below(_sessions.Count)];
-            bool isSemaphore = _kind == PrimitiveKind.Semaphore, waits = _prng.Below(3) > 0;
-            if (isSemaphore && _prng.Below(20) == 0) _capacity = 1 + (int)_prng.Below(5);
-            int capacity = isSemaphore ? _capacity : 1, permits = isSemaphore ? 1 + (int)_prng.Below(capacity) : 1;
+            bool isSemaphore = _kind == PrimitiveKind.Semaphore,
+                waits = _prng.Below(3) > 0;
+            if (isSemaphore && _prng.Below(20) == 0)
+                _capacity = 1 + (int)_prng.Below(5);
+            int capacity = isSemaphore ? _capacity : 1,
+                permits = isSemaphore ? 1 + (int)_prng.Below(capacity) : 1;
             bool shared = _kind == PrimitiveKind.ReaderWriterLock && _prng.Below(3) > 0;
-            var place = new PlainLine.Place { Session = session, Permits = permits, Shared = shared, Name = AnyName() };
-            place.Number = _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Join,
-            w => Ask.Join(w, permits, capacity, shared, waits, place.Name), answer =>
+            var place = new PlainLine.Place
             {
-                place.Number = answer.Number;
-                long? expected = _line.Join(place, capacity, waits, answer.Zxid);
-                Assert.Equal(expected is null ? AnswerCode.No : AnswerCode.Done, answer.Code);
-                if (expected is not null) Assert.Equal(expected, answer.Fields.Int64());
-                if (expected is null) Refused++;
-                else if (expected == 0) Waited++;
-                else Granted++;
-            });
+                Session = session,
+                Permits = permits,
+                Shared = shared,
+                Name = AnyName(),
+            };
+            place.Number = _partition.Send(
+                session,
+                _kind,
+                Name,
+                (byte)WaitQueueOperation.Join,
+                w => Ask.Join(w, permits, capacity, shared, waits, place.Name),
+                answer =>
+                {
+                    place.Number = answer.Number;
+                    long? expected = _line.Join(place, capacity, waits, answer.Zxid);
+                    Assert.Equal(expected is null ? AnswerCode.No : AnswerCode.Done, answer.Code);
+                    if (expected is not null)
+                        Assert.Equal(expected, answer.Fields.Int64());
+                    if (expected is null)
+                        Refused++;
+                    else if (expected == 0)
+                        Waited++;
+                    else
+                        Granted++;
+                }
+            );
             _joined.Add((session, place.Number));
         }
 
         private void Leave()
         {
             var (session, number) = Joined();
-            if (!_sessions.Contains(session)) return;
-            _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Leave, w => w.Int64(number), answer =>
-                Assert.Equal(_line.Leave(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
+            if (!_sessions.Contains(session))
+                return;
+            _partition.Send(
+                session,
+                _kind,
+                Name,
+                (byte)WaitQueueOperation.Leave,
+                w => w.Int64(number),
+                answer => Assert.Equal(_line.Leave(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code)
+            );
         }
 
         private void Share()
         {
             var (session, number) = Joined();
-            if (!_sessions.Contains(session)) return;
-            _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Share, w => w.Int64(number), answer =>
-                Assert.Equal(_line.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
+            if (!_sessions.Contains(session))
+                return;
+            _partition.Send(
+                session,
+                _kind,
+                Name,
+                (byte)WaitQueueOperation.Share,
+                w => w.Int64(number),
+                answer => Assert.Equal(_line.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code)
+            );
         }
 
         private string AnyName() => _kind == PrimitiveKind.Election ? $"candidate {_prng.Below(5)}" : "a test";
@@ -150,11 +212,18 @@ public sealed class LineModelTests
             string name = AnyName();
             bool evicts = _prng.Below(3) == 0;
             var operation = evicts ? WaitQueueOperation.Evict : WaitQueueOperation.Transfer;
-            _partition.Send(_sessions[0], _kind, Name, (byte)operation, w => w.Text(name), answer =>
-            {
-                bool isFound = evicts ? _line.Evict(name) : _line.Transfer(name, answer.Zxid);
-                Assert.Equal(isFound ? AnswerCode.Done : AnswerCode.No, answer.Code);
-            });
+            _partition.Send(
+                _sessions[0],
+                _kind,
+                Name,
+                (byte)operation,
+                w => w.Text(name),
+                answer =>
+                {
+                    bool isFound = evicts ? _line.Evict(name) : _line.Transfer(name, answer.Zxid);
+                    Assert.Equal(isFound ? AnswerCode.Done : AnswerCode.No, answer.Code);
+                }
+            );
         }
 
         /// <summary>Compares the candidates, whether the leader is asked to resign, and the floor that its fence relies on.</summary>
@@ -162,16 +231,19 @@ public sealed class LineModelTests
         {
             var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Candidates));
             Assert.Equal((AnswerCode.Done, _line.Candidates.Count), ((AnswerCode)r.Byte(), r.Int32()));
-            foreach (var place in _line.Candidates) Assert.Equal((place.Token != 0, place.Name), (r.Bool(), r.Text()));
+            foreach (var place in _line.Candidates)
+                Assert.Equal((place.Token != 0, place.Name), (r.Bool(), r.Text()));
             var floor = _partition.Leader.FloorOf(_kind, "orders"u8, _partition.Zxid);
             var leader = _line.Holders.SingleOrDefault();
             Assert.Equal(new FenceFloor(leader?.Token ?? _partition.Zxid + 1, IsHeld: leader is not null), floor);
-            if (leader is null) return;
+            if (leader is null)
+                return;
             byte[] key = new byte[WaitQueueKeys.EntryBytes];
             WaitQueueKeys.WriteEntry(key, leader.Session, leader.Number);
             Assert.True(_partition.Leader.Store.TryGetRow(_kind, "orders"u8, key, out var row));
             Assert.Equal(leader.Displaced, WaiterEntry.FlagsOf(row.Value).HasFlag(EntryFlags.Displaced));
-            if (WaiterEntry.FlagsOf(row.Value).HasFlag(EntryFlags.Promoted)) Promoted++;
+            if (WaiterEntry.FlagsOf(row.Value).HasFlag(EntryFlags.Promoted))
+                Promoted++;
         }
 
         private (long Session, long Number) Joined()
@@ -193,15 +265,19 @@ public sealed class LineModelTests
         private void ChangeLeader()
         {
             foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
-                if (lost.Transaction is null) _sessions.Add(lost.Session); // its end was not to be
+                if (lost.Transaction is null)
+                    _sessions.Add(lost.Session); // its end was not to be
         }
 
         /// <summary>After each entry: who holds is who should, and nobody's token is older than one before it.</summary>
         private void Check(Answer answer)
         {
-            if (answer.Entry.Transaction is null) _line.End(answer.Entry.Session);
-            else if (answer.Entry.Session == 0) _line.Tell(answer.Zxid);
-            if (_kind == PrimitiveKind.Election) CheckElection();
+            if (answer.Entry.Transaction is null)
+                _line.End(answer.Entry.Session);
+            else if (answer.Entry.Session == 0)
+                _line.Tell(answer.Zxid);
+            if (_kind == PrimitiveKind.Election)
+                CheckElection();
             var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Holders));
             Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
             var holders = new List<(long, long, long)>();
@@ -214,7 +290,8 @@ public sealed class LineModelTests
             }
             Assert.True(r.Ok && r.AtEnd);
             Assert.Equal(_line.Holders.Select(h => (h.Session, h.Number, h.Token)), holders);
-            if (newest == 0) return;
+            if (newest == 0)
+                return;
             Assert.True(newest >= _lastToken || _kind is PrimitiveKind.Semaphore or PrimitiveKind.ReaderWriterLock, "tokens only grow");
             _lastToken = newest;
         }

@@ -11,9 +11,21 @@ public sealed class LineTests
     private readonly List<Answer> _answers = [];
 
     private long Join(
-        long session, PrimitiveKind kind = PrimitiveKind.Lock, int permits = 1, int capacity = 1, bool shared = false, bool waits = true) =>
-        _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w, permits, capacity, shared, waits),
-            _answers.Add);
+        long session,
+        PrimitiveKind kind = PrimitiveKind.Lock,
+        int permits = 1,
+        int capacity = 1,
+        bool shared = false,
+        bool waits = true
+    ) =>
+        _partition.Send(
+            session,
+            kind,
+            Name,
+            (byte)WaitQueueOperation.Join,
+            w => Ask.Join(w, permits, capacity, shared, waits),
+            _answers.Add
+        );
 
     private void Leave(long session, long number, PrimitiveKind kind = PrimitiveKind.Lock) =>
         _partition.Send(session, kind, Name, (byte)WaitQueueOperation.Leave, w => w.Int64(number), _answers.Add);
@@ -56,14 +68,21 @@ public sealed class LineTests
         void Enter(int holders)
         {
             for (int i = 0; i < holders; i++)
-                _partition.Send(i + 1, PrimitiveKind.Semaphore, Name, (byte)WaitQueueOperation.Join, w =>
-                {
-                    w.Int32(1);
-                    w.Int32(2000);
-                    w.Bool(false);
-                    w.Bool(true);
-                    w.Text(new string('x', 1000));
-                }, _answers.Add);
+                _partition.Send(
+                    i + 1,
+                    PrimitiveKind.Semaphore,
+                    Name,
+                    (byte)WaitQueueOperation.Join,
+                    w =>
+                    {
+                        w.Int32(1);
+                        w.Int32(2000);
+                        w.Bool(false);
+                        w.Bool(true);
+                        w.Text(new string('x', 1000));
+                    },
+                    _answers.Add
+                );
             _partition.Settle();
         }
 
@@ -103,8 +122,10 @@ public sealed class LineTests
         _partition.ClockMillis += 200;
         _partition.Settle();
         Assert.Equal(2, Assert.Single(Holders()).Session);
-        Assert.Equal((AnswerCode.No, AnswerCode.No),
-            (Ask(3, WaitQueueOperation.Renew, token, 1000), Ask(3, WaitQueueOperation.Return, token)));
+        Assert.Equal(
+            (AnswerCode.No, AnswerCode.No),
+            (Ask(3, WaitQueueOperation.Renew, token, 1000), Ask(3, WaitQueueOperation.Return, token))
+        );
     }
 
     /// <summary>The same with nobody waiting: free is what the line was told of, and a moment later it is.</summary>
@@ -217,7 +238,8 @@ public sealed class LineTests
         const PrimitiveKind Kind = PrimitiveKind.ReaderWriterLock;
         const int Readers = 5_000;
         long writer = Join(1, Kind);
-        for (int i = 0; i < Readers; i++) Join(2, Kind, shared: true);
+        for (int i = 0; i < Readers; i++)
+            Join(2, Kind, shared: true);
         _partition.Settle();
         Leave(1, writer, Kind);
         _partition.Apply();

@@ -27,15 +27,18 @@ public sealed class ListQueueElectionLevelTests
         Assert.Equal(2, RowsOf("03"));
 
         Answer AddTwo() => Send(PrimitiveKind.Transaction, (byte)TransactionOperation.Run, w =>
-        {
-            var part = new TransactionPart
             {
-                Kind = PrimitiveKind.WorkQueue, Name = "a"u8, Operation = (byte)QueueOperation.Add, Arguments = new byte[1 + 1 + 8 + 4],
-            };
-            w.Int32(2);
-            part.Write(w);
-            part.Write(w);
-        });
+                var part = new TransactionPart
+                {
+                    Kind = PrimitiveKind.WorkQueue,
+                    Name = "a"u8,
+                    Operation = (byte)QueueOperation.Add,
+                    Arguments = new byte[1 + 1 + 8 + 4],
+                };
+                w.Int32(2);
+                part.Write(w);
+                part.Write(w);
+            });
     }
 
     [Theory]

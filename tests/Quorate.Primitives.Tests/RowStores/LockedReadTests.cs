@@ -6,8 +6,10 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Which reads wait for a prepared transaction, and for how long (transactions.md §3).</summary>
 public sealed class LockedReadTests
 {
-    private const long Ada = 7, Bob = 8;
-    private static readonly TransactionId s_first = new(Ada, 1), s_second = new(Bob, 1);
+    private const long Ada = 7,
+        Bob = 8;
+    private static readonly TransactionId s_first = new(Ada, 1),
+        s_second = new(Bob, 1);
 
     [Fact]
     public void A_count_waits_for_a_prepared_item()
@@ -63,17 +65,20 @@ public sealed class LockedReadTests
 
     private static void PrepareItem(Partition partition, long session, TransactionId id) =>
         Assert.Equal(AnswerCode.Done, Ask(partition, session, TransactionOperation.Prepare, w =>
-        {
-            var item = new ByteWriter();
-            WriteItem(item);
-            id.Write(w);
-            w.Bool(false);
-            w.Int32(1);
-            new TransactionPart
             {
-                Kind = PrimitiveKind.WorkQueue, Name = "mails"u8, Operation = (byte)QueueOperation.Add, Arguments = item.Written,
-            }.Write(w);
-        }).Code);
+                var item = new ByteWriter();
+                WriteItem(item);
+                id.Write(w);
+                w.Bool(false);
+                w.Int32(1);
+                new TransactionPart
+                {
+                    Kind = PrimitiveKind.WorkQueue,
+                    Name = "mails"u8,
+                    Operation = (byte)QueueOperation.Add,
+                    Arguments = item.Written,
+                }.Write(w);
+            }).Code);
 
     private static void WriteItem(ByteWriter into)
     {
@@ -86,16 +91,19 @@ public sealed class LockedReadTests
     /// <summary>Returns null if the read must wait.</summary>
     private static long? Count(Partition partition, long since)
     {
-        byte[] answer = Read(partition, since, PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count,
-            static w => w.Byte((byte)QueuePart.Items));
-        if ((AnswerCode)answer[0] != AnswerCode.Locked) return BitConverter.ToInt64(answer, 1);
+        byte[] answer = Read(partition, since, PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, static w =>
+            w.Byte((byte)QueuePart.Items)
+        );
+        if ((AnswerCode)answer[0] != AnswerCode.Locked)
+            return BitConverter.ToInt64(answer, 1);
         Assert.NotEqual(0, partition.Leader.Store.LockOf(answer.AsSpan(1)));
         return null;
     }
 
     private static byte[] Read(Partition partition, long since, PrimitiveKind kind, string name, byte operation, Action<ByteWriter> rest)
     {
-        ByteWriter question = new(), answer = new();
+        ByteWriter question = new(),
+            answer = new();
         question.Byte((byte)kind);
         question.Text(name);
         question.Byte(operation);

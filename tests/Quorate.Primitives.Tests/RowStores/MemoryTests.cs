@@ -16,31 +16,40 @@ public class MemoryTests
         foreach (int size in (int[])[300, 2_000, 24, 900, 70_000, 300])
         {
             int count = Math.Min(20_000, 6_000_000 / size);
-            for (int i = 0; i < count; i++) Set(i, size);
-            foreach (int gone in model.Keys.Where(_ => chance.Below(10) > 0).ToArray()) Remove(gone);
+            for (int i = 0; i < count; i++)
+                Set(i, size);
+            foreach (int gone in model.Keys.Where(_ => chance.Below(10) > 0).ToArray())
+                Remove(gone);
             for (; table.Compact(); steps++)
             {
-                for (int i = 0; i < 20; i++) Set((int)chance.Below(count), size);
-                for (int i = 0; i < 20; i++) Remove((int)chance.Below(count));
+                for (int i = 0; i < 20; i++)
+                    Set((int)chance.Below(count), size);
+                for (int i = 0; i < 20; i++)
+                    Remove((int)chance.Below(count));
             }
-            foreach (var (key, value) in model) Assert.True(table.Value(table.Find(KeyOf(key))).SequenceEqual(value));
+            foreach (var (key, value) in model)
+                Assert.True(table.Value(table.Find(KeyOf(key))).SequenceEqual(value));
             Assert.InRange(table.Memory.Held, table.Memory.Live, table.Memory.Live * 5 / 4 + 3_200_000); // free rows, and the newest slab
         }
         Assert.True(steps > 10, $"{steps} steps");
-        foreach (int key in model.Keys.ToArray()) Remove(key);
+        foreach (int key in model.Keys.ToArray())
+            Remove(key);
         Assert.Equal(0, table.Memory.Live);
 
         void Set(int key, int size)
         {
             byte[] value = model[key] = new byte[size / 2 + (int)chance.Below(size)];
             Array.Fill(value, (byte)chance.Next());
-            if (table.Find(KeyOf(key)) is not 0 and var row) table.SetValue(row, value);
-            else table.Add(KeyOf(key), value, 0);
+            if (table.Find(KeyOf(key)) is not 0 and var row)
+                table.SetValue(row, value);
+            else
+                table.Add(KeyOf(key), value, 0);
         }
 
         void Remove(int key)
         {
-            if (model.Remove(key)) table.Remove(table.Find(KeyOf(key)));
+            if (model.Remove(key))
+                table.Remove(table.Find(KeyOf(key)));
         }
     }
 
@@ -53,32 +62,41 @@ public class MemoryTests
         for (int round = 0; round < 2; round++)
         {
             for (int key = 0; key < Rows; key++)
-                if (!model.Contains(key)) Toggle(key);
+                if (!model.Contains(key))
+                    Toggle(key);
             for (int i = 0; i < Rows; i++)
-                if (chance.Below(oneKeptIn) > 0) Toggle(i * 7_919 % Rows); // scatters the free list
+                if (chance.Below(oneKeptIn) > 0)
+                    Toggle(i * 7_919 % Rows); // scatters the free list
             while (table.Compact() || table.Shrink())
-                for (int i = 0; i < 20; i++) Toggle((int)chance.Below(Rows));
+                for (int i = 0; i < 20; i++)
+                    Toggle((int)chance.Below(Rows));
             Assert.InRange(table.Limit, model.Count, model.Count + 200);
-            foreach (int key in model) Assert.Equal(key, BitConverter.ToInt32(table.Value(table.Find(KeyOf(key)))));
+            foreach (int key in model)
+                Assert.Equal(key, BitConverter.ToInt32(table.Value(table.Find(KeyOf(key)))));
             Assert.Equal(model, Walk(table.Seek(default), table.At, table.Next));
             Assert.Equal(model, Walk(table.SeekBucket(0), table.AtBucket, table.NextInBuckets));
             Assert.Equal(model.Where(static key => key % 3 != 0), Walk(table.SeekOwned(0), table.AtOwned, table.NextOwned));
             Assert.Equal(model.Where(static key => key % 5 != 0), Walk(table.FirstExpiring, table.AtExpiring, table.NextExpiring));
         }
-        foreach (int key in model.ToArray()) Toggle(key);
-        for (bool more = true; more;) more = table.Compact() || table.Shrink();
+        foreach (int key in model.ToArray())
+            Toggle(key);
+        for (bool more = true; more; )
+            more = table.Compact() || table.Shrink();
         Assert.InRange(table.Memory.Held, 0, 400_000); // sparse slabs and free slots that are too few to start a round
 
         void Toggle(int key)
         {
-            if (model.Add(key)) table.SetExpiry(table.Add(KeyOf(key), BitConverter.GetBytes(key), key % 3), new RowExpiry(key % 5, 1));
-            else if (model.Remove(key)) table.Remove(table.Find(KeyOf(key)));
+            if (model.Add(key))
+                table.SetExpiry(table.Add(KeyOf(key), BitConverter.GetBytes(key), key % 3), new RowExpiry(key % 5, 1));
+            else if (model.Remove(key))
+                table.Remove(table.Find(KeyOf(key)));
         }
 
         List<int> Walk<TPlace>(TPlace place, Func<TPlace, int> at, Func<TPlace, TPlace> next)
         {
             var keys = new List<int>();
-            for (; at(place) is not 0 and var row; place = next(place)) keys.Add(BitConverter.ToInt32(table.Key(row)[1..]));
+            for (; at(place) is not 0 and var row; place = next(place))
+                keys.Add(BitConverter.ToInt32(table.Key(row)[1..]));
             keys.Sort();
             return keys;
         }
@@ -122,7 +140,8 @@ public class MemoryTests
             {
                 default(FenceMark).Write(w);
                 w.Int32(count);
-                for (int key = 0; key < count; key++) new DataChange { Action = action, Key = KeyOf(key) }.Write(w);
+                for (int key = 0; key < count; key++)
+                    new DataChange { Action = action, Key = KeyOf(key) }.Write(w);
             });
             partition.Settle();
         }
@@ -157,12 +176,14 @@ public class MemoryTests
     public void Rows_that_change_during_a_snapshot_leave_in_small_slices_and_in_order()
     {
         var (ahead, slice, all) = (new SnapshotPreimages(), new ByteWriter(), new List<byte>());
-        for (int row = 0; row < 100; row++) ahead.NextRow().Take(50_000).Fill((byte)row);
+        for (int row = 0; row < 100; row++)
+            ahead.NextRow().Take(50_000).Fill((byte)row);
         for (bool isLast = false; !isLast; slice.Clear())
         {
             isLast = ahead.MoveTo(slice);
             Assert.True(slice.Length <= 300_000 && slice.Length % 50_000 == 0, $"a slice of {slice.Length} bytes");
-            for (int at = 0; at < slice.Length; at += 50_000) all.Add(slice.Written[at]);
+            for (int at = 0; at < slice.Length; at += 50_000)
+                all.Add(slice.Written[at]);
         }
         Assert.Equal(Enumerable.Range(0, 100).Select(static row => (byte)row), all);
     }

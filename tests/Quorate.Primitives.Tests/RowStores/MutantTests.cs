@@ -19,8 +19,8 @@ public class MutantTests
         [Mutant.ReadersNeverPause] = () => new ReaderHoldTests().Overlapping_locks_of_readers_do_not_block_a_write_for_good(),
         [Mutant.ReaderKeepsTicket] = () => new ReaderHoldTests().A_reader_cannot_keep_rows_reserved(),
         [Mutant.ReaderPassesReservation] = () => new ReaderHoldTests().A_reader_never_passes_the_reservation_of_a_writer(),
-        [Mutant.ReaderStoresWithoutLimit] =
-            () => new ReaderHoldTests().The_decisions_of_readers_are_bounded_and_settling_frees_their_place(),
+        [Mutant.ReaderStoresWithoutLimit] = () =>
+            new ReaderHoldTests().The_decisions_of_readers_are_bounded_and_settling_frees_their_place(),
         [Mutant.SpaceEndUnforeseen] = () => new ViewTests().Functions_see_the_rows_as_they_will_be(1),
         [Mutant.SpaceEndUntold] = () => new LineTests().Who_only_tries_does_not_pass_somebody_who_waits_behind_an_ended_session(),
         [Mutant.SpaceDueKeptAcrossTerms] = () => new LineTests().Who_waits_behind_an_ended_session_gets_in_under_the_next_leader(),
@@ -44,8 +44,7 @@ public class MutantTests
         [Mutant.FenceNotRaised] = () => new FenceTests().Who_held_it_before_is_refused_from_the_mark_on(),
         [Mutant.FenceDroppedUnheard] = () => new FenceTests().After_an_eviction_only_the_current_holder_passes(),
         [Mutant.FenceFloorOutdated] = () => new FenceTests().A_floor_from_before_an_evicted_mark_is_not_used(),
-        [Mutant.FenceSpellingKept] = () =>
-            new FenceTests().A_token_of_another_partition_is_never_compared_with_this_partitions_version(),
+        [Mutant.FenceSpellingKept] = () => new FenceTests().A_token_of_another_partition_is_never_compared_with_this_partitions_version(),
         [Mutant.FenceSpellingsUnmerged] = () => new FenceTests().Old_spellings_are_merged_by_their_maximum(),
         [Mutant.BarrierCountsWhoLeft] = () => new BarrierModelTests().As_many_as_take_part_go_on_together(false),
         [Mutant.DataCheckPassed] = () => new TransactionModelTests().All_of_a_transaction_happens_or_nothing(false),
@@ -100,8 +99,7 @@ public class MutantTests
             new SpreadTransactionTests().A_decision_is_known_until_each_partition_has_finished_it(),
         [Mutant.AskedOutcomeDropped] = () =>
             new SpreadTransactionTests().What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten(),
-        [Mutant.OutcomeForgottenLate] = () =>
-            new SpreadTransactionTests().An_outcome_that_has_just_expired_is_forgotten_and_not_aborted(),
+        [Mutant.OutcomeForgottenLate] = () => new SpreadTransactionTests().An_outcome_that_has_just_expired_is_forgotten_and_not_aborted(),
         [Mutant.ForgottenIsNever] = () =>
             new SpreadTransactionTests().What_somebody_may_ask_about_is_known_for_ten_minutes_and_then_forgotten(),
         [Mutant.FinishBudgeted] = () => new TransactionLimitTests().The_largest_transaction_that_can_be_prepared_can_be_finished(),
@@ -122,15 +120,13 @@ public class MutantTests
             new Convergent.ConvergentTests().Who_did_not_know_of_the_other_stays_beside_him_until_somebody_who_knows_both_writes(),
         [Mutant.PrintOfKeyAlone] = () =>
             new Convergent.ConvergentTests().More_differences_than_fit_into_a_message_are_found_one_after_the_other(),
-        [Mutant.TreeForgetsRemovals] = () =>
-            new Convergent.ConvergentTests().What_was_removed_does_not_come_back_with_who_was_away(),
+        [Mutant.TreeForgetsRemovals] = () => new Convergent.ConvergentTests().What_was_removed_does_not_come_back_with_who_was_away(),
         [Mutant.CounterTakesAll] = () => new Convergent.ConvergentTests().A_counter_counts_each_addition_once(),
         [Mutant.DotsCountedByEntry] = () => new Convergent.ConvergentTests().What_is_written_again_after_its_removal_is_there_everywhere(),
         [Mutant.CutOffIsAbsent] = () =>
             new Convergent.ConvergentTests().More_differences_than_fit_into_a_message_are_found_one_after_the_other(),
         [Mutant.LateWatcherMisses] = () => new Convergent.ConvergentTests().Whoever_watches_hears_of_what_changes_from_then_on(),
-        [Mutant.RemovalUnseen] = () =>
-            new Convergent.ConvergentTests().Changes_come_to_the_same_in_whatever_order_and_however_often(),
+        [Mutant.RemovalUnseen] = () => new Convergent.ConvergentTests().Changes_come_to_the_same_in_whatever_order_and_however_often(),
     };
 
     public static TheoryData<Mutant> Planted => [.. s_stories.Keys];

@@ -9,18 +9,26 @@ public sealed class OwnTests
         new(own: new Dictionary<string, CustomFunction> { [kind] = function });
 
     private static void Ask(Partition partition, string name, Action<Answer> then, byte[]? request = null) =>
-        partition.Send(1, PrimitiveKind.Own, name, (byte)CustomOperation.Ask, w =>
-        {
-            default(FenceMark).Write(w);
-            w.Sized(request ?? [7]);
-        }, then);
+        partition.Send(
+            1,
+            PrimitiveKind.Own,
+            name,
+            (byte)CustomOperation.Ask,
+            w =>
+            {
+                default(FenceMark).Write(w);
+                w.Sized(request ?? [7]);
+            },
+            then
+        );
 
     /// <summary>Writes what it is asked for beside what its build is.</summary>
-    private static CustomFunction Build(byte build) => (request, rows) =>
-    {
-        rows.SetValue(request, [build]);
-        return [build, .. request];
-    };
+    private static CustomFunction Build(byte build) =>
+        (request, rows) =>
+        {
+            rows.SetValue(request, [build]);
+            return [build, .. request];
+        };
 
     [Theory]
     [InlineData(CustomLog.FullDiskBytes - 1, true, true)]
@@ -36,13 +44,20 @@ public sealed class OwnTests
         };
         var partition = new Partition(With("shop", store), With("shop", store)) { Level = RulesLevel.V6 };
         Ask(partition, "shop/a", static a => Assert.Equal(AnswerCode.Done, a.Code), new byte[5_000]);
-        partition.Send(1, PrimitiveKind.Own, "shop/a", CustomLog.AskWithoutGrowth, w =>
-        {
-            default(FenceMark).Write(w);
-            w.Sized(new byte[bytes]);
-            w.Bool(isDiskFull);
-            w.Text("full");
-        }, a => Assert.Equal(isApplied ? AnswerCode.Done : AnswerCode.NoRoom, a.Code));
+        partition.Send(
+            1,
+            PrimitiveKind.Own,
+            "shop/a",
+            CustomLog.AskWithoutGrowth,
+            w =>
+            {
+                default(FenceMark).Write(w);
+                w.Sized(new byte[bytes]);
+                w.Bool(isDiskFull);
+                w.Text("full");
+            },
+            a => Assert.Equal(isApplied ? AnswerCode.Done : AnswerCode.NoRoom, a.Code)
+        );
         partition.Settle();
         Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [1], out var row));
         Assert.Equal(isApplied ? bytes : 5_000, row.Value.Length);
@@ -66,10 +81,10 @@ public sealed class OwnTests
     public void One_that_is_not_registered_or_fails_changes_nothing_and_says_why()
     {
         var partition = new Partition(With("shop", (_, rows) =>
-        {
-            rows.SetValue([1], [1]);
-            throw new TimeoutException("no rate");
-        }));
+            {
+                rows.SetValue([1], [1]);
+                throw new TimeoutException("no rate");
+            }));
         int answers = 0;
         void Says(string name, string reason) =>
             Ask(partition, name, a => answers += a.Reason.Contains(reason, StringComparison.Ordinal) ? 1 : 0);
@@ -95,20 +110,20 @@ public sealed class OwnTests
     public void One_that_goes_on_after_it_was_stopped_changes_nothing()
     {
         var partition = new Partition(With("shop", (_, rows) =>
-        {
-            for (int i = 0; i < 20_000; i++)
             {
-                try
+                for (int i = 0; i < 20_000; i++)
                 {
-                    rows.SetValue(BitConverter.GetBytes(i), [1]);
+                    try
+                    {
+                        rows.SetValue(BitConverter.GetBytes(i), [1]);
+                    }
+                    catch (FunctionException)
+                    {
+                        return [1]; // a user's code may catch everything
+                    }
                 }
-                catch (FunctionException)
-                {
-                    return [1]; // a user's code may catch everything
-                }
-            }
-            return [2];
-        }));
+                return [2];
+            }));
         string reason = "";
         Ask(partition, "shop/a", a => reason = a.Reason);
         partition.Settle();

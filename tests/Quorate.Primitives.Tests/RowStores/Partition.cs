@@ -12,9 +12,12 @@ namespace Quorate.Primitives.Tests.RowStores;
 internal sealed class Partition : IApplySink
 {
     private readonly Queue<Entry> _log = new();
-    private readonly ByteWriter _transaction = new(), _result = new();
+    private readonly ByteWriter _transaction = new(),
+        _result = new();
     private readonly Dictionary<long, long> _numbers = [];
-    private long _sequence, _applied, _foreseen;
+    private long _sequence,
+        _applied,
+        _foreseen;
 
     public readonly record struct Entry(long Session, byte[]? Transaction, Action<Answer>? Then);
 
@@ -40,7 +43,10 @@ internal sealed class Partition : IApplySink
     public long Zxid { get; private set; }
 
     /// <summary>Versions go on behind this one: below there is room for the tokens that a test makes up.</summary>
-    public long Before { init => Zxid = value; }
+    public long Before
+    {
+        init => Zxid = value;
+    }
 
     public long TimeMillis { get; set; } = 1_000_000;
 
@@ -56,10 +62,18 @@ internal sealed class Partition : IApplySink
 
     /// <summary>Prepares a command; it takes effect when <see cref="Apply"/> comes to it.</summary>
     public long Send(
-        long session, PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null,
-        Action<Answer>? then = null, long confirmed = 0, long number = 0)
+        long session,
+        PrimitiveKind kind,
+        string name,
+        byte operation,
+        Action<ByteWriter>? arguments = null,
+        Action<Answer>? then = null,
+        long confirmed = 0,
+        long number = 0
+    )
     {
-        if (number == 0) number = _numbers[session] = _numbers.GetValueOrDefault(session) + 1;
+        if (number == 0)
+            number = _numbers[session] = _numbers.GetValueOrDefault(session) + 1;
         var w = new ByteWriter();
         w.Int32(PrimitiveRequest.MarkerOf(Level));
         w.Int64(number);
@@ -76,12 +90,21 @@ internal sealed class Partition : IApplySink
     {
         _transaction.Clear();
         long clock = JudgesAtApply ? 0 : ClockMillis;
-        var context = new PrepareContext(++_sequence, session, TimeMillis, maxBytes, Zxid: Foresee(), ClockMillis: clock, Member: member,
-            Witnesses: Witnesses);
+        var context = new PrepareContext(
+            ++_sequence,
+            session,
+            TimeMillis,
+            maxBytes,
+            Zxid: Foresee(),
+            ClockMillis: clock,
+            Member: member,
+            Witnesses: Witnesses
+        );
         Leader.Prepare(context, request, _transaction);
         byte[] transaction = _transaction.Written.ToArray();
         _log.Enqueue(new Entry(session, transaction, then));
-        if (!JudgesAtApply) return;
+        if (!JudgesAtApply)
+            return;
         _transaction.Clear();
         Follower.Prepare(context, request, _transaction);
         Assert.Equal(transaction, _transaction.Written.ToArray());
@@ -94,7 +117,8 @@ internal sealed class Partition : IApplySink
         _sequence++;
         while (!Leader.PrepareSessionEnd(_sequence, session, slice)) { }
         _log.Enqueue(new Entry(session, null, null));
-        if (!JudgesAtApply) return;
+        if (!JudgesAtApply)
+            return;
         Follower.PrepareSessionEnd(_sequence, session);
         Apply();
     }
@@ -103,8 +127,10 @@ internal sealed class Partition : IApplySink
     public int RunDue(int most = 1000)
     {
         var requests = new List<byte[]>();
-        if (Leader.HasDue(ClockMillis)) Leader.CollectDue(most, requests);
-        foreach (byte[] request in requests) Prepare(0, request);
+        if (Leader.HasDue(ClockMillis))
+            Leader.CollectDue(most, requests);
+        foreach (byte[] request in requests)
+            Prepare(0, request);
         return requests.Count;
     }
 
@@ -116,7 +142,8 @@ internal sealed class Partition : IApplySink
             Zxid++;
             var result = Apply(Leader, entry, slice);
             Leader.ReleasePending(++_applied);
-            if (JudgesAtApply) Follower.ReleasePending(_applied);
+            if (JudgesAtApply)
+                Follower.ReleasePending(_applied);
             byte[] other = Apply(Follower, entry, int.MaxValue);
             Assert.Equal(other, result);
             Assert.Equal(Follower.Digest, Leader.Digest);
@@ -156,7 +183,7 @@ internal sealed class Partition : IApplySink
         Leader.BeginSnapshot(w);
         var (digest, rows) = (Leader.Digest, Leader.RowCount);
         slices.Add(w.Written.ToArray());
-        for (bool last = false; !last;)
+        for (bool last = false; !last; )
         {
             Apply(applyBetween);
             w.Clear();
@@ -165,13 +192,15 @@ internal sealed class Partition : IApplySink
         }
         var restored = new PartitionStateMachine();
         restored.BeginRestore();
-        foreach (byte[] piece in slices) Assert.True(restored.RestoreSlice(piece));
+        foreach (byte[] piece in slices)
+            Assert.True(restored.RestoreSlice(piece));
         Assert.True(restored.EndRestore());
         Assert.Equal(digest, restored.Digest);
         Assert.Equal(rows, restored.RowCount);
         AssertSizes(Leader);
         AssertSizes(restored);
-        if (applyBetween == 0) Follower = restored;
+        if (applyBetween == 0)
+            Follower = restored;
     }
 
     /// <summary>Compares the tracked sizes and lock counts with a scan. <see cref="Restore"/> does so for every test.</summary>
@@ -180,20 +209,25 @@ internal sealed class Partition : IApplySink
     public static void AssertSizes(RowTable table)
     {
         var scanned = new Dictionary<string, PrimitiveSize>();
-        long held = 0, waiters = 0, contended = 0;
+        long held = 0,
+            waiters = 0,
+            contended = 0;
         for (int row = 1; row < table.Limit; row++)
         {
-            if (!table.IsInUse(row) || !RowKeys.TrySplit(table.Key(row), out var kind, out var name, out var key)) continue;
+            if (!table.IsInUse(row) || !RowKeys.TrySplit(table.Key(row), out var kind, out var name, out var key))
+                continue;
             string scope = Encoding.Latin1.GetString(table.Key(row)[..(name.Length + 2)]);
             var size = scanned.GetValueOrDefault(scope);
             scanned[scope] = new(size.Rows + 1, size.Bytes + table.Key(row).Length + table.Value(row).Length);
             var head = kind <= PrimitiveKind.Semaphore && key.IsEmpty ? WaitQueueHead.Read(table.Value(row)) : default;
             (held, waiters) = (held + (head.Holders > 0 ? 1 : 0), waiters + head.Waiting);
-            if (head.Waiting == 0) continue;
+            if (head.Waiting == 0)
+                continue;
             contended++;
             Assert.NotEqual(0, table.Sizes!.Contended!.Find(table.Key(row)));
         }
-        foreach (var (scope, size) in scanned) Assert.Equal(size, table.Sizes!.Of(Encoding.Latin1.GetBytes(scope)));
+        foreach (var (scope, size) in scanned)
+            Assert.Equal(size, table.Sizes!.Of(Encoding.Latin1.GetBytes(scope)));
         Assert.Equal((held, waiters), (table.Sizes!.LocksHeld, table.Sizes.LockWaiters));
         Assert.Equal(contended, table.Sizes.Contended?.Count ?? 0);
     }
@@ -210,9 +244,7 @@ internal sealed class Partition : IApplySink
         return _result.Written.ToArray();
     }
 
-    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-    {
-    }
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
 
     private long Foresee() => _foreseen = _log.Count == 0 ? Zxid + 1 : _foreseen + 1;
 
@@ -220,8 +252,10 @@ internal sealed class Partition : IApplySink
     {
         _result.Clear();
         var context = new ApplyContext(Zxid, Zxid, TimeMillis, entry.Session, entry.Session != 0);
-        if (entry.Transaction is { } transaction) machine.Apply(context, transaction, this, _result);
-        else while (!machine.ApplySessionEnd(context, entry.Session, this, slice)) { }
+        if (entry.Transaction is { } transaction)
+            machine.Apply(context, transaction, this, _result);
+        else
+            while (!machine.ApplySessionEnd(context, entry.Session, this, slice)) { }
         return _result.Written.ToArray();
     }
 
@@ -242,8 +276,10 @@ internal sealed class Partition : IApplySink
 
             // A name may be any bytes, and two of them must not look alike here
             string key = $"{change.Kind} {Encoding.Latin1.GetString(change.Name)} {Convert.ToHexString(change.Key)}";
-            if (change.Exists) rows[key] = Convert.ToHexString(change.Value);
-            else Assert.True(rows.Remove(key), "what was not there does not go");
+            if (change.Exists)
+                rows[key] = Convert.ToHexString(change.Value);
+            else
+                Assert.True(rows.Remove(key), "what was not there does not go");
         }
     }
 }

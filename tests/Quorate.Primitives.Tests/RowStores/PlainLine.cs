@@ -15,9 +15,13 @@ internal sealed class PlainLine(PrimitiveKind kind)
 
     public sealed class Place
     {
-        public long Session, Number, Token;
+        public long Session,
+            Number,
+            Token;
         public int Permits;
-        public bool Shared, Ended, Displaced;
+        public bool Shared,
+            Ended,
+            Displaced;
         public string Name = "";
     }
 
@@ -37,7 +41,8 @@ internal sealed class PlainLine(PrimitiveKind kind)
         _capacity = capacity;
         LetIn(zxid);
         bool fits = _places.TrueForAll(p => p.Token != 0) && Fits(place);
-        if (!fits && !waits) return null;
+        if (!fits && !waits)
+            return null;
         place.Token = fits ? zxid : 0;
         _places.Add(place);
         return place.Token;
@@ -52,7 +57,8 @@ internal sealed class PlainLine(PrimitiveKind kind)
 
     public bool Share(long session, long number, long zxid)
     {
-        if (_places.Find(p => p.Session == session && p.Number == number) is not { Token: not 0 } place) return false;
+        if (_places.Find(p => p.Session == session && p.Number == number) is not { Token: not 0 } place)
+            return false;
         place.Shared = true;
         LetIn(zxid);
         return true;
@@ -60,19 +66,25 @@ internal sealed class PlainLine(PrimitiveKind kind)
 
     public bool Transfer(string name, long zxid)
     {
-        if (Candidates.Find(p => p.Name == name && !p.Displaced) is not { } place) return false;
-        if (place.Token != 0) return true;
+        if (Candidates.Find(p => p.Name == name && !p.Displaced) is not { } place)
+            return false;
+        if (place.Token != 0)
+            return true;
         _successor = place;
-        foreach (var leader in Holders) leader.Displaced = true;
+        foreach (var leader in Holders)
+            leader.Displaced = true;
         LetIn(zxid);
         return true;
     }
 
     public bool Evict(string name)
     {
-        if (Candidates.Find(p => p.Name == name) is not { } place) return false;
-        if (place.Token != 0) place.Displaced = true;
-        else _places.Remove(place);
+        if (Candidates.Find(p => p.Name == name) is not { } place)
+            return false;
+        if (place.Token != 0)
+            place.Displaced = true;
+        else
+            _places.Remove(place);
         return true;
     }
 
@@ -93,22 +105,29 @@ internal sealed class PlainLine(PrimitiveKind kind)
 
     private void LetIn(long zxid)
     {
-        if (!IsFull && Waiting.Contains(_successor)) _successor!.Token = zxid;
+        if (!IsFull && Waiting.Contains(_successor))
+            _successor!.Token = zxid;
         while (!IsFull && _places.Find(p => p.Token == 0) is { Ended: false } next)
         {
-            if (next.Permits > _capacity) _places.Remove(next);
-            else if (Fits(next)) next.Token = zxid;
-            else return;
+            if (next.Permits > _capacity)
+                _places.Remove(next);
+            else if (Fits(next))
+                next.Token = zxid;
+            else
+                return;
         }
     }
 
-    private bool IsFull => kind == PrimitiveKind.ReaderWriterLock ? _places.Exists(p => p.Token != 0 && !p.Shared)
-        : _places.Where(p => p.Token != 0).Sum(p => p.Permits) >= _capacity;
+    private bool IsFull =>
+        kind == PrimitiveKind.ReaderWriterLock
+            ? _places.Exists(p => p.Token != 0 && !p.Shared)
+            : _places.Where(p => p.Token != 0).Sum(p => p.Permits) >= _capacity;
 
     private bool Fits(Place place)
     {
         var holders = _places.Where(p => p.Token != 0).ToList();
-        return kind == PrimitiveKind.ReaderWriterLock ? holders.Count == 0 || (place.Shared && holders.TrueForAll(h => h.Shared))
+        return kind == PrimitiveKind.ReaderWriterLock
+            ? holders.Count == 0 || (place.Shared && holders.TrueForAll(h => h.Shared))
             : holders.Sum(h => h.Permits) + place.Permits <= _capacity;
     }
 }

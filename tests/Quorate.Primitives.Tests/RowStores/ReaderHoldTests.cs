@@ -7,7 +7,8 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>A user without write permission delays writers only for a bounded time, and stores a bounded amount (access.md §5).</summary>
 public sealed class ReaderHoldTests
 {
-    private const long Reader = 7, Writer = 8;
+    private const long Reader = 7,
+        Writer = 8;
     private readonly Partition _partition = new();
 
     [Fact]
@@ -50,7 +51,8 @@ public sealed class ReaderHoldTests
     public void A_reader_cannot_keep_rows_reserved()
     {
         Assert.Equal(AnswerCode.Invalid, Reserve(Reader, 1).Code);
-        long reader = Reserve(Reader, 0).Fields.Int64(), writer = Reserve(Writer, 0).Fields.Int64();
+        long reader = Reserve(Reader, 0).Fields.Int64(),
+            writer = Reserve(Writer, 0).Fields.Int64();
         for (long waited = 0; waited < ReaderHolds.TicketMillis; waited += 1_000)
         {
             Pass(1_000);
@@ -72,14 +74,16 @@ public sealed class ReaderHoldTests
         Pass(ReaderHolds.TicketMillis + 1);
         Assert.Equal(AnswerCode.Done, Reserve(Writer, reader + 1).Code);
         Assert.False(Prepare(2, ticket: reader));
-        for (int i = 0; i <= Reservations.MaxRefusals; i++) Assert.False(Prepare(2)); // as a client that never reserves
+        for (int i = 0; i <= Reservations.MaxRefusals; i++)
+            Assert.False(Prepare(2)); // as a client that never reserves
     }
 
     [Fact]
     public void The_prepared_transactions_of_readers_are_bounded()
     {
         const int most = ReaderHolds.MaxBytes / ReaderHolds.MinBytes;
-        for (int number = 0; number < most; number++) Assert.True(Prepare(number, key: $"k{number}"));
+        for (int number = 0; number < most; number++)
+            Assert.True(Prepare(number, key: $"k{number}"));
         Assert.False(Prepare(most));
         End(0);
         Assert.True(Prepare(most));
@@ -91,7 +95,8 @@ public sealed class ReaderHoldTests
         const int most = ReaderHolds.MaxBytes / ReaderHolds.MinBytes;
         Ask(_partition, Reader, TransactionOperation.Begin);
         Ask(_partition, Writer, TransactionOperation.Begin);
-        for (int number = 0; number < most; number++) Assert.Equal(AnswerCode.Done, Decide(number, isAsked: number > 0).Code);
+        for (int number = 0; number < most; number++)
+            Assert.Equal(AnswerCode.Done, Decide(number, isAsked: number > 0).Code);
         Settle(1); // its outcome is still kept
         Assert.Contains("too many outcomes", Decide(most, isAsked: true).Reason, StringComparison.Ordinal);
         Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Decide(_partition, Writer, new(Writer, 1), isAsked: true).Code);
@@ -121,9 +126,11 @@ public sealed class ReaderHoldTests
             w.Bool(false);
             w.Int32(1);
             TransactionLimitTests.WritePart(w, "m", Absent(key));
-            if (ticket is { } given) w.Int64(given);
+            if (ticket is { } given)
+                w.Int64(given);
         });
-        if (answer.Code == AnswerCode.Done) return true;
+        if (answer.Code == AnswerCode.Done)
+            return true;
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), (answer.Code, (AnswerCode)answer.Bytes[13]));
         return false;
     }
@@ -139,16 +146,16 @@ public sealed class ReaderHoldTests
         });
 
     private Answer Decide(long number, bool isAsked) => Ask(_partition, Reader, ByReader(TransactionOperation.Decide), w =>
-    {
-        new TransactionId(Reader, number).Write(w);
-        w.Bool(isAsked);
-        w.Int32(0);
-        w.Int32(0);
-    });
+        {
+            new TransactionId(Reader, number).Write(w);
+            w.Bool(isAsked);
+            w.Int32(0);
+            w.Int32(0);
+        });
 
     private void Settle(long number) => Ask(_partition, Reader, TransactionOperation.Settle, w =>
-    {
-        w.Int32(1);
-        new TransactionId(Reader, number).Write(w);
-    });
+        {
+            w.Int32(1);
+            new TransactionId(Reader, number).Write(w);
+        });
 }

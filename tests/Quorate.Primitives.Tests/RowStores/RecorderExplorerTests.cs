@@ -10,7 +10,8 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// </summary>
 public sealed class RecorderExplorerTests
 {
-    private const long Client = 7, Member = 9;
+    private const long Client = 7,
+        Member = 9;
     private static readonly TransactionId s_id = new(Client, 1);
 
     private enum Step : byte
@@ -22,10 +23,12 @@ public sealed class RecorderExplorerTests
         End,
 
         /// <summary>Whoever leads this partition asks the root.</summary>
-        AskOfOne, AskOfOther,
+        AskOfOne,
+        AskOfOther,
 
         /// <summary>It does what it has heard, maybe long ago.</summary>
-        ResolveOne, ResolveOther,
+        ResolveOne,
+        ResolveOther,
     }
 
     [Fact]
@@ -33,11 +36,13 @@ public sealed class RecorderExplorerTests
     {
         var seen = new HashSet<(ulong, ulong, ulong, string)>();
         var open = new Stack<Step[]>();
-        for (open.Push([]); open.TryPop(out var path);)
+        for (open.Push([]); open.TryPop(out var path); )
         {
             var world = new World(path);
-            if (!seen.Add(world.State)) continue;
-            foreach (var next in world.Next()) open.Push([.. path, next]);
+            if (!seen.Add(world.State))
+                continue;
+            foreach (var next in world.Next())
+                open.Push([.. path, next]);
             world.FinishWithoutClient();
         }
         Assert.True(seen.Count > 200, $"only {seen.Count} states were seen");
@@ -56,21 +61,31 @@ public sealed class RecorderExplorerTests
         public World(Step[] path)
         {
             Ask(_root, Client, TransactionOperation.Begin);
-            foreach (var step in path) Do(step);
+            foreach (var step in path)
+                Do(step);
         }
 
-        public (ulong, ulong, ulong, string) State => (_root.Leader.Digest, _partitions[0].Leader.Digest, _partitions[1].Leader.Digest,
-            string.Join(' ', [_client, _decided, _isOver, .. _heard.Cast<object?>(), .. _resolved.Cast<object?>()]));
+        public (ulong, ulong, ulong, string) State =>
+            (
+                _root.Leader.Digest,
+                _partitions[0].Leader.Digest,
+                _partitions[1].Leader.Digest,
+                string.Join(' ', [_client, _decided, _isOver, .. _heard.Cast<object?>(), .. _resolved.Cast<object?>()])
+            );
 
         public Step[] Next()
         {
             var next = new List<Step>();
-            if (_client < 5 && !(_client == 2 && _isOver)) next.Add(Step.Client);
-            if (!_isOver) next.Add(Step.End);
+            if (_client < 5 && !(_client == 2 && _isOver))
+                next.Add(Step.Client);
+            if (!_isOver)
+                next.Add(Step.End);
             for (int i = 0; i < 2; i++)
             {
-                if (_heard[i] is null && _partitions[i].Leader.IsPrepared(s_id)) next.Add(Step.AskOfOne + (byte)i);
-                if (_heard[i] is not null && !_resolved[i]) next.Add(Step.ResolveOne + (byte)i);
+                if (_heard[i] is null && _partitions[i].Leader.IsPrepared(s_id))
+                    next.Add(Step.AskOfOne + (byte)i);
+                if (_heard[i] is not null && !_resolved[i])
+                    next.Add(Step.ResolveOne + (byte)i);
             }
             return [.. next];
         }
@@ -78,17 +93,21 @@ public sealed class RecorderExplorerTests
         /// <summary>The client is gone, and the members bring to an end what it has left.</summary>
         public void FinishWithoutClient()
         {
-            if (!_isOver) Do(Step.End);
+            if (!_isOver)
+                Do(Step.End);
             for (int i = 0; i < 2; i++)
             {
-                if (!_partitions[i].Leader.IsPrepared(s_id)) continue;
-                if (_heard[i] is null) Do(Step.AskOfOne + (byte)i);
+                if (!_partitions[i].Leader.IsPrepared(s_id))
+                    continue;
+                if (_heard[i] is null)
+                    Do(Step.AskOfOne + (byte)i);
                 Do(Step.ResolveOne + (byte)i);
                 Assert.False(_partitions[i].Leader.IsPrepared(s_id));
             }
             bool[] happened = [.. _partitions.Select(static p => ValueOf(p, "row") == 1)];
             Assert.Equal(happened[0], happened[1]);
-            if (_decided is { } told) Assert.Equal(told, happened[0]);
+            if (_decided is { } told)
+                Assert.Equal(told, happened[0]);
         }
 
         private void Do(Step step)
@@ -116,9 +135,12 @@ public sealed class RecorderExplorerTests
 
         private void GoOn(int stage)
         {
-            if (stage < 2) Assert.Equal(AnswerCode.Done, TryPrepare(_partitions[stage], Client, s_id, [Set("row", 1)]).Code);
-            else if (stage == 2) _decided = Decide(_root, Client, s_id, 1, 2).Code == AnswerCode.Done;
-            else Finish(_partitions[stage - 3], Client, s_id, _decided!.Value);
+            if (stage < 2)
+                Assert.Equal(AnswerCode.Done, TryPrepare(_partitions[stage], Client, s_id, [Set("row", 1)]).Code);
+            else if (stage == 2)
+                _decided = Decide(_root, Client, s_id, 1, 2).Code == AnswerCode.Done;
+            else
+                Finish(_partitions[stage - 3], Client, s_id, _decided!.Value);
         }
     }
 }

@@ -7,7 +7,9 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Contending transactions take turns (transactions.md §6).</summary>
 public sealed class ReservationTests
 {
-    private const long Ada = 7, Bob = 8, Eve = 9;
+    private const long Ada = 7,
+        Bob = 8,
+        Eve = 9;
 
     [Fact]
     public void Transactions_take_turns_in_the_order_of_their_tickets()
@@ -16,7 +18,8 @@ public sealed class ReservationTests
         var first = Reserve(partition, Ada, 0, "a", "b");
         var second = Reserve(partition, Bob, 0, "b");
         Assert.Equal((AnswerCode.Done, AnswerCode.No), (first.Code, second.Code));
-        long ada = first.Fields.Int64(), bob = second.Fields.Int64();
+        long ada = first.Fields.Int64(),
+            bob = second.Fields.Int64();
         var waits = Reserve(partition, Bob, bob, "b");
         Assert.Equal(AnswerCode.Locked, waits.Code);
         Assert.NotEqual(0, partition.Leader.Store.LockOf(waits.Bytes.AsSpan(9)));
@@ -105,7 +108,8 @@ public sealed class ReservationTests
     private static bool Run(Partition partition, long session, long? ticket, string key)
     {
         var answer = Send(partition, session, TransactionOperation.Run, ticket, key);
-        if (answer.Code == AnswerCode.Done) return true;
+        if (answer.Code == AnswerCode.Done)
+            return true;
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), (answer.Code, (AnswerCode)answer.Bytes[13]));
         return false;
     }
@@ -114,7 +118,9 @@ public sealed class ReservationTests
         Ask(partition, session, operation, w =>
         {
             w.Int32(keys.Length);
-            foreach (string key in keys) TransactionLimitTests.WritePart(w, "m", Set(key, 1));
-            if (ticket is { } given) w.Int64(given);
+            foreach (string key in keys)
+                TransactionLimitTests.WritePart(w, "m", Set(key, 1));
+            if (ticket is { } given)
+                w.Int64(given);
         });
 }

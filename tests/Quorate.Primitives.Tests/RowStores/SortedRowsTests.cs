@@ -40,9 +40,11 @@ public sealed class SortedRowsTests
                 table.Remove(row);
                 model.Remove(key);
             }
-            if (i % (steps / 20) == 0) Same(table, model);
+            if (i % (steps / 20) == 0)
+                Same(table, model);
         }
-        foreach (long key in model.Keys.ToList()) table.Remove(table.Find(KeyOf(key, 3)));
+        foreach (long key in model.Keys.ToList())
+            table.Remove(table.Find(KeyOf(key, 3)));
         Assert.Equal(0, table.At(table.Seek(default)));
         Assert.Equal(0, table.Bytes);
     }
@@ -54,7 +56,8 @@ public sealed class SortedRowsTests
         var table = new RowTable(findsEnds: false);
         table.Add(KeyOf(Count, 3), default, 0);
 
-        for (int key = 0; key < Count; key++) table.Add(KeyOf(key, 3), default, 0);
+        for (int key = 0; key < Count; key++)
+            table.Add(KeyOf(key, 3), default, 0);
 
         Assert.InRange(table.Searches, 1, Count / 8);
     }
@@ -70,8 +73,10 @@ public sealed class SortedRowsTests
             bool adds = prng.Below(2) == 0;
             for (long key = prng.Below(1000), end = key + prng.Below(400), step = adds ? 1 + prng.Below(3) : 1; key < end; key += step)
             {
-                if (adds && model.TryAdd(key, run % 4)) table.Add(KeyOf(key, 3), default, run % 4);
-                if (!adds && model.Remove(key)) table.Remove(table.Find(KeyOf(key, 3)));
+                if (adds && model.TryAdd(key, run % 4))
+                    table.Add(KeyOf(key, 3), default, run % 4);
+                if (!adds && model.Remove(key))
+                    table.Remove(table.Find(KeyOf(key, 3)));
             }
             Same(table, model);
         }

@@ -7,8 +7,11 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>A partition's part in a transaction that spans several, and the root's (transactions.md §2, §3).</summary>
 public sealed class SpreadTransactionTests
 {
-    private const long Ada = 7, Bob = 8, Member = 9;
-    private static readonly TransactionId s_id = new(Ada, 1), s_other = new(Bob, 1);
+    private const long Ada = 7,
+        Bob = 8,
+        Member = 9;
+    private static readonly TransactionId s_id = new(Ada, 1),
+        s_other = new(Bob, 1);
 
     [Fact]
     public void What_is_prepared_happens_when_it_is_decided_and_not_before()
@@ -81,8 +84,9 @@ public sealed class SpreadTransactionTests
         foreach (bool happens in new[] { true, false })
         {
             var partition = new Partition();
-            partition.Send(Bob, PrimitiveKind.Map, "m", 1,
-                w => PlainChange.Write([Set("a", 5, isOwned: true), Set("b", 5, isOwned: true)], w));
+            partition.Send(Bob, PrimitiveKind.Map, "m", 1, w =>
+                PlainChange.Write([Set("a", 5, isOwned: true), Set("b", 5, isOwned: true)], w)
+            );
             partition.Settle();
             Prepare(partition, Ada, s_id, [Check("a", 0, isThere: true), Set("c", 1)]);
             partition.End(Bob);
@@ -134,15 +138,23 @@ public sealed class SpreadTransactionTests
         Assert.Equal(AnswerCode.Locked, Mark(partition, 30));
         Finish(partition, Ada, s_id, happens: true);
         Assert.Equal(AnswerCode.Done, Mark(partition, 30));
-        Assert.Equal((AnswerCode.No, AnswerCode.Fenced),
-            TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new PlainMark("night", 20)));
+        Assert.Equal(
+            (AnswerCode.No, AnswerCode.Fenced),
+            TryPrepare(partition, Ada, new(Ada, 2), [Set("a", 2)], new PlainMark("night", 20))
+        );
         Assert.Equal(1, ValueOf(partition, "a"));
 
         AnswerCode Mark(Partition at, long token)
         {
             var code = AnswerCode.Invalid;
-            at.Send(Bob, PrimitiveKind.Map, "m", (byte)DataOperation.Mark, w => PlainMark.Write(new("night", token), w),
-                a => code = a.Code);
+            at.Send(
+                Bob,
+                PrimitiveKind.Map,
+                "m",
+                (byte)DataOperation.Mark,
+                w => PlainMark.Write(new("night", token), w),
+                a => code = a.Code
+            );
             at.Settle();
             return code;
         }
@@ -152,7 +164,8 @@ public sealed class SpreadTransactionTests
     public void A_page_ends_before_a_row_that_is_about_to_change()
     {
         var partition = new Partition();
-        foreach (string key in new[] { "a", "b", "d" }) Put(partition, key, 1);
+        foreach (string key in new[] { "a", "b", "d" })
+            Put(partition, key, 1);
         Prepare(partition, Ada, s_id, [Set("c", 1)]);
         Assert.Equal((2, true), Page(partition, "", backwards: false));
         Assert.Equal((1, true), Page(partition, "", backwards: true));
@@ -282,10 +295,10 @@ public sealed class SpreadTransactionTests
         Assert.Equal((AnswerCode.No, false), Told(Outcome(s_id with { Number = 5 })));
 
         Answer Outcome(TransactionId id) => Ask(root, Bob, TransactionOperation.Ask, w =>
-        {
-            id.Write(w);
-            w.Int64(before);
-        });
+            {
+                id.Write(w);
+                w.Int64(before);
+            });
 
         static (AnswerCode, bool IsForgotten) Told(Answer answer) => (answer.Code, answer.Fields.Bool());
     }
@@ -299,12 +312,20 @@ public sealed class SpreadTransactionTests
     }
 
     internal static PlainChange Set(string key, long value, bool isOwned = false, long lifeMillis = 0) =>
-        new(DataAction.Set, System.Text.Encoding.ASCII.GetBytes(key), BitConverter.GetBytes(value)) { IsOwned = isOwned,
-            LifeMillis = lifeMillis };
+        new(DataAction.Set, System.Text.Encoding.ASCII.GetBytes(key), BitConverter.GetBytes(value))
+        {
+            IsOwned = isOwned,
+            LifeMillis = lifeMillis,
+        };
 
     internal static PlainChange Check(string key, long version, bool isThere) =>
-        new(DataAction.Check, System.Text.Encoding.ASCII.GetBytes(key), [], isThere ? DataCondition.Exists : DataCondition.HasVersion,
-            version);
+        new(
+            DataAction.Check,
+            System.Text.Encoding.ASCII.GetBytes(key),
+            [],
+            isThere ? DataCondition.Exists : DataCondition.HasVersion,
+            version
+        );
 
     private static void Put(Partition partition, string key, long value) =>
         Assert.Equal(AnswerCode.Done, Change(partition, Bob, Set(key, value)));
@@ -321,7 +342,12 @@ public sealed class SpreadTransactionTests
         Assert.Equal(AnswerCode.Done, TryPrepare(partition, session, id, changes).Code);
 
     internal static (AnswerCode Code, AnswerCode Part) TryPrepare(
-        Partition partition, long session, TransactionId id, PlainChange[] changes, PlainMark? mark = null)
+        Partition partition,
+        long session,
+        TransactionId id,
+        PlainChange[] changes,
+        PlainMark? mark = null
+    )
     {
         var answer = Ask(partition, session, TransactionOperation.Prepare, w =>
         {
@@ -332,15 +358,25 @@ public sealed class SpreadTransactionTests
             {
                 var arguments = new ByteWriter();
                 PlainChange.Write([change], arguments, mark);
-                new TransactionPart { Kind = PrimitiveKind.Map, Name = "m"u8, Operation = 1, Arguments = arguments.Written }.Write(w);
+                new TransactionPart
+                {
+                    Kind = PrimitiveKind.Map,
+                    Name = "m"u8,
+                    Operation = 1,
+                    Arguments = arguments.Written,
+                }.Write(w);
             }
         });
         return (answer.Code, answer.Code == AnswerCode.No ? (AnswerCode)answer.Bytes[13] : default);
     }
 
     internal static AnswerCode Finish(
-        Partition partition, long session, TransactionId id, bool happens, TransactionOperation operation = TransactionOperation.Finish) =>
-        Ask(partition, session, operation, w =>
+        Partition partition,
+        long session,
+        TransactionId id,
+        bool happens,
+        TransactionOperation operation = TransactionOperation.Finish
+    ) => Ask(partition, session, operation, w =>
         {
             id.Write(w);
             w.Bool(happens);
@@ -355,7 +391,8 @@ public sealed class SpreadTransactionTests
             id.Write(w);
             w.Bool(isAsked);
             w.Int32(partitions.Length);
-            foreach (int partition in partitions) w.Int32(partition);
+            foreach (int partition in partitions)
+                w.Int32(partition);
             w.Int32(0);
         });
 
@@ -368,14 +405,15 @@ public sealed class SpreadTransactionTests
     }
 
     internal static AnswerCode Get(Partition partition, string key) => (AnswerCode)partition.Ask(PrimitiveKind.Map, "m", 2, w =>
-    {
-        default(FenceMark).Write(w);
-        w.Text(key);
-    })[0];
+            {
+                default(FenceMark).Write(w);
+                w.Text(key);
+            })[0];
 
     internal static long ValueOf(Partition partition, string key) =>
         partition.Leader.Store.TryGetRow(PrimitiveKind.Map, "m"u8, System.Text.Encoding.ASCII.GetBytes(key), out var row)
-            ? BinaryPrimitives.ReadInt64LittleEndian(row.Value) : -1;
+            ? BinaryPrimitives.ReadInt64LittleEndian(row.Value)
+            : -1;
 
     private static (int Count, bool More) Page(Partition partition, string first, bool backwards)
     {
@@ -385,12 +423,12 @@ public sealed class SpreadTransactionTests
     }
 
     private static byte[] ReadPage(Partition partition, string first, bool backwards) => partition.Ask(PrimitiveKind.Map, "m", 3, w =>
-    {
-        default(FenceMark).Write(w);
-        w.Text(first);
-        w.Text("");
-        w.Bool(backwards);
-        w.Bool(true);
-        w.Int32(100);
-    });
+        {
+            default(FenceMark).Write(w);
+            w.Text(first);
+            w.Text("");
+            w.Bool(backwards);
+            w.Bool(true);
+            w.Int32(100);
+        });
 }

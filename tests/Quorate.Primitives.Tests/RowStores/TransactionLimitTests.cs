@@ -9,7 +9,9 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>The members' own work does not depend on how many rows clients have created (transactions.md §2, §4).</summary>
 public sealed class TransactionLimitTests
 {
-    private const long Ada = 7, Bob = 8, Member = 9;
+    private const long Ada = 7,
+        Bob = 8,
+        Member = 9;
     private static readonly TransactionId s_id = new(Ada, 1);
     private static readonly RowStoreLimits s_small = new() { RowBudget = 1_000, AbortsPerSession = 4 };
 
@@ -35,12 +37,12 @@ public sealed class TransactionLimitTests
         var set = Set(new string('k', keyBytes), 1);
         var partition = new Partition { Level = isUpgraded ? RulesLevel.V1 : RulesLevel.Initial };
         Assert.Equal(fits ? AnswerCode.Done : AnswerCode.Invalid, Ask(partition, Ada, TransactionOperation.Prepare, w =>
-        {
-            s_id.Write(w);
-            w.Bool(false);
-            w.Int32(1);
-            WritePart(w, name, set);
-        }).Code);
+            {
+                s_id.Write(w);
+                w.Bool(false);
+                w.Int32(1);
+                WritePart(w, name, set);
+            }).Code);
         partition.Restore(100_000);
         partition.ChangeLeader();
         Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
@@ -75,14 +77,15 @@ public sealed class TransactionLimitTests
         var partition = new Partition { Level = RulesLevel.Initial }; // as an older release has left it
         var adds = Sets("k", count).Select(static set => set with { Action = DataAction.Add }).ToArray();
         Assert.Equal(AnswerCode.Done, Ask(partition, Ada, TransactionOperation.Prepare, w =>
-        {
-            s_id.Write(w);
-            w.Bool(false);
-            w.Int32(2);
-            WritePart(w, name, adds);
-            WritePart(w, "last", Set("a", 1)); // an entry omits only the name of its last primitive
-        }).Code);
-        if (happens) Assert.Equal(AnswerCode.Invalid, Finish(partition, Ada, s_id, happens));
+            {
+                s_id.Write(w);
+                w.Bool(false);
+                w.Int32(2);
+                WritePart(w, name, adds);
+                WritePart(w, "last", Set("a", 1)); // an entry omits only the name of its last primitive
+            }).Code);
+        if (happens)
+            Assert.Equal(AnswerCode.Invalid, Finish(partition, Ada, s_id, happens));
         partition.Level = RulesLevel.V1;
         Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens));
         do
@@ -90,8 +93,7 @@ public sealed class TransactionLimitTests
             AssertNothingOrAll(mayWait: true);
             partition.Restore(100_000);
             partition.ChangeLeader();
-        }
-        while (Finish(partition, Member, s_id, !happens, TransactionOperation.Resolve) == AnswerCode.No); // the first verdict stands
+        } while (Finish(partition, Member, s_id, !happens, TransactionOperation.Resolve) == AnswerCode.No); // the first verdict stands
         Assert.False(partition.Leader.IsPrepared(s_id));
         AssertNothingOrAll(mayWait: false);
 
@@ -104,9 +106,11 @@ public sealed class TransactionLimitTests
                     default(FenceMark).Write(w);
                     w.Sized(adds[i].Key);
                 });
-                if (mayWait && (AnswerCode)answer[0] == AnswerCode.Locked) continue;
+                if (mayWait && (AnswerCode)answer[0] == AnswerCode.Locked)
+                    continue;
                 Assert.Equal(happens ? AnswerCode.Done : AnswerCode.No, (AnswerCode)answer[0]);
-                if (happens) Assert.Equal(i, BitConverter.ToInt64(answer.AsSpan(^8)));
+                if (happens)
+                    Assert.Equal(i, BitConverter.ToInt64(answer.AsSpan(^8)));
             }
         }
     }
@@ -116,7 +120,8 @@ public sealed class TransactionLimitTests
     {
         var partition = With(new RowStoreLimits { FinishBytes = 1 }); // one step per entry
         Prepare(partition, Ada, s_id, [Set("a", 1), Set("a", 2)]);
-        while (Get(partition, "a") == AnswerCode.Locked) Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens: true));
+        while (Get(partition, "a") == AnswerCode.Locked)
+            Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens: true));
         Assert.Equal(2, ValueOf(partition, "a"));
         Prepare(partition, Bob, new(Bob, 1), [Set("a", 3)]);
         Assert.Equal(AnswerCode.Done, Finish(partition, Ada, s_id, happens: true));
@@ -130,9 +135,11 @@ public sealed class TransactionLimitTests
     public void A_session_ends_while_more_rows_are_locked_than_the_budget(int owned)
     {
         var partition = With(s_small);
-        for (int i = 0; i < owned; i++) Change(partition, Bob, Set($"owned{i}", 1, isOwned: true));
+        for (int i = 0; i < owned; i++)
+            Change(partition, Bob, Set($"owned{i}", 1, isOwned: true));
         Change(partition, Bob, Set("z", 1, isOwned: true));
-        for (int i = 0; i < 12; i++) Prepare(partition, Ada, new(Ada, 2 + i), Sets($"t{i}-", 100));
+        for (int i = 0; i < 12; i++)
+            Prepare(partition, Ada, new(Ada, 2 + i), Sets($"t{i}-", 100));
         Prepare(partition, Ada, s_id, [Check("z", 0, isThere: true)]);
         partition.End(Bob);
         Assert.Equal((AnswerCode.No, AnswerCode.Busy), TryPrepare(partition, Ada, new(Ada, 99), [Set("z", 2)]));
@@ -163,7 +170,8 @@ public sealed class TransactionLimitTests
     {
         var root = NewRoot(s_small);
         Ask(root, Ada, TransactionOperation.Begin);
-        for (int i = 1; i <= UnfinishedDecisions.MaxExamined; i++) Decide(root, Ada, new(Ada, i), isAsked: true);
+        for (int i = 1; i <= UnfinishedDecisions.MaxExamined; i++)
+            Decide(root, Ada, new(Ada, i), isAsked: true);
         var last = new TransactionId(Ada, UnfinishedDecisions.MaxExamined + 1);
         Decide(root, Ada, last, 2);
         var unfinished = new UnfinishedDecisions(root.Leader.Store);
@@ -249,12 +257,13 @@ public sealed class TransactionLimitTests
     public void The_due_list_is_not_bound_by_the_budget()
     {
         var partition = With(s_small);
-        for (int session = 100; session < 200; session++) partition.Send(session, PrimitiveKind.Barrier, "gate",
-            (byte)BarrierOperation.Arrive, static w => w.Int32(100));
+        for (int session = 100; session < 200; session++)
+            partition.Send(session, PrimitiveKind.Barrier, "gate", (byte)BarrierOperation.Arrive, static w => w.Int32(100));
         partition.Settle();
         var scan = partition.Leader.Store.RowsOf(PrimitiveKind.Barrier, "gate"u8).Scan([]);
         int passed = 0;
-        while (scan.TryNext(out var row)) passed += row.Owner != 0 && BitConverter.ToInt64(row.Value) != 0 ? 1 : 0;
+        while (scan.TryNext(out var row))
+            passed += row.Owner != 0 && BitConverter.ToInt64(row.Value) != 0 ? 1 : 0;
         Assert.Equal(100, passed);
     }
 
@@ -262,21 +271,27 @@ public sealed class TransactionLimitTests
     {
         var arguments = new ByteWriter();
         PlainChange.Write(changes, arguments);
-        new TransactionPart { Kind = PrimitiveKind.Map, Name = Encoding.ASCII.GetBytes(name), Operation = 1, Arguments = arguments.Written }
-            .Write(into);
+        new TransactionPart
+        {
+            Kind = PrimitiveKind.Map,
+            Name = Encoding.ASCII.GetBytes(name),
+            Operation = 1,
+            Arguments = arguments.Written,
+        }.Write(into);
     }
 
     private static void ReportFinished(Partition root, int partition) => Ask(root, Member, TransactionOperation.Finished, w =>
-    {
-        s_id.Write(w);
-        w.Int32(partition);
-    });
+        {
+            s_id.Write(w);
+            w.Int32(partition);
+        });
 
     private static int CountDecisions(Partition root)
     {
         int count = 0;
         var scan = root.Leader.Store.RowsOf(PrimitiveKind.Transaction, TransactionLog.Key).Scan([]);
-        while (scan.TryNext(out var row) && Decisions.TryReadKey(row.Key, out _)) count++;
+        while (scan.TryNext(out var row) && Decisions.TryReadKey(row.Key, out _))
+            count++;
         return count;
     }
 

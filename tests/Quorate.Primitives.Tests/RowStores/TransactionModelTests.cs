@@ -15,7 +15,8 @@ public sealed class TransactionModelTests
     [InlineData(true)]
     public void All_of_a_transaction_happens_or_nothing(bool atApply)
     {
-        int done = 0, refused = 0;
+        int done = 0,
+            refused = 0;
         for (ulong seed = 1; seed <= 20; seed++)
         {
             var prng = new Prng(seed);
@@ -23,26 +24,38 @@ public sealed class TransactionModelTests
             var partition = new Partition { JudgesAtApply = atApply };
             for (int i = 0; i < 300; i++)
             {
-                if (prng.Chance(0.5)) partition.Apply(1 + (int)prng.Below(4));
-                if (prng.Chance(0.02)) partition.ChangeLeader((int)prng.Below(3));
+                if (prng.Chance(0.5))
+                    partition.Apply(1 + (int)prng.Below(4));
+                if (prng.Chance(0.02))
+                    partition.ChangeLeader((int)prng.Below(3));
                 var steps = Enumerable.Range(0, 1 + (int)prng.Below(4)).Select(_ => Draw(ref prng, rows)).ToList();
-                partition.Send(1 + prng.Below(3), PrimitiveKind.Transaction, "stock", 1, w => Write(steps, w), answer =>
-                {
-                    int failed = Judge(steps, rows, answer.Zxid);
-                    if (failed < 0) done++;
-                    else refused++;
-                    Assert.Equal(failed < 0 ? AnswerCode.Done : AnswerCode.No, answer.Code);
-                    if (failed >= 0) Assert.Equal((failed, AnswerCode.No), (answer.Fields.Int32(), (AnswerCode)answer.Bytes[13]));
-                });
+                partition.Send(
+                    1 + prng.Below(3),
+                    PrimitiveKind.Transaction,
+                    "stock",
+                    1,
+                    w => Write(steps, w),
+                    answer =>
+                    {
+                        int failed = Judge(steps, rows, answer.Zxid);
+                        if (failed < 0)
+                            done++;
+                        else
+                            refused++;
+                        Assert.Equal(failed < 0 ? AnswerCode.Done : AnswerCode.No, answer.Code);
+                        if (failed >= 0)
+                            Assert.Equal((failed, AnswerCode.No), (answer.Fields.Int32(), (AnswerCode)answer.Bytes[13]));
+                    }
+                );
             }
             partition.Settle();
             for (int map = 0; map < 2; map++)
-                for (byte key = 0; key < 3; key++)
-                {
-                    bool isThere = partition.Leader.Store.TryGetRow(PrimitiveKind.Map, Name(map), [key], out var row);
-                    var found = isThere ? (BinaryPrimitives.ReadInt64LittleEndian(row.Value), row.Version) : default;
-                    Assert.Equal(rows.GetValueOrDefault((map, key)), found);
-                }
+            for (byte key = 0; key < 3; key++)
+            {
+                bool isThere = partition.Leader.Store.TryGetRow(PrimitiveKind.Map, Name(map), [key], out var row);
+                var found = isThere ? (BinaryPrimitives.ReadInt64LittleEndian(row.Value), row.Version) : default;
+                Assert.Equal(rows.GetValueOrDefault((map, key)), found);
+            }
         }
         Assert.True(done > 500 && refused > 500, $"{done} done, {refused} refused");
     }
@@ -53,12 +66,25 @@ public sealed class TransactionModelTests
         var partition = new Partition();
         var set = new Step(0, new PlainChange(DataAction.Set, [1], new byte[8]));
         void Refused(string reason, PrimitiveKind kind, byte operation, byte[] arguments) =>
-            partition.Send(1, PrimitiveKind.Transaction, "stock", 1, w =>
-            {
-                w.Int32(2);
-                WritePart(set, w);
-                new TransactionPart { Kind = kind, Name = "a"u8, Operation = operation, Arguments = arguments }.Write(w);
-            }, answer => Assert.Contains(reason, answer.Reason, StringComparison.Ordinal));
+            partition.Send(
+                1,
+                PrimitiveKind.Transaction,
+                "stock",
+                1,
+                w =>
+                {
+                    w.Int32(2);
+                    WritePart(set, w);
+                    new TransactionPart
+                    {
+                        Kind = kind,
+                        Name = "a"u8,
+                        Operation = operation,
+                        Arguments = arguments,
+                    }.Write(w);
+                },
+                answer => Assert.Contains(reason, answer.Reason, StringComparison.Ordinal)
+            );
 
         Refused("cannot take part", PrimitiveKind.Lock, (byte)WaitQueueOperation.Join, []);
         Refused("cannot take part", PrimitiveKind.Transaction, 1, []);
@@ -76,8 +102,10 @@ public sealed class TransactionModelTests
         byte key = (byte)prng.Below(3);
         long version = rows.GetValueOrDefault((map, key)).Version;
         var condition = version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion;
-        if (prng.Chance(0.4)) return new(map, new PlainChange(DataAction.Check, [key], [], condition, version));
-        if (prng.Chance(0.5)) condition = DataCondition.Always;
+        if (prng.Chance(0.4))
+            return new(map, new PlainChange(DataAction.Check, [key], [], condition, version));
+        if (prng.Chance(0.5))
+            condition = DataCondition.Always;
         byte[] value = BitConverter.GetBytes(prng.Below(1000));
         return new(map, new PlainChange(prng.Chance(0.2) ? DataAction.Remove : DataAction.Set, [key], value, condition, version));
     }
@@ -91,26 +119,40 @@ public sealed class TransactionModelTests
             var (map, change) = steps[i];
             var key = (map, change.Key[0]);
             bool isThere = after.TryGetValue(key, out var row);
-            if (change.Condition == DataCondition.IsAbsent ? isThere
-                : change.Condition == DataCondition.HasVersion && row.Version != change.Version) return i;
-            if (change.Action == DataAction.Remove) after.Remove(key);
-            if (change.Action == DataAction.Set) after[key] = (BinaryPrimitives.ReadInt64LittleEndian(change.Value), zxid);
+            if (
+                change.Condition == DataCondition.IsAbsent
+                    ? isThere
+                    : change.Condition == DataCondition.HasVersion && row.Version != change.Version
+            )
+                return i;
+            if (change.Action == DataAction.Remove)
+                after.Remove(key);
+            if (change.Action == DataAction.Set)
+                after[key] = (BinaryPrimitives.ReadInt64LittleEndian(change.Value), zxid);
         }
         rows.Clear();
-        foreach (var (key, row) in after) rows.Add(key, row);
+        foreach (var (key, row) in after)
+            rows.Add(key, row);
         return -1;
     }
 
     private static void Write(List<Step> steps, ByteWriter into)
     {
         into.Int32(steps.Count);
-        foreach (var step in steps) WritePart(step, into);
+        foreach (var step in steps)
+            WritePart(step, into);
     }
 
     private static void WritePart(Step step, ByteWriter into)
     {
         var arguments = new ByteWriter();
         PlainChange.Write([step.Change], arguments);
-        new TransactionPart { Kind = PrimitiveKind.Map, Name = Name(step.Map), Operation = 1, Arguments = arguments.Written }.Write(into);
+        new TransactionPart
+        {
+            Kind = PrimitiveKind.Map,
+            Name = Name(step.Map),
+            Operation = 1,
+            Arguments = arguments.Written,
+        }.Write(into);
     }
 }

@@ -13,7 +13,8 @@ public class TransactionWorkMutantTests
         try
         {
             Assert.Throws<InRangeException>(
-                new TransactionWorkTests().Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress);
+                new TransactionWorkTests().Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress
+            );
         }
         finally
         {

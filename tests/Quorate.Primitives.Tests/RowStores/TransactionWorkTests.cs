@@ -6,7 +6,8 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>The work of a transaction is linear in its size, whatever other transactions have locked, reserved or released.</summary>
 public sealed class TransactionWorkTests
 {
-    private const long Ada = 7, Bob = 8;
+    private const long Ada = 7,
+        Bob = 8;
     private const int Changes = 4_000;
 
     /// <summary>A change counts as ten. Preparing judges it and writes its lock; finishing writes it and deletes the lock.</summary>
@@ -51,7 +52,8 @@ public sealed class TransactionWorkTests
     [Fact]
     public void Clearing_a_map_right_after_a_transaction_is_bounded_and_makes_progress()
     {
-        long removed = 0, before = CommitWithoutApplying();
+        long removed = 0,
+            before = CommitWithoutApplying();
         _partition.Send(Bob, PrimitiveKind.Map, "m", 1, static w => PlainChange.Write([RemoveAll()], w), a => removed = a.Fields.Int64());
         Assert.InRange(Work - before, 0, RowStoreLimits.Default.RowBudget);
         _partition.Settle();
@@ -89,12 +91,20 @@ public sealed class TransactionWorkTests
     }
 
     private void Send(long session, TransactionOperation operation, PlainChange[] changes, long ticket, Action<Answer>? then = null) =>
-        _partition.Send(session, PrimitiveKind.Transaction, "m", (byte)operation, w =>
-        {
-            w.Int32(changes.Length);
-            foreach (var change in changes) TransactionLimitTests.WritePart(w, "m", change);
-            w.Int64(ticket);
-        }, then);
+        _partition.Send(
+            session,
+            PrimitiveKind.Transaction,
+            "m",
+            (byte)operation,
+            w =>
+            {
+                w.Int32(changes.Length);
+                foreach (var change in changes)
+                    TransactionLimitTests.WritePart(w, "m", change);
+                w.Int64(ticket);
+            },
+            then
+        );
 
     private void AssertLinear(Action command)
     {

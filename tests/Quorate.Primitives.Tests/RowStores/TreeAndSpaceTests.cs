@@ -23,7 +23,7 @@ public sealed class TreeAndSpaceTests : IApplySink
         var w = new ByteWriter();
         machine.BeginSnapshot(w);
         slices.Add(w.Written.ToArray());
-        for (bool last = false; !last;)
+        for (bool last = false; !last; )
         {
             w.Clear();
             last = machine.WriteSnapshotSlice(slice, w);
@@ -46,7 +46,8 @@ public sealed class TreeAndSpaceTests : IApplySink
     {
         var (tree, both) = (new DataTree(), new PartitionStateMachine());
         var maker = new OpMaker(11);
-        ByteWriter trees = new(), boths = new();
+        ByteWriter trees = new(),
+            boths = new();
         for (int i = 1; i <= 1500; i++)
         {
             byte[] request = Tree.Bench.Encode(maker.Next(Driven.Session), maker.Ids());
@@ -101,7 +102,8 @@ public sealed class TreeAndSpaceTests : IApplySink
             byte[] rows = BucketOf(partition.Leader, bucket);
             Assert.Equal(rows, BucketOf(other, bucket));
             Assert.Equal(rows.Length > 0, changed.Buckets.Contains(bucket));
-            if (rows.Length > 0) restored.RestoreBucket(rows);
+            if (rows.Length > 0)
+                restored.RestoreBucket(rows);
         }
         Assert.True(restored.EndRestore());
         Assert.Equal(partition.Leader.Digest, restored.Digest);
@@ -112,8 +114,9 @@ public sealed class TreeAndSpaceTests : IApplySink
         partition.Settle();
         for (int bucket = 0; bucket < before.Count; bucket++)
             Assert.True(
-                    changed.Buckets.Contains(bucket) || before[bucket].AsSpan().SequenceEqual(BucketOf(partition.Leader, bucket)),
-                    $"bucket {bucket} changed unsaid");
+                changed.Buckets.Contains(bucket) || before[bucket].AsSpan().SequenceEqual(BucketOf(partition.Leader, bucket)),
+                $"bucket {bucket} changed unsaid"
+            );
 
         byte[] BucketOf(PartitionStateMachine machine, int bucket)
         {
@@ -133,7 +136,5 @@ public sealed class TreeAndSpaceTests : IApplySink
         return partition;
     }
 
-    void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-    {
-    }
+    void IApplySink.Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
 }

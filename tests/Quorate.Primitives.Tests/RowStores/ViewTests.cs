@@ -15,7 +15,13 @@ public sealed class ViewTests
     /// <summary>Each command is a list of steps. What each finds is the answer.</summary>
     private sealed class Scribbler : IPrimitive
     {
-        public const byte Put = 1, SetValue = 2, Delete = 3, Get = 4, From = 5, After = 6, Refuse = 7;
+        public const byte Put = 1,
+            SetValue = 2,
+            Delete = 3,
+            Get = 4,
+            From = 5,
+            After = 6,
+            Refuse = 7;
 
         public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
         {
@@ -32,12 +38,17 @@ public sealed class ViewTests
                     After => rows.TryGetAfter(key, out row),
                     _ => false,
                 };
-                if (step == Put) rows.Put(key, value, value.Length % 2 == 0 ? rows.Session : 0);
-                if (step == SetValue) rows.SetValue(key, value);
-                if (step == Delete) rows.Delete(key);
-                if (step == Refuse) throw new FunctionException("no more");
+                if (step == Put)
+                    rows.Put(key, value, value.Length % 2 == 0 ? rows.Session : 0);
+                if (step == SetValue)
+                    rows.SetValue(key, value);
+                if (step == Delete)
+                    rows.Delete(key);
+                if (step == Refuse)
+                    throw new FunctionException("no more");
                 answer.Bool(found);
-                if (!found) continue;
+                if (!found)
+                    continue;
                 answer.Sized(row.Key);
                 answer.Sized(row.Value);
                 answer.Int64(row.Version);
@@ -76,12 +87,15 @@ public sealed class ViewTests
         var partition = new Partition(Machine(), Machine());
         partition.Applied = answer =>
         {
-            if (answer.Entry.Transaction is not null) return;
-            foreach (byte[] key in _model.Where(m => m.Value.Owner == answer.Entry.Session).Select(m => m.Key).ToList()) _model.Remove(key);
+            if (answer.Entry.Transaction is not null)
+                return;
+            foreach (byte[] key in _model.Where(m => m.Value.Owner == answer.Entry.Session).Select(m => m.Key).ToList())
+                _model.Remove(key);
         };
         var sessions = new List<long> { 1, 2, 3 };
         long next = 4;
-        int refused = 0, seen = 0;
+        int refused = 0,
+            seen = 0;
         for (int i = 0; i < 4000; i++)
         {
             int who = (int)_prng.Below(sessions.Count);
@@ -94,21 +108,32 @@ public sealed class ViewTests
             else if (_prng.Below(300) == 0)
             {
                 foreach (var lost in partition.ChangeLeader((int)_prng.Below(4)))
-                    if (lost.Transaction is null) sessions.Add(lost.Session);
+                    if (lost.Transaction is null)
+                        sessions.Add(lost.Session);
             }
             else
             {
                 var steps = Steps();
-                partition.Send(session, Kind, Name, 0, w => Write(steps, w), answer =>
-                {
-                    byte[]? expected = Expect(steps, session, answer.Zxid);
-                    Assert.Equal(expected is null ? AnswerCode.Invalid : AnswerCode.Done, answer.Code);
-                    if (expected is null) refused++;
-                    else Assert.Equal(expected, answer.Bytes[9..]);
-                    seen++;
-                });
+                partition.Send(
+                    session,
+                    Kind,
+                    Name,
+                    0,
+                    w => Write(steps, w),
+                    answer =>
+                    {
+                        byte[]? expected = Expect(steps, session, answer.Zxid);
+                        Assert.Equal(expected is null ? AnswerCode.Invalid : AnswerCode.Done, answer.Code);
+                        if (expected is null)
+                            refused++;
+                        else
+                            Assert.Equal(expected, answer.Bytes[9..]);
+                        seen++;
+                    }
+                );
             }
-            if (_prng.Below(3) == 0) partition.Apply((int)_prng.Below(7));
+            if (_prng.Below(3) == 0)
+                partition.Apply((int)_prng.Below(7));
         }
         partition.Settle();
         Assert.True(seen > 3000 && refused > 30, $"{seen} commands, {refused} refused");
@@ -140,14 +165,18 @@ public sealed class ViewTests
     /// <summary>Null: it is refused, and nothing was done.</summary>
     private byte[]? Expect(List<(byte Step, byte[] Key, byte[] Value)> steps, long session, long zxid)
     {
-        if (steps.Exists(s => s.Step == Scribbler.Refuse)) return null;
+        if (steps.Exists(s => s.Step == Scribbler.Refuse))
+            return null;
         var w = new ByteWriter();
         foreach (var (step, key, value) in steps)
         {
             _model.TryGetValue(key, out var kept);
-            if (step == Scribbler.Put) _model[key] = new Kept(value, zxid, kept?.Created ?? zxid, value.Length % 2 == 0 ? session : 0);
-            if (step == Scribbler.SetValue) _model[key] = new Kept(value, zxid, kept?.Created ?? zxid, kept?.Owner ?? 0);
-            if (step == Scribbler.Delete) _model.Remove(key);
+            if (step == Scribbler.Put)
+                _model[key] = new Kept(value, zxid, kept?.Created ?? zxid, value.Length % 2 == 0 ? session : 0);
+            if (step == Scribbler.SetValue)
+                _model[key] = new Kept(value, zxid, kept?.Created ?? zxid, kept?.Owner ?? 0);
+            if (step == Scribbler.Delete)
+                _model.Remove(key);
             var found = step switch
             {
                 Scribbler.Get when kept is not null => key,
@@ -156,7 +185,8 @@ public sealed class ViewTests
                 _ => null,
             };
             w.Bool(found is not null);
-            if (found is null) continue;
+            if (found is null)
+                continue;
             w.Sized(found);
             w.Sized(_model[found].Value);
             w.Int64(_model[found].Version);
@@ -175,14 +205,21 @@ public sealed class ViewTests
     {
         var partition = new Partition(Machine(), Machine());
         partition.Send(1, Kind, Name, 0, w => Write([(Scribbler.Put, [1], new byte[3])], w));
-        partition.Send(2, Kind, Name, 0, w => Write([(Scribbler.Get, [1], [])], w), answer =>
-        {
-            var r = answer.Fields;
-            Assert.True(r.Bool());
-            r.Sized();
-            r.Sized();
-            Assert.Equal(answer.Zxid - 1, r.Int64());
-        });
+        partition.Send(
+            2,
+            Kind,
+            Name,
+            0,
+            w => Write([(Scribbler.Get, [1], [])], w),
+            answer =>
+            {
+                var r = answer.Fields;
+                Assert.True(r.Bool());
+                r.Sized();
+                r.Sized();
+                Assert.Equal(answer.Zxid - 1, r.Int64());
+            }
+        );
         Assert.Equal(2, partition.Waiting);
         partition.Settle();
     }

@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Tests.Tree;
 /// <summary>Access lists: form, replacement of auth, whom they let pass (zookeeper.md §2.5).</summary>
 public sealed class AccessTests
 {
-    [Theory]   // row 102
+    [Theory] // row 102
     [InlineData("auth", "")]
     [InlineData("foo", "x")]
     [InlineData("digest", "x")]
@@ -27,7 +27,8 @@ public sealed class AccessTests
     [InlineData("x509", "nonsense")]
     [InlineData("x509", "CN=me")]
     [InlineData("super", "")]
-    public void Refused(string scheme, string id) => Assert.Equal("Create -114", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
+    public void Refused(string scheme, string id) =>
+        Assert.Equal("Create -114", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
 
     [Theory]
     [InlineData("digest", "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ=")]
@@ -36,7 +37,8 @@ public sealed class AccessTests
     [InlineData("ip", "2001:db8::1/64")]
     [InlineData("ip", "::")]
     [InlineData("ip", "1:2:3:4:5:6:7:8")]
-    public void Accepted(string scheme, string id) => Assert.Equal("Create 0 /a", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
+    public void Accepted(string scheme, string id) =>
+        Assert.Equal("Create 0 /a", new Driven().Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(31, scheme, id)] }));
 
     /// <summary>Where every member judges, a group goes by the rules of the first release until all its members know newer ones.</summary>
     [Theory]
@@ -110,9 +112,9 @@ public sealed class AccessTests
     [Fact]
     public void AuthIsReplacedByEachId()
     {
-        var t = new Driven { Ids = [("ip", "127.0.0.1"), ("digest", "u:h"), ("sasl", "bob"), ("super", "")] };   // 103
+        var t = new Driven { Ids = [("ip", "127.0.0.1"), ("digest", "u:h"), ("sasl", "bob"), ("super", "")] }; // 103
         t.Do(new NaiveOp(TreeOp.Create, "/a") { Acl = [new(5, "auth", "ignored"), new(1, "world", "anyone"), new(5, "auth", "ignored")] });
-        Assert.Equal("5:digest:u:h|5:sasl:bob|1:world:anyone", Bench.AclText(t.Tree, t.Tree.Access(t.Node("/a"))));   // 105
+        Assert.Equal("5:digest:u:h|5:sasl:bob|1:world:anyone", Bench.AclText(t.Tree, t.Tree.Access(t.Node("/a")))); // 105
     }
 
     [Theory]
@@ -137,9 +139,9 @@ public sealed class AccessTests
         int access = t.Tree.Access(t.Node("/a"));
         var ids = Identities.Encode([(mine, myId)]);
         Assert.Equal(passes, t.Tree.Allows(access, TreePerms.Read, ids));
-        Assert.Equal(passes, t.Tree.Allows(access, TreePerms.Read | TreePerms.Write, ids));   // any one of them
+        Assert.Equal(passes, t.Tree.Allows(access, TreePerms.Read | TreePerms.Write, ids)); // any one of them
         Assert.Equal(passes && mine == "super", t.Tree.Allows(access, TreePerms.Write, ids));
-        t.Tree.Allows(access, TreePerms.Read, [1, 2, 3, 4]);   // what is no identity blob lets nobody pass
+        t.Tree.Allows(access, TreePerms.Read, [1, 2, 3, 4]); // what is no identity blob lets nobody pass
     }
 
     [Fact]
@@ -147,7 +149,7 @@ public sealed class AccessTests
     {
         var t = new Driven();
         t.Create("/p");
-        t.Do(new NaiveOp(TreeOp.Create, "/p/x") { Acl = [new(0, "world", "anyone")] });   // 106, 107
+        t.Do(new NaiveOp(TreeOp.Create, "/p/x") { Acl = [new(0, "world", "anyone")] }); // 106, 107
         Assert.Equal("SetData -102", t.Set("/p/x"));
         Assert.Equal("Create -102", t.Create("/p/x/y"));
         Assert.Equal("SetAcl -102", t.SetAcl("/p/x", [new(31, "world", "anyone")]));
@@ -184,7 +186,7 @@ public sealed class AccessTests
         var t = new Driven();
         t.Do(new NaiveOp(TreeOp.Create, "/p") { Acl = [new(0, "world", "anyone")] });
         t.Ids = [("super", ""), ("ip", "127.0.0.1")];
-        Assert.StartsWith("SetData 0", t.Set("/p"));   // 110
+        Assert.StartsWith("SetData 0", t.Set("/p")); // 110
         Assert.Equal("Create 0 /p/x", t.Create("/p/x"));
         Assert.Equal(Encoding.UTF8.GetBytes("x"), t.Tree.Name(t.Node("/p/x")).ToArray());
     }

@@ -9,7 +9,9 @@ public sealed class AheadTests
     private readonly DataTree _tree = new();
     private readonly Queue<(byte[] Transaction, long Session, bool Ends)> _flight = new();
     private readonly EventLog _log = new();
-    private long _prepared, _applied, _time = 1000;
+    private long _prepared,
+        _applied,
+        _time = 1000;
 
     public AheadTests() => _log.Tree = _tree;
 
@@ -21,7 +23,7 @@ public sealed class AheadTests
         Prepare(new NaiveOp(TreeOp.SetData, "/a"));
         Prepare(new NaiveOp(TreeOp.SetData, "/b"));
         Prepare(new NaiveOp(TreeOp.SetData, "/a"));
-        Assert.Equal(3, _tree.PendingCount);   // with the root
+        Assert.Equal(3, _tree.PendingCount); // with the root
         Apply(2);
         Assert.Equal(2, _tree.PendingCount);
         Apply(1);
@@ -60,7 +62,8 @@ public sealed class AheadTests
     [Fact]
     public void ASessionsPreparedNodesGoThoughTheNewestWasDeleted()
     {
-        foreach (var name in new[] { "/e1", "/e2", "/e3" }) Prepare(new NaiveOp(TreeOp.Create, name) { Flags = 1 });
+        foreach (var name in new[] { "/e1", "/e2", "/e3" })
+            Prepare(new NaiveOp(TreeOp.Create, name) { Flags = 1 });
         Prepare(new NaiveOp(TreeOp.Delete, "/e3"));
         PrepareEnd(Driven.Session);
         Prepare(new NaiveOp(TreeOp.Create, "/e1"));
@@ -108,7 +111,8 @@ public sealed class AheadTests
             int there = 0;
             for (int child = _tree.FirstChild(_tree.Find(""u8)); child != 0; child = _tree.NextSibling(child))
             {
-                if (child == _tree.Find((byte[])[(byte)'/', .. _tree.Name(child)])) there++;
+                if (child == _tree.Find((byte[])[(byte)'/', .. _tree.Name(child)]))
+                    there++;
             }
             Assert.Equal(_tree.ChildCount(_tree.Find(""u8)), there);
         }
@@ -137,8 +141,10 @@ public sealed class AheadTests
             _applied++;
             _result.Clear();
             var context = new ApplyContext(_applied, _applied, _time, session, true);
-            if (ends) _tree.ApplySessionEnd(context, session, _log);
-            else _tree.Apply(context, transaction, _log, _result);
+            if (ends)
+                _tree.ApplySessionEnd(context, session, _log);
+            else
+                _tree.Apply(context, transaction, _log, _result);
             _tree.ReleasePending(_applied);
         }
     }

@@ -10,7 +10,8 @@ internal sealed class EventLog : IApplySink
 
     public List<NaiveEvent> Events { get; } = [];
 
-    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) => Events.Add(new NaiveEvent(type, Encoding.UTF8.GetString(path), zxid, Bench.AclText(Tree!, access)));
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) =>
+        Events.Add(new NaiveEvent(type, Encoding.UTF8.GetString(path), zxid, Bench.AclText(Tree!, access)));
 }
 
 /// <summary>Requests, results and dumps between a test's words and the tree's records.</summary>
@@ -27,9 +28,11 @@ internal static class Bench
     public static string ResultText(ReadOnlySpan<byte> record)
     {
         var r = new TreeResult(record);
-        if (!r.IsMulti) return One(r);
+        if (!r.IsMulti)
+            return One(r);
         var parts = new List<string>();
-        while (r.Next()) parts.Add(One(r));
+        while (r.Next())
+            parts.Add(One(r));
         Assert.Equal(r.Count, parts.Count);
         return (r.Failed ? "Failed[" : "Multi[") + string.Join("; ", parts) + "]";
     }
@@ -41,7 +44,8 @@ internal static class Bench
     {
         var list = new List<NaiveAcl>();
         var r = tree.Acl(access);
-        while (r.Next()) list.Add(new NaiveAcl(r.Perms, Encoding.UTF8.GetString(r.Scheme), Encoding.UTF8.GetString(r.Id)));
+        while (r.Next())
+            list.Add(new NaiveAcl(r.Perms, Encoding.UTF8.GetString(r.Scheme), Encoding.UTF8.GetString(r.Id)));
         Assert.Equal(r.Count, list.Count);
         return NaiveTree.ShowAcl(list);
     }
@@ -61,14 +65,20 @@ internal static class Bench
             tree.WritePath(node, w);
             Assert.Equal(node, tree.Find(w.Written));
             var data = tree.DataIsNull(node) ? null : tree.Data(node).ToArray();
-            lines.Add(Encoding.UTF8.GetString(w.Written), $"{StatText(tree.Stat(node))} data={NaiveTree.Show(data)} acl={AclText(tree, tree.Access(node))}");
+            lines.Add(
+                Encoding.UTF8.GetString(w.Written),
+                $"{StatText(tree.Stat(node))} data={NaiveTree.Show(data)} acl={AclText(tree, tree.Access(node))}"
+            );
             int[] children = tree.SortedChildren(node).ToArray();
             Assert.Equal(tree.ChildCount(node), children.Length);
             int siblings = 0;
-            for (int child = tree.FirstChild(node); child != 0; child = tree.NextSibling(child)) siblings++;
+            for (int child = tree.FirstChild(node); child != 0; child = tree.NextSibling(child))
+                siblings++;
             Assert.Equal(children.Length, siblings);
-            for (int i = 1; i < children.Length; i++) Assert.True(tree.Name(children[i - 1]).SequenceCompareTo(tree.Name(children[i])) < 0);
-            foreach (int child in children) Visit(child);
+            for (int i = 1; i < children.Length; i++)
+                Assert.True(tree.Name(children[i - 1]).SequenceCompareTo(tree.Name(children[i])) < 0);
+            foreach (int child in children)
+                Visit(child);
         }
     }
 
@@ -85,15 +95,15 @@ internal static class Bench
             w.Clear();
             finished = from.WriteSnapshotSlice(1000, w);
             Assert.True(to.RestoreSlice(w.Written));
-        }
-        while (!finished);
+        } while (!finished);
         Assert.True(to.EndRestore());
     }
 
     private static string One(in TreeResult r)
     {
         string text = $"{r.Op} {r.Error}";
-        if (r.Path.Length > 0) text += " " + Encoding.UTF8.GetString(r.Path);
+        if (r.Path.Length > 0)
+            text += " " + Encoding.UTF8.GetString(r.Path);
         return r.HasStat ? text + " " + StatText(r.Stat) : text;
     }
 
@@ -102,10 +112,18 @@ internal static class Bench
         var path = Encoding.UTF8.GetBytes(op.Path);
         switch (op.Op)
         {
-            case TreeOp.Delete: TreeRequests.Delete(w, path, op.Version); break;
-            case TreeOp.Check: TreeRequests.Check(w, path, op.Version); break;
-            case TreeOp.SetData: TreeRequests.SetData(w, path, op.Data, op.Data is null, op.Version); break;
-            case TreeOp.DeleteContainer: TreeRequests.DeleteContainer(w, path); break;
+            case TreeOp.Delete:
+                TreeRequests.Delete(w, path, op.Version);
+                break;
+            case TreeOp.Check:
+                TreeRequests.Check(w, path, op.Version);
+                break;
+            case TreeOp.SetData:
+                TreeRequests.SetData(w, path, op.Data, op.Data is null, op.Version);
+                break;
+            case TreeOp.DeleteContainer:
+                TreeRequests.DeleteContainer(w, path);
+                break;
             case TreeOp.SetAcl:
                 TreeRequests.SetAcl(w, path);
                 Acls(w, op.Acl);
@@ -113,7 +131,8 @@ internal static class Bench
                 break;
             case TreeOp.Multi:
                 int at = TreeRequests.Multi(w);
-                foreach (var sub in op.Subs) Encode(w, sub);
+                foreach (var sub in op.Subs)
+                    Encode(w, sub);
                 TreeRequests.MultiEnd(w, at, op.Subs.Length);
                 break;
             default:
@@ -127,6 +146,7 @@ internal static class Bench
     private static void Acls(ByteWriter w, NaiveAcl[]? acl)
     {
         TreeRequests.Acls(w, acl?.Length ?? -1);
-        foreach (var a in acl ?? []) TreeRequests.Acl(w, a.Perms, Encoding.UTF8.GetBytes(a.Scheme), Encoding.UTF8.GetBytes(a.Id));
+        foreach (var a in acl ?? [])
+            TreeRequests.Acl(w, a.Perms, Encoding.UTF8.GetBytes(a.Scheme), Encoding.UTF8.GetBytes(a.Id));
     }
 }

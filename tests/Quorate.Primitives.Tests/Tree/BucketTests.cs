@@ -12,7 +12,8 @@ public sealed class BucketTests
 
         public void Changing(int bucket)
         {
-            if (!Before.ContainsKey(bucket)) Before.Add(bucket, Rows(tree, bucket));
+            if (!Before.ContainsKey(bucket))
+                Before.Add(bucket, Rows(tree, bucket));
         }
     }
 
@@ -31,8 +32,10 @@ public sealed class BucketTests
         {
             driven.Time += 7;
             long session = Driven.Session + maker.Prng.Below(4);
-            if (maker.Prng.Chance(0.03)) driven.End(session);
-            else driven.Do(maker.Next(session), session);
+            if (maker.Prng.Chance(0.03))
+                driven.End(session);
+            else
+                driven.Do(maker.Next(session), session);
         }
     }
 
@@ -50,7 +53,8 @@ public sealed class BucketTests
             Work(other, new OpMaker(seed + 1000), 50); // a history of its own
             other.Tree.Watch(new Watcher(other.Tree));
             other.Tree.BeginRestore();
-            for (int b = buckets.Length - 1; b >= 0; b--) other.Tree.RestoreBucket(buckets[b]);
+            for (int b = buckets.Length - 1; b >= 0; b--)
+                other.Tree.RestoreBucket(buckets[b]);
             Assert.True(other.Tree.EndRestore());
 
             Assert.Equal(Bench.Dump(driven.Tree), Bench.Dump(other.Tree));
@@ -73,7 +77,8 @@ public sealed class BucketTests
             watcher.Before.Clear();
             var before = All(driven.Tree);
             Work(driven, maker, 60);
-            for (int b = 0; b < before.Length; b++) Assert.Equal(before[b], watcher.Before.GetValueOrDefault(b) ?? Rows(driven.Tree, b));
+            for (int b = 0; b < before.Length; b++)
+                Assert.Equal(before[b], watcher.Before.GetValueOrDefault(b) ?? Rows(driven.Tree, b));
         }
     }
 
@@ -88,7 +93,8 @@ public sealed class BucketTests
         int parent = Array.FindIndex(buckets, static b => b.AsSpan().IndexOf("/a"u8) == 8 && b.AsSpan().IndexOf("/a/b"u8) < 0);
         driven.Tree.BeginRestore();
         for (int b = 0; b < buckets.Length; b++)
-            if (b != parent) driven.Tree.RestoreBucket(buckets[b]);
+            if (b != parent)
+                driven.Tree.RestoreBucket(buckets[b]);
         Assert.False(driven.Tree.EndRestore());
     }
 }

@@ -22,7 +22,8 @@ public sealed class DirectTests
             var before = Ask(t, path);
             t.Create("/other");
             t.Delete("/other");
-            if (path[1] == 'a') Assert.Equal(before, Ask(t, path)); // what happens elsewhere is no change here
+            if (path[1] == 'a')
+                Assert.Equal(before, Ask(t, path)); // what happens elsewhere is no change here
             string made = path == "/x" ? "/x" : "/a/b";
             t.Create(made);
             t.Delete(made);

@@ -17,7 +17,8 @@ internal sealed class Driven
     /// <summary>The direct client that asks, if one does.</summary>
     public PublicKey Key { get; set; }
 
-    private readonly ByteWriter _transaction = new(), _result = new();
+    private readonly ByteWriter _transaction = new(),
+        _result = new();
 
     public Driven(TreeOptions? options = null, IEventLog? eventLog = null)
     {
@@ -42,13 +43,22 @@ internal sealed class Driven
 
     /// <summary>Error of a create with these flags.</summary>
     public string Create(string path, int flags = 0, TreeOp op = TreeOp.Create, long ttl = -1, string? data = "") =>
-        Do(new NaiveOp(op, path) { Flags = flags, Ttl = ttl, Data = data is null ? null : Encoding.UTF8.GetBytes(data) });
+        Do(
+            new NaiveOp(op, path)
+            {
+                Flags = flags,
+                Ttl = ttl,
+                Data = data is null ? null : Encoding.UTF8.GetBytes(data),
+            }
+        );
 
     public string Delete(string path, int version = -1) => Do(new NaiveOp(TreeOp.Delete, path) { Version = version });
 
-    public string Set(string path, int version = -1, string? data = "") => Do(new NaiveOp(TreeOp.SetData, path) { Version = version, Data = data is null ? null : Encoding.UTF8.GetBytes(data) });
+    public string Set(string path, int version = -1, string? data = "") =>
+        Do(new NaiveOp(TreeOp.SetData, path) { Version = version, Data = data is null ? null : Encoding.UTF8.GetBytes(data) });
 
-    public string SetAcl(string path, NaiveAcl[]? acl, int version = -1) => Do(new NaiveOp(TreeOp.SetAcl, path) { Acl = acl, Version = version });
+    public string SetAcl(string path, NaiveAcl[]? acl, int version = -1) =>
+        Do(new NaiveOp(TreeOp.SetAcl, path) { Acl = acl, Version = version });
 
     public string Multi(params NaiveOp[] subs) => Do(new NaiveOp(TreeOp.Multi, "") { Subs = subs });
 

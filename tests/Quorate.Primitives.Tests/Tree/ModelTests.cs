@@ -11,11 +11,20 @@ public sealed class ModelTests
     [Fact]
     public void RandomRequestsGiveWhatTheNaiveTreeGives()
     {
-        for (ulong seed = 0; seed < Seeds; seed++) new Run(seed).Go(Steps);
+        for (ulong seed = 0; seed < Seeds; seed++)
+            new Run(seed).Go(Steps);
     }
 
     /// <summary>One transaction that was prepared: what the naive tree said of it, and what it should show.</summary>
-    private sealed record Prepared(long Sequence, byte[] Transaction, long Session, bool EndsSession, long Time, string Expected, IReadOnlyList<NaiveEvent> Events);
+    private sealed record Prepared(
+        long Sequence,
+        byte[] Transaction,
+        long Session,
+        bool EndsSession,
+        long Time,
+        string Expected,
+        IReadOnlyList<NaiveEvent> Events
+    );
 
     private sealed class Run(ulong seed)
     {
@@ -25,9 +34,11 @@ public sealed class ModelTests
         private readonly List<DataTree> _followers = [new(), new()];
         private readonly Queue<Prepared> _flight = new();
         private readonly List<Prepared> _log = [];
-        private readonly ByteWriter _result = new(), _transaction = new();
+        private readonly ByteWriter _result = new(),
+            _transaction = new();
         private readonly List<byte[]> _slices = [];
-        private long _sequence, _time = 1000;
+        private long _sequence,
+            _time = 1000;
         private bool _snapshotting;
         private int _snapshotAt;
         private string _snapshotDump = "";
@@ -39,15 +50,23 @@ public sealed class ModelTests
             for (int step = 0; step < steps; step++)
             {
                 long dice = _maker.Prng.Below(100);
-                if (dice < 55) PrepareRequest();
-                else if (dice < 58) PrepareEnd();
-                else if (dice < 92) ApplyOldest();
-                else if (dice < 94) Release();
-                else if (dice < 95) Sweep();
-                else if (dice < 98) Snapshot();
-                else LoseLeadership();
+                if (dice < 55)
+                    PrepareRequest();
+                else if (dice < 58)
+                    PrepareEnd();
+                else if (dice < 92)
+                    ApplyOldest();
+                else if (dice < 94)
+                    Release();
+                else if (dice < 95)
+                    Sweep();
+                else if (dice < 98)
+                    Snapshot();
+                else
+                    LoseLeadership();
             }
-            while (_flight.Count > 0) ApplyOldest();
+            while (_flight.Count > 0)
+                ApplyOldest();
             Compare();
             Release();
             Assert.Equal(0, _leader.PendingCount);
@@ -56,7 +75,8 @@ public sealed class ModelTests
         private void PrepareRequest(NaiveOp? op = null, long session = -1)
         {
             _time += _maker.Prng.Below(50);
-            if (session < 0) session = 0x0100_0000_0000_0000 + 1 + _maker.Prng.Below(4);
+            if (session < 0)
+                session = 0x0100_0000_0000_0000 + 1 + _maker.Prng.Below(4);
             op ??= _maker.Next(session);
             var ids = _maker.Ids();
             long sequence = ++_sequence;
@@ -68,7 +88,8 @@ public sealed class ModelTests
 
         private void PrepareEnd()
         {
-            long session = 0x0100_0000_0000_0000 + 1 + _maker.Prng.Below(4), sequence = ++_sequence;
+            long session = 0x0100_0000_0000_0000 + 1 + _maker.Prng.Below(4),
+                sequence = ++_sequence;
             _leader.PrepareSessionEnd(sequence, session);
             _naive.EndSession(session, sequence);
             _flight.Enqueue(new Prepared(sequence, [], session, true, _time, "", [.. _naive.Events]));
@@ -76,7 +97,8 @@ public sealed class ModelTests
 
         private void ApplyOldest()
         {
-            if (!_flight.TryDequeue(out var p)) return;
+            if (!_flight.TryDequeue(out var p))
+                return;
             ApplyTo(_leader, p, wantsResult: true);
             foreach (var follower in _followers)
             {
@@ -84,8 +106,10 @@ public sealed class ModelTests
                 Assert.Equal(_leader.Digest, follower.Digest);
             }
             _log.Add(p);
-            if (_maker.Prng.Below(3) > 0) _leader.ReleasePending(p.Sequence);
-            if (_snapshotting && _maker.Prng.Below(3) == 0) Slice();
+            if (_maker.Prng.Below(3) > 0)
+                _leader.ReleasePending(p.Sequence);
+            if (_snapshotting && _maker.Prng.Below(3) == 0)
+                Slice();
         }
 
         private void ApplyTo(DataTree tree, Prepared p, bool wantsResult)
@@ -93,22 +117,35 @@ public sealed class ModelTests
             var events = new EventLog { Tree = tree };
             var context = new ApplyContext(p.Sequence, p.Sequence, p.Time, p.Session, wantsResult);
             _result.Clear();
-            if (p.EndsSession) tree.ApplySessionEnd(context, p.Session, events);
-            else tree.Apply(context, p.Transaction, events, _result);
-            Assert.True(p.Events.SequenceEqual(events.Events), $"seed {seed} seq {p.Sequence}: events\n{string.Join("\n", p.Events)}\nbut\n{string.Join("\n", events.Events)}");
-            if (p.EndsSession) return;
-            if (wantsResult) Assert.True(p.Expected == Bench.ResultText(_result.Written), $"seed {seed} seq {p.Sequence}: expected {p.Expected}, got {Bench.ResultText(_result.Written)}");
-            else Assert.Equal(0, _result.Length);
+            if (p.EndsSession)
+                tree.ApplySessionEnd(context, p.Session, events);
+            else
+                tree.Apply(context, p.Transaction, events, _result);
+            Assert.True(
+                p.Events.SequenceEqual(events.Events),
+                $"seed {seed} seq {p.Sequence}: events\n{string.Join("\n", p.Events)}\nbut\n{string.Join("\n", events.Events)}"
+            );
+            if (p.EndsSession)
+                return;
+            if (wantsResult)
+                Assert.True(
+                    p.Expected == Bench.ResultText(_result.Written),
+                    $"seed {seed} seq {p.Sequence}: expected {p.Expected}, got {Bench.ResultText(_result.Written)}"
+                );
+            else
+                Assert.Equal(0, _result.Length);
         }
 
         private void Release()
         {
-            if (_log.Count > 0) _leader.ReleasePending(_log[^1].Sequence);
+            if (_log.Count > 0)
+                _leader.ReleasePending(_log[^1].Sequence);
         }
 
         private void Sweep()
         {
-            while (_flight.Count > 0) ApplyOldest();
+            while (_flight.Count > 0)
+                ApplyOldest();
             _time += _maker.Prng.Below(1500);
             var requests = new List<byte[]>();
             _leader.CollectSweep(_time, 3, requests);
@@ -120,7 +157,8 @@ public sealed class ModelTests
                 string path = System.Text.Encoding.UTF8.GetString(r.Sized());
                 PrepareRequest(new NaiveOp(TreeOp.DeleteContainer, path), session: 0);
                 Assert.Equal("DeleteContainer 0", _flight.Last().Expected);
-                if (_maker.Prng.Below(3) == 0) PrepareRequest();
+                if (_maker.Prng.Below(3) == 0)
+                    PrepareRequest();
             }
         }
 
@@ -128,7 +166,8 @@ public sealed class ModelTests
         {
             if (_snapshotting)
             {
-                if (_maker.Prng.Below(4) > 0) return;
+                if (_maker.Prng.Below(4) > 0)
+                    return;
                 _leader.AbandonSnapshot();
             }
             _slices.Clear();
@@ -145,17 +184,21 @@ public sealed class ModelTests
             var w = new ByteWriter();
             bool finished = _leader.WriteSnapshotSlice((int)_maker.Prng.Between(1, 600), w);
             _slices.Add(w.Written.ToArray());
-            if (!finished) return;
+            if (!finished)
+                return;
             _snapshotting = false;
             var restored = new DataTree();
-            if (_maker.Prng.Below(2) == 0) restored = _followers[1];   // one that had a state before
+            if (_maker.Prng.Below(2) == 0)
+                restored = _followers[1]; // one that had a state before
             restored.BeginRestore();
-            foreach (var slice in _slices) Assert.True(restored.RestoreSlice(slice));
+            foreach (var slice in _slices)
+                Assert.True(restored.RestoreSlice(slice));
             Assert.True(restored.EndRestore());
             Assert.Equal(_snapshotDigest, restored.Digest);
             Assert.Equal(_snapshotRows, restored.RowCount);
             Assert.Equal(_snapshotDump, Bench.Dump(restored));
-            for (int i = _snapshotAt; i < _log.Count; i++) ApplyTo(restored, _log[i], wantsResult: true);
+            for (int i = _snapshotAt; i < _log.Count; i++)
+                ApplyTo(restored, _log[i], wantsResult: true);
             _followers[1] = restored;
             CompareCounts(restored);
             Assert.Equal(_leader.Digest, restored.Digest);
@@ -165,8 +208,10 @@ public sealed class ModelTests
         private void LoseLeadership()
         {
             // What was prepared is still committed, by the log of the new leader; only the pending changes go. So everything is applied first.
-            if (_maker.Prng.Below(4) > 0) return;
-            while (_flight.Count > 0) ApplyOldest();
+            if (_maker.Prng.Below(4) > 0)
+                return;
+            while (_flight.Count > 0)
+                ApplyOldest();
             _leader.ResetPending();
             Assert.Equal(0, _leader.PendingCount);
         }

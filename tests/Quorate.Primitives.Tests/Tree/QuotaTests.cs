@@ -21,7 +21,8 @@ public sealed class QuotaTests
     private static void SetQuota(Driven t, string path, string limits)
     {
         string home = "/zookeeper/quota";
-        foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries)) t.Create(home += "/" + name);
+        foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
+            t.Create(home += "/" + name);
         t.Create(home + "/zookeeper_limits", data: limits);
         t.Create(home + "/zookeeper_stats", data: "count=0,bytes=0");
     }
@@ -43,7 +44,8 @@ public sealed class QuotaTests
         Assert.Equal("count=4,bytes=4", Usage(t, "/q"));
         t.End();
         Assert.Equal("count=3,bytes=3", Usage(t, "/q"));
-        foreach (var path in new[] { "/q/old/deep", "/q/old", "/q" }) t.Delete(path);
+        foreach (var path in new[] { "/q/old/deep", "/q/old", "/q" })
+            t.Delete(path);
         Assert.Equal("count=0,bytes=0", Usage(t, "/q"));
         t.Create("/q", data: "again");
         Assert.Equal("count=1,bytes=5", Usage(t, "/q"));
@@ -181,7 +183,8 @@ public sealed class QuotaTests
         {
             t.Tree.Apply(new ApplyContext(100 + i, 100 + i, t.Time, Driven.Session, false), transactions[i], t.Log, new ByteWriter());
             t.Tree.ReleasePending(100 + i);
-            if (i < transactions.Count - 1) Assert.Equal("-125", Refused(t));
+            if (i < transactions.Count - 1)
+                Assert.Equal("-125", Refused(t));
         }
         Assert.Equal("count=3,bytes=0", Usage(t, "/q"));
         Assert.Equal("-125", Refused(t));
@@ -199,14 +202,16 @@ public sealed class QuotaTests
     [InlineData(3)]
     public void Usage_and_limits_are_exact_under_random_requests(ulong seed)
     {
-        const int Most = 5, MostBytes = 60;
+        const int Most = 5,
+            MostBytes = 60;
         var maker = new OpMaker(seed);
         var t = new Driven(new TreeOptions { EnforceQuota = true });
         SetQuota(t, "/a", $"countHardLimit={Most};byteHardLimit={MostBytes}");
         SetQuota(t, "/b", "count=1");
         SetQuota(t, "", "count=1");
         var flight = new Queue<byte[]>();
-        long prepared = 100, applied = 100;
+        long prepared = 100,
+            applied = 100;
         int refused = 0;
         for (int step = 0; step < 6000; step++)
         {
@@ -214,22 +219,27 @@ public sealed class QuotaTests
             {
                 var w = new ByteWriter();
                 bool ends = maker.Prng.Below(40) == 0;
-                if (ends) t.Tree.PrepareSessionEnd(++prepared, Driven.Session);
-                else if (Judge(t, ++prepared, maker.Next(Driven.Session), w, maker.Ids()) == "-125") refused++;
+                if (ends)
+                    t.Tree.PrepareSessionEnd(++prepared, Driven.Session);
+                else if (Judge(t, ++prepared, maker.Next(Driven.Session), w, maker.Ids()) == "-125")
+                    refused++;
                 flight.Enqueue(w.Written.ToArray());
             }
             else if (flight.Count > 0)
             {
                 byte[] transaction = flight.Dequeue();
                 var context = new ApplyContext(++applied, applied, t.Time, Driven.Session, false);
-                if (transaction.Length == 0) t.Tree.ApplySessionEnd(context, Driven.Session, t.Log);
-                else t.Tree.Apply(context, transaction, t.Log, new ByteWriter());
+                if (transaction.Length == 0)
+                    t.Tree.ApplySessionEnd(context, Driven.Session, t.Log);
+                else
+                    t.Tree.Apply(context, transaction, t.Log, new ByteWriter());
                 t.Tree.ReleasePending(applied);
             }
             var (nodes, bytes) = Walk(t, "/a");
             Assert.InRange(nodes, 0, Most);
             Assert.InRange(bytes, 0, MostBytes);
-            if (step % 50 != 0) continue;
+            if (step % 50 != 0)
+                continue;
             foreach (var path in new[] { "/a", "/b", "" })
                 Assert.Equal($"count={Walk(t, path).Nodes},bytes={Walk(t, path).Bytes}", Usage(t, path));
         }
@@ -239,10 +249,12 @@ public sealed class QuotaTests
     private static (long Nodes, long Bytes) Walk(Driven t, string path)
     {
         int top = t.Node(path);
-        if (top == 0) return default;
+        if (top == 0)
+            return default;
         // What a quota's own stats show is not what they hold.
         bool isStats = t.Tree.Name(top).SequenceEqual("zookeeper_stats"u8);
-        long nodes = 1, bytes = isStats ? "count=0,bytes=0".Length : t.Tree.Data(top).Length;
+        long nodes = 1,
+            bytes = isStats ? "count=0,bytes=0".Length : t.Tree.Data(top).Length;
         for (int child = t.Tree.FirstChild(top); child != 0; child = t.Tree.NextSibling(child))
         {
             var below = Walk(t, path + "/" + Encoding.UTF8.GetString(t.Tree.Name(child)));

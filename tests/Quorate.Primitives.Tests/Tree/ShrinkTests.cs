@@ -12,14 +12,18 @@ public sealed class ShrinkTests
     public void A_tree_that_shrinks_between_requests_behaves_as_one_that_does_not(ulong seed)
     {
         var (plain, shrunk, chance) = (new Driven(), new Driven(), new Prng(seed));
-        for (int i = 0; i < 12_000; i++) Both(t => t.Create($"/junk{i}", i % 2 * Ephemeral));
-        for (int i = 0; i < 2_000; i++) Change();
+        for (int i = 0; i < 12_000; i++)
+            Both(t => t.Create($"/junk{i}", i % 2 * Ephemeral));
+        for (int i = 0; i < 2_000; i++)
+            Change();
         Both(static t => t.Create("/zookeeper/quota/p1"));
         Both(static t => t.Create("/zookeeper/quota/p1/zookeeper_limits", data: "count=100000,bytes=-1"));
         Both(static t => t.Create("/zookeeper/quota/p1/zookeeper_stats"));
-        for (int i = 0; i < 12_000; i++) Both(t => t.Delete($"/junk{i * 7_919 % 12_000}"));
+        for (int i = 0; i < 12_000; i++)
+            Both(t => t.Delete($"/junk{i * 7_919 % 12_000}"));
         while (shrunk.Tree.Compact())
-            for (int i = 0; i < 200; i++) Change();
+            for (int i = 0; i < 200; i++)
+                Change();
         Assert.InRange(shrunk.Tree.Memory.Held, 0, plain.Tree.Memory.Held / 4);
         Both(static t => Encoding.UTF8.GetString(t.Tree.Data(t.Node("/zookeeper/quota/p1/zookeeper_stats"))));
         Assert.Equal(plain.Tree.Digest, Restored(shrunk.Tree).Digest);
@@ -28,20 +32,24 @@ public sealed class ShrinkTests
             t.End();
             return t.Events();
         });
-        for (int i = 0; i < 2_000; i++) Change();
+        for (int i = 0; i < 2_000; i++)
+            Change();
 
         void Change()
         {
-            string parent = $"/p{chance.Below(20)}", child = $"{parent}/c{chance.Below(50)}";
+            string parent = $"/p{chance.Below(20)}",
+                child = $"{parent}/c{chance.Below(50)}";
             int kind = (int)chance.Below(5);
-            Both(t => kind switch
-            {
-                0 => t.Create(parent),
-                1 => t.Create(child),
-                2 => t.Create(child, Ephemeral),
-                3 => t.Set(child, data: "x"),
-                _ => t.Delete(child),
-            });
+            Both(t =>
+                kind switch
+                {
+                    0 => t.Create(parent),
+                    1 => t.Create(child),
+                    2 => t.Create(child, Ephemeral),
+                    3 => t.Set(child, data: "x"),
+                    _ => t.Delete(child),
+                }
+            );
         }
 
         void Both(Func<Driven, string> request)
@@ -55,8 +63,10 @@ public sealed class ShrinkTests
     public void A_tree_shrinks_after_a_restore_that_left_out_whole_chunks_but_not_during_a_snapshot()
     {
         var t = new Driven();
-        for (int i = 0; i < 20_000; i++) t.Create($"/n{i}");
-        for (int i = 1_500; i < 17_000; i++) t.Delete($"/n{i}");
+        for (int i = 0; i < 20_000; i++)
+            t.Create($"/n{i}");
+        for (int i = 1_500; i < 17_000; i++)
+            t.Delete($"/n{i}");
         var restored = Restored(t.Tree);
         CompactAll(restored);
         Assert.InRange(restored.Memory.Held, 0, restored.Memory.Live + 100_000);
@@ -93,7 +103,8 @@ public sealed class ShrinkTests
 
     private static void CompactAll(DataTree tree)
     {
-        for (int steps = 0; tree.Compact(); steps++) Assert.True(steps < 1_000, "compaction does not end");
+        for (int steps = 0; tree.Compact(); steps++)
+            Assert.True(steps < 1_000, "compaction does not end");
     }
 
     private static DataTree Restored(DataTree tree)

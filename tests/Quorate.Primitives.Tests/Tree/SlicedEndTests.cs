@@ -13,8 +13,10 @@ public sealed class SlicedEndTests
     private static Driven Owning()
     {
         var driven = new Driven();
-        for (int p = 0; p < 3; p++) driven.Create("/p" + p);
-        for (int i = 0; i < Nodes; i++) driven.Create($"/p{i % 3}/e{i}", 1);
+        for (int p = 0; p < 3; p++)
+            driven.Create("/p" + p);
+        for (int i = 0; i < Nodes; i++)
+            driven.Create($"/p{i % 3}/e{i}", 1);
         driven.Create("/p0/stays");
         driven.Log.Events.Clear();
         return driven;
@@ -33,10 +35,12 @@ public sealed class SlicedEndTests
         whole.End();
         var context = At(sliced);
         int took = 1;
-        while (!sliced.Tree.PrepareSessionEnd(context.Index, Driven.Session, slice)) took++;
+        while (!sliced.Tree.PrepareSessionEnd(context.Index, Driven.Session, slice))
+            took++;
         Assert.Equal(turns, took);
         took = 1;
-        while (!sliced.Tree.ApplySessionEnd(context, Driven.Session, sliced.Log, slice)) took++;
+        while (!sliced.Tree.ApplySessionEnd(context, Driven.Session, sliced.Log, slice))
+            took++;
         Assert.Equal(turns, took);
         sliced.Tree.ReleasePending(context.Index);
         Assert.Equal(0, sliced.Tree.PendingCount);
@@ -50,11 +54,13 @@ public sealed class SlicedEndTests
     {
         var driven = Owning();
         var context = At(driven);
-        while (!driven.Tree.PrepareSessionEnd(context.Index, Driven.Session, 9)) Assert.Empty(driven.Log.Events);
+        while (!driven.Tree.PrepareSessionEnd(context.Index, Driven.Session, 9))
+            Assert.Empty(driven.Log.Events);
         var transaction = new ByteWriter();
         byte[] request = Bench.Encode(new NaiveOp(TreeOp.Delete, "/p1/e1"), driven.Ids);
         driven.Tree.Prepare(new PrepareContext(context.Index + 1, 5, driven.Time, 1 << 20), request, transaction);
-        while (!driven.Tree.ApplySessionEnd(context, Driven.Session, driven.Log, 9)) Assert.NotEqual(0, driven.Tree.EphemeralCount);
+        while (!driven.Tree.ApplySessionEnd(context, Driven.Session, driven.Log, 9))
+            Assert.NotEqual(0, driven.Tree.EphemeralCount);
         var result = new ByteWriter();
         var next = new ApplyContext(context.Index + 1, context.Index + 1, driven.Time, 5, true);
         driven.Tree.Apply(next, transaction.Written, driven.Log, result);

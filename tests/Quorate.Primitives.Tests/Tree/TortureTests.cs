@@ -12,9 +12,7 @@ public sealed class TortureTests(ITestOutputHelper output)
 {
     private sealed class NoEvents : IApplySink
     {
-        public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
-        {
-        }
+        public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
     }
 
     [Fact]
@@ -27,13 +25,17 @@ public sealed class TortureTests(ITestOutputHelper output)
         {
             byte[] request = Bench.Encode(maker.Next(Driven.Session), maker.Ids());
             int kind = (int)prng.Below(5);
-            if (kind == 0) request = request[..(int)prng.Below(request.Length + 1)];
-            if (kind == 1) request = [.. request, .. new byte[prng.Below(9)]];
-            for (long n = kind >= 2 ? prng.Below(6) : 0; n > 0 && request.Length > 0; n--) request[prng.Below(request.Length)] = (byte)(prng.Below(3) == 0 ? 0xff : prng.Next());
+            if (kind == 0)
+                request = request[..(int)prng.Below(request.Length + 1)];
+            if (kind == 1)
+                request = [.. request, .. new byte[prng.Below(9)]];
+            for (long n = kind >= 2 ? prng.Below(6) : 0; n > 0 && request.Length > 0; n--)
+                request[prng.Below(request.Length)] = (byte)(prng.Below(3) == 0 ? 0xff : prng.Next());
             if (kind == 4 && prng.Below(20) == 0)
             {
                 request = new byte[prng.Below(200)];
-                for (int b = 0; b < request.Length; b++) request[b] = (byte)prng.Next();
+                for (int b = 0; b < request.Length; b++)
+                    request[b] = (byte)prng.Next();
             }
             t.Do(request, session: prng.Below(10) == 0 ? 0 : Driven.Session, maxBytes: prng.Below(10) == 0 ? 200 : 1 << 20);
         }
@@ -45,7 +47,8 @@ public sealed class TortureTests(ITestOutputHelper output)
     {
         var t = new Driven();
         var maker = new OpMaker(3);
-        for (int i = 0; i < 500; i++) t.Do(Bench.Encode(maker.Next(Driven.Session), maker.Ids()));
+        for (int i = 0; i < 500; i++)
+            t.Do(Bench.Encode(maker.Next(Driven.Session), maker.Ids()));
         var slices = Slices(t.Tree, 300);
         var prng = new Prng(5);
         int refused = 0;
@@ -56,14 +59,18 @@ public sealed class TortureTests(ITestOutputHelper output)
             var slice = bad[(int)prng.Below(bad.Count)];
             int at = (int)prng.Below(slice.Length);
             slice[at] ^= (byte)(1 << (int)prng.Below(8));
-            if (prng.Below(10) == 0) bad.RemoveAt((int)prng.Below(bad.Count));
+            if (prng.Below(10) == 0)
+                bad.RemoveAt((int)prng.Below(bad.Count));
             var restored = new DataTree();
             restored.BeginRestore();
             bool ok = true;
-            foreach (var s in bad) ok = ok && restored.RestoreSlice(s);
+            foreach (var s in bad)
+                ok = ok && restored.RestoreSlice(s);
             ok = ok && restored.EndRestore();
-            if (!ok) refused++;
-            else Assert.Equal(t.Tree.Digest, restored.Digest);   // a flipped bit in a number that only places a row
+            if (!ok)
+                refused++;
+            else
+                Assert.Equal(t.Tree.Digest, restored.Digest); // a flipped bit in a number that only places a row
         }
         Assert.True(refused > tries * 9 / 10, $"{refused} of {tries} were refused");
     }
@@ -78,7 +85,13 @@ public sealed class TortureTests(ITestOutputHelper output)
         Assert.Equal(4, t.Tree.NodeCount);
         Assert.Equal("Create 0 /m0", t.Create("/m0"));
         t.Ids = [.. Enumerable.Range(0, 500).Select(i => ("digest", "user:" + i))];
-        Assert.Equal("Create -114", t.Do(new NaiveOp(TreeOp.Create, "/b") { Acl = [.. Enumerable.Range(0, 900).Select(i => new NaiveAcl(i, "auth", ""))] }, maxBytes: 100_000));
+        Assert.Equal(
+            "Create -114",
+            t.Do(
+                new NaiveOp(TreeOp.Create, "/b") { Acl = [.. Enumerable.Range(0, 900).Select(i => new NaiveAcl(i, "auth", ""))] },
+                maxBytes: 100_000
+            )
+        );
     }
 
     [Fact]
@@ -86,7 +99,9 @@ public sealed class TortureTests(ITestOutputHelper output)
     {
         var tree = new DataTree();
         var sink = new NoEvents();
-        ByteWriter transaction = new(4096), result = new(4096), create = new(4096);
+        ByteWriter transaction = new(4096),
+            result = new(4096),
+            create = new(4096);
         var requests = new ByteWriter[64];
         long zxid = 0;
         for (int i = 0; i < requests.Length; i++)
@@ -99,19 +114,28 @@ public sealed class TortureTests(ITestOutputHelper output)
             TreeRequests.Begin(requests[i], Identities.OfAddress("127.0.0.1"));
             TreeRequests.SetData(requests[i], path, new byte[80 + i], false, -1);
         }
-        for (int i = 0; i < 2000; i++) Step(requests[i & 63]);
+        for (int i = 0; i < 2000; i++)
+            Step(requests[i & 63]);
         int node = tree.Find("/key5"u8);
         byte[] ids = Identities.OfAddress("127.0.0.1");
         ReadAll();
 
-        Assert.Equal(0, LeastAllocated(() =>
-        {
-            for (int i = 0; i < 10_000; i++) Step(requests[i & 63]);
-        }));
-        Assert.Equal(0, LeastAllocated(() =>
-        {
-            for (int i = 0; i < 10_000; i++) ReadAll();
-        }));
+        Assert.Equal(
+            0,
+            LeastAllocated(() =>
+            {
+                for (int i = 0; i < 10_000; i++)
+                    Step(requests[i & 63]);
+            })
+        );
+        Assert.Equal(
+            0,
+            LeastAllocated(() =>
+            {
+                for (int i = 0; i < 10_000; i++)
+                    ReadAll();
+            })
+        );
 
         void Step(ByteWriter request)
         {
@@ -121,14 +145,22 @@ public sealed class TortureTests(ITestOutputHelper output)
             tree.Prepare(new PrepareContext(zxid, 1, 1000 + zxid, 1 << 20), request.Written, transaction);
             tree.Apply(new ApplyContext(zxid, zxid, 1000 + zxid, 1, true), transaction.Written, sink, result);
             tree.ReleasePending(zxid);
-            if (new TreeResult(result.Written).Error != 0) throw new InvalidOperationException();
+            if (new TreeResult(result.Written).Error != 0)
+                throw new InvalidOperationException();
         }
 
         void ReadAll()
         {
             int found = tree.Find("/key5"u8);
-            if (found != node || tree.Data(found).Length == 0 || tree.Stat(found).Version == 0 || !tree.Allows(tree.Access(found), TreePerms.Read, ids)) throw new InvalidOperationException();
-            if (tree.SortedChildren(tree.Find(""u8)).Length != 65) throw new InvalidOperationException();
+            if (
+                found != node
+                || tree.Data(found).Length == 0
+                || tree.Stat(found).Version == 0
+                || !tree.Allows(tree.Access(found), TreePerms.Read, ids)
+            )
+                throw new InvalidOperationException();
+            if (tree.SortedChildren(tree.Find(""u8)).Length != 65)
+                throw new InvalidOperationException();
         }
     }
 
@@ -137,7 +169,10 @@ public sealed class TortureTests(ITestOutputHelper output)
     {
         var tree = new DataTree();
         var sink = new NoEvents();
-        ByteWriter transaction = new(4096), result = new(4096), create = new(4096), delete = new(4096);
+        ByteWriter transaction = new(4096),
+            result = new(4096),
+            create = new(4096),
+            delete = new(4096);
         TreeRequests.Begin(create, Identities.OfAddress("127.0.0.1"));
         TreeRequests.Create(create, TreeOp.Create2, "/lock-"u8, new byte[100], false);
         TreeRequests.Acls(create, 1);
@@ -145,10 +180,14 @@ public sealed class TortureTests(ITestOutputHelper output)
         TreeRequests.CreateEnd(create, 3);
         long zxid = 0;
         Turn();
-        Assert.Equal(0, LeastAllocated(() =>
-        {
-            for (int i = 0; i < 10_000; i++) Turn();
-        }));
+        Assert.Equal(
+            0,
+            LeastAllocated(() =>
+            {
+                for (int i = 0; i < 10_000; i++)
+                    Turn();
+            })
+        );
         Assert.Equal(4, tree.NodeCount);
 
         void Turn()
@@ -178,9 +217,13 @@ public sealed class TortureTests(ITestOutputHelper output)
         const int Count = 1_000_000;
         var tree = new DataTree();
         var sink = new NoEvents();
-        ByteWriter create = new(4096), transaction = new(4096), result = new();
-        byte[] data = new byte[100], path = "/load/key0000000"u8.ToArray();
-        long before = GC.GetTotalMemory(true), zxid = 0;
+        ByteWriter create = new(4096),
+            transaction = new(4096),
+            result = new();
+        byte[] data = new byte[100],
+            path = "/load/key0000000"u8.ToArray();
+        long before = GC.GetTotalMemory(true),
+            zxid = 0;
         Create(create, "/load"u8, data);
         Run(create);
         var watch = Stopwatch.StartNew();
@@ -192,9 +235,13 @@ public sealed class TortureTests(ITestOutputHelper output)
             Create(create, path, data);
             prepare += Run(create);
         }
-        output.WriteLine($"prepared and applied {Count:N0} creates in {watch.ElapsedMilliseconds} ms, {prepare * 1000 / Stopwatch.Frequency} ms of it in prepare");
+        output.WriteLine(
+            $"prepared and applied {Count:N0} creates in {watch.ElapsedMilliseconds} ms, {prepare * 1000 / Stopwatch.Frequency} ms of it in prepare"
+        );
         long bytes = GC.GetTotalMemory(true) - before;
-        output.WriteLine($"{bytes / (double)Count:F0} bytes a znode, {bytes / (double)Count - 110:F0} beyond its 10 of name and 100 of data");
+        output.WriteLine(
+            $"{bytes / (double)Count:F0} bytes a znode, {bytes / (double)Count - 110:F0} beyond its 10 of name and 100 of data"
+        );
         Assert.True(bytes / Count < 110 + 150);
 
         SnapshotAndRestore(tree);
@@ -219,7 +266,9 @@ public sealed class TortureTests(ITestOutputHelper output)
             TreeRequests.SetData(create, path, data, false, -1);
             prepare += Run(create);
         }
-        output.WriteLine($"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns a setData of a random node, {prepare * 1e9 / Stopwatch.Frequency / Count:F0} of it in prepare");
+        output.WriteLine(
+            $"{watch.ElapsedMilliseconds * 1e6 / Count:F0} ns a setData of a random node, {prepare * 1e9 / Stopwatch.Frequency / Count:F0} of it in prepare"
+        );
         bytes = GC.GetTotalMemory(true) - before;
         output.WriteLine($"{bytes / (double)Count:F0} bytes a znode when all were changed");
         Assert.True(bytes / Count < 110 + 160);
@@ -252,7 +301,9 @@ public sealed class TortureTests(ITestOutputHelper output)
             done = tree.WriteSnapshotSlice(256 * 1024, snapshot);
             worst = Math.Max(worst, Stopwatch.GetTimestamp() - from);
         }
-        output.WriteLine($"snapshot of {snapshot.Length:N0} bytes in {watch.ElapsedMilliseconds} ms, {ends.Count} slices of 256 KiB, the longest {worst * 1e6 / Stopwatch.Frequency:F0} us; EncodedBytes said {tree.EncodedBytes:N0}");
+        output.WriteLine(
+            $"snapshot of {snapshot.Length:N0} bytes in {watch.ElapsedMilliseconds} ms, {ends.Count} slices of 256 KiB, the longest {worst * 1e6 / Stopwatch.Frequency:F0} us; EncodedBytes said {tree.EncodedBytes:N0}"
+        );
         Assert.InRange(tree.EncodedBytes, snapshot.Length * 0.9, snapshot.Length * 1.1);
         watch.Restart();
         var restored = new DataTree();
@@ -265,7 +316,9 @@ public sealed class TortureTests(ITestOutputHelper output)
         }
         long rows = watch.ElapsedMilliseconds;
         Assert.True(restored.EndRestore());
-        output.WriteLine($"restored {restored.RowCount:N0} rows in {watch.ElapsedMilliseconds} ms ({watch.ElapsedMilliseconds - rows} of it at the end)");
+        output.WriteLine(
+            $"restored {restored.RowCount:N0} rows in {watch.ElapsedMilliseconds} ms ({watch.ElapsedMilliseconds - rows} of it at the end)"
+        );
         Assert.Equal(tree.Digest, restored.Digest);
         Assert.Equal(tree.NodeCount, restored.NodeCount);
     }
@@ -274,7 +327,8 @@ public sealed class TortureTests(ITestOutputHelper output)
     public void ASessionOfFortyThousandEnds()
     {
         var t = new Driven();
-        for (int i = 0; i < 40_000; i++) t.Create($"/e{i}", flags: 1);
+        for (int i = 0; i < 40_000; i++)
+            t.Create($"/e{i}", flags: 1);
         var watch = Stopwatch.StartNew();
         t.Tree.PrepareSessionEnd(t.Zxid + 1, Driven.Session);
         long prepared = watch.ElapsedMilliseconds;
@@ -296,11 +350,17 @@ public sealed class TortureTests(ITestOutputHelper output)
             for (int i = 0; i < 15_000; i++)
             {
                 string path = "/n" + prng.Below(12_000);
-                if (prng.Below(10) < bias) Assert.Equal(there.Add(path) ? $"Create 0 {path}" : "Create -110", t.Create(path, data: new string('x', (int)prng.Below(300))));
-                else Assert.Equal(there.Remove(path) ? "Delete 0" : "Delete -101", t.Delete(path));
+                if (prng.Below(10) < bias)
+                    Assert.Equal(
+                        there.Add(path) ? $"Create 0 {path}" : "Create -110",
+                        t.Create(path, data: new string('x', (int)prng.Below(300)))
+                    );
+                else
+                    Assert.Equal(there.Remove(path) ? "Delete 0" : "Delete -101", t.Delete(path));
             }
             Assert.Equal(there.Count + 4, t.Tree.NodeCount);
-            for (int i = 0; i < 12_000; i++) Assert.Equal(there.Contains("/n" + i), t.Node("/n" + i) != 0);
+            for (int i = 0; i < 12_000; i++)
+                Assert.Equal(there.Contains("/n" + i), t.Node("/n" + i) != 0);
         }
         RestoresWhole(t.Tree, prng);
     }
@@ -335,14 +395,24 @@ public sealed class TortureTests(ITestOutputHelper output)
                 live.RemoveAt(live.Count - 1);
             }
         }
-        foreach (var (at, bytes) in live) Assert.True(slabs.Span(at, bytes.Length).SequenceEqual(bytes));
+        foreach (var (at, bytes) in live)
+            Assert.True(slabs.Span(at, bytes.Length).SequenceEqual(bytes));
 
         byte[] Make()
         {
-            int length = (int)(prng.Below(4) switch { 0 => prng.Below(20), 1 => prng.Below(300), 2 => prng.Below(5000), _ => prng.Below(50) == 0 ? prng.Below(100_000) : prng.Below(140) });
+            int length = (int)(
+                prng.Below(4) switch
+                {
+                    0 => prng.Below(20),
+                    1 => prng.Below(300),
+                    2 => prng.Below(5000),
+                    _ => prng.Below(50) == 0 ? prng.Below(100_000) : prng.Below(140),
+                }
+            );
             var bytes = new byte[length];
             byte fill = (byte)prng.Next();
-            for (int i = 0; i < length; i++) bytes[i] = (byte)(fill + i);
+            for (int i = 0; i < length; i++)
+                bytes[i] = (byte)(fill + i);
             return bytes;
         }
     }
@@ -365,7 +435,8 @@ public sealed class TortureTests(ITestOutputHelper output)
         var slices = Slices(tree, (int)prng.Between(100, 5000));
         var restored = new DataTree();
         restored.BeginRestore();
-        foreach (var slice in slices) Assert.True(restored.RestoreSlice(slice));
+        foreach (var slice in slices)
+            Assert.True(restored.RestoreSlice(slice));
         Assert.True(restored.EndRestore());
         Assert.Equal(tree.Digest, restored.Digest);
         Assert.Equal(Bench.Dump(tree), Bench.Dump(restored));
@@ -377,7 +448,7 @@ public sealed class TortureTests(ITestOutputHelper output)
         var w = new ByteWriter();
         tree.BeginSnapshot(w);
         slices.Add(w.Written.ToArray());
-        for (bool done = false; !done;)
+        for (bool done = false; !done; )
         {
             w.Clear();
             done = tree.WriteSnapshotSlice(bytes, w);
@@ -399,6 +470,7 @@ public sealed class TortureTests(ITestOutputHelper output)
 
     private static void Number(byte[] path, int number)
     {
-        for (int i = path.Length - 1; i >= path.Length - 7; i--, number /= 10) path[i] = (byte)('0' + number % 10);
+        for (int i = path.Length - 1; i >= path.Length - 7; i--, number /= 10)
+            path[i] = (byte)('0' + number % 10);
     }
 }

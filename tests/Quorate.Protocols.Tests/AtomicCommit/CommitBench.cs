@@ -7,7 +7,8 @@ namespace Quorate.Protocols.Tests.AtomicCommit;
 internal sealed class CommitBench
 {
     private readonly Queue<(byte Node, ResourceMessage Word)> _asked = new();
-    private readonly SortedSet<(byte, TransactionId)> _work = [], _prepared = [];
+    private readonly SortedSet<(byte, TransactionId)> _work = [],
+        _prepared = [];
 
     public CommitBench(int members, Func<IProtocolCore> make)
     {
@@ -15,7 +16,8 @@ internal sealed class CommitBench
         {
             Asked = (node, verb) =>
             {
-                if (verb.Kind == OutboxActionKind.Ask) _asked.Enqueue((node, ResourceMessage.Decode(verb.Result.Span)));
+                if (verb.Kind == OutboxActionKind.Ask)
+                    _asked.Enqueue((node, ResourceMessage.Decode(verb.Result.Span)));
             },
         };
         Bench.StartAll();
@@ -33,7 +35,8 @@ internal sealed class CommitBench
     public TransactionId Ask(params int[] members)
     {
         var id = new TransactionId(new ReplicaId((byte)members[0]), 1, 1);
-        foreach (int m in members) _work.Add(((byte)m, id));
+        foreach (int m in members)
+            _work.Add(((byte)m, id));
         var request = new CommitRequest(id, [.. members.Select(m => new ReplicaId((byte)m))]);
         Bench.Propose(members[0], new Proposal(7, ProposalKind.Command, request.Encode()));
         return id;
@@ -55,7 +58,8 @@ internal sealed class CommitBench
     {
         Bench.NowMicros += micros;
         for (int i = 1; i <= Bench.Count; i++)
-            if (among.Length == 0 || among.Contains(i)) Bench.Wake(i);
+            if (among.Length == 0 || among.Contains(i))
+                Bench.Wake(i);
         Settle(among);
     }
 
@@ -64,7 +68,8 @@ internal sealed class CommitBench
     {
         Bench.Start(node);
         foreach (var (at, id) in _prepared.ToArray())
-            if (at == node) Bench.Tell(node, ResourceMessage.Of(ResourceReply.Holds, id));
+            if (at == node)
+                Bench.Tell(node, ResourceMessage.Of(ResourceReply.Holds, id));
     }
 
     public void Crash(int node)
@@ -72,12 +77,14 @@ internal sealed class CommitBench
         Bench.Crash(node);
         _work.RemoveWhere(w => w.Item1 == node && !_prepared.Contains(w));
         for (int i = _asked.Count; i > 0; i--)
-            if (_asked.Dequeue() is var asked && asked.Node != node) _asked.Enqueue(asked);
+            if (_asked.Dequeue() is var asked && asked.Node != node)
+                _asked.Enqueue(asked);
     }
 
     private bool AnswerOne()
     {
-        if (!_asked.TryDequeue(out var asked)) return false;
+        if (!_asked.TryDequeue(out var asked))
+            return false;
         var (node, word) = asked;
         bool held = _work.Contains((node, word.Id));
         var says = word.Command switch
@@ -86,12 +93,14 @@ internal sealed class CommitBench
             ResourceCommand.Commit => ResourceReply.Done,
             _ => held ? ResourceReply.Undone : ResourceReply.NothingHere,
         };
-        if (says == ResourceReply.Yes) _prepared.Add((node, word.Id));
+        if (says == ResourceReply.Yes)
+            _prepared.Add((node, word.Id));
         else if (held)
         {
             _work.Remove((node, word.Id));
             _prepared.Remove((node, word.Id));
-            if (says != ResourceReply.ReadOnly) Ended[node] = says == ResourceReply.Done ? "committed" : "undone";
+            if (says != ResourceReply.ReadOnly)
+                Ended[node] = says == ResourceReply.Done ? "committed" : "undone";
         }
         Bench.Tell(node, ResourceMessage.Of(says, word.Id));
         return true;

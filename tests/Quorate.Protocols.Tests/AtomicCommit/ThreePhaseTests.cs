@@ -34,7 +34,8 @@ public class ThreePhaseTests
         bench.Settle();
         Assert.Equal("committed committed committed", string.Join(" ", bench.Ended.Values));
         bench.Pass(s_options.RepeatMicros); // everybody hears from everybody that it knows
-        for (int i = 1; i <= 3; i++) Assert.Null(StateOf(bench, i, id));
+        for (int i = 1; i <= 3; i++)
+            Assert.Null(StateOf(bench, i, id));
     }
 
     [Fact]
@@ -56,12 +57,14 @@ public class ThreePhaseTests
         AllVoted(bench, 1, 2, 3);
         bench.Crash(1);
         bench.Bench.Drop(f => f.From == 1);
-        for (int i = 0; i < 10; i++) bench.Pass(s_options.TurnMicros, 2, 3);
+        for (int i = 0; i < 10; i++)
+            bench.Pass(s_options.TurnMicros, 2, 3);
         Assert.Equal("undone", bench.Ended[2]);
         Assert.Equal("undone", bench.Ended[3]);
 
         bench.Restart(1);
-        for (int i = 0; i < 10; i++) bench.Pass(s_options.RepeatMicros);
+        for (int i = 0; i < 10; i++)
+            bench.Pass(s_options.RepeatMicros);
         Assert.Equal("undone", bench.Ended[1]);
     }
 
@@ -74,7 +77,8 @@ public class ThreePhaseTests
         bench.Settle(3);
         bench.Crash(1);
         bench.Bench.Drop(f => f.From == 1);
-        for (int i = 0; i < 10; i++) bench.Pass(s_options.TurnMicros, 2, 3);
+        for (int i = 0; i < 10; i++)
+            bench.Pass(s_options.TurnMicros, 2, 3);
         Assert.Equal("committed", bench.Ended[2]);
         Assert.Equal("committed", bench.Ended[3]);
     }
@@ -120,7 +124,8 @@ public class ThreePhaseTests
         bench.Bench.Drop(f => f.From == 1);
         AbortAndDie(bench, 2, 3);
         bench.Bench.Arrive(late);
-        for (int i = 0; i < 10; i++) bench.Pass(s_options.TurnMicros, 3);
+        for (int i = 0; i < 10; i++)
+            bench.Pass(s_options.TurnMicros, 3);
         Assert.Equal("undone", bench.Ended[3]);
     }
 
@@ -137,7 +142,8 @@ public class ThreePhaseTests
         bench.Bench.Drop(f => f.From is 1 or 4);
         AbortAndDie(bench, 2, 3);
         bench.Restart(4);
-        for (int i = 0; i < 10; i++) bench.Pass(s_options.TurnMicros, 3, 4);
+        for (int i = 0; i < 10; i++)
+            bench.Pass(s_options.TurnMicros, 3, 4);
         Assert.Equal("undone undone", $"{bench.Ended[3]} {bench.Ended[4]}");
     }
 
@@ -146,15 +152,18 @@ public class ThreePhaseTests
     {
         var bench = Bench(3);
         AllVoted(bench, 1, 2, 3);
-        for (int i = 1; i <= 3; i++) bench.Crash(i);
+        for (int i = 1; i <= 3; i++)
+            bench.Crash(i);
         bench.Bench.Drop(_ => true);
         bench.Restart(1);
         bench.Restart(2);
-        for (int i = 0; i < 20; i++) bench.Pass(s_options.TurnMicros, 1, 2);
+        for (int i = 0; i < 20; i++)
+            bench.Pass(s_options.TurnMicros, 1, 2);
         Assert.Empty(bench.Ended); // 3 may have known more
 
         bench.Restart(3);
-        for (int i = 0; i < 10; i++) bench.Pass(s_options.RepeatMicros);
+        for (int i = 0; i < 10; i++)
+            bench.Pass(s_options.RepeatMicros);
         Assert.Equal("undone undone undone", string.Join(" ", bench.Ended.Values));
     }
 }

@@ -20,7 +20,8 @@ public class TwoPhaseTests
         bench.Settle();
         Assert.Equal("committed committed committed", string.Join(" ", bench.Ended.Values));
         Assert.Equal(AnswerKind.Done, Assert.Single(bench.Bench.Answers).Kind);
-        for (int i = 1; i <= 3; i++) Assert.Equal((0, 0), (State(bench, i).Coordinated.Count, State(bench, i).Joined.Count));
+        for (int i = 1; i <= 3; i++)
+            Assert.Equal((0, 0), (State(bench, i).Coordinated.Count, State(bench, i).Joined.Count));
     }
 
     [Fact]
@@ -38,11 +39,13 @@ public class TwoPhaseTests
     public void Where_all_only_read_nothing_is_written()
     {
         var bench = Bench(3);
-        for (int i = 1; i <= 3; i++) bench.Votes[i] = ResourceReply.ReadOnly;
+        for (int i = 1; i <= 3; i++)
+            bench.Votes[i] = ResourceReply.ReadOnly;
         bench.Ask(1, 2, 3);
         bench.Settle();
         Assert.Equal(AnswerKind.Done, Assert.Single(bench.Bench.Answers).Kind);
-        for (int i = 1; i <= 3; i++) Assert.Empty(bench.Bench.RecordsOf(i));
+        for (int i = 1; i <= 3; i++)
+            Assert.Empty(bench.Bench.RecordsOf(i));
     }
 
     [Fact]
@@ -69,7 +72,8 @@ public class TwoPhaseTests
         Arrive<Prepare>(bench, 1, 3);
         bench.Settle(2, 3);
         bench.Crash(1);
-        for (int i = 0; i < 100; i++) bench.Pass(Patience, 2, 3);
+        for (int i = 0; i < 100; i++)
+            bench.Pass(Patience, 2, 3);
         Assert.Empty(bench.Ended);
         Assert.True(bench.IsPrepared(2, id) && bench.IsPrepared(3, id));
 
@@ -87,7 +91,8 @@ public class TwoPhaseTests
         bench.Settle(2);
         bench.Crash(1); // 3 never heard of it
         bench.Bench.Drop(f => f.From == 1);
-        for (int i = 0; i < 6; i++) bench.Pass(Patience, 2, 3);
+        for (int i = 0; i < 6; i++)
+            bench.Pass(Patience, 2, 3);
         Assert.Equal("undone", bench.Ended[2]);
         Assert.Equal("undone", bench.Ended[3]);
     }
@@ -100,7 +105,8 @@ public class TwoPhaseTests
         while (bench.Bench.Flying.TrueForAll(f => f.Message is not Decision { Commits: true }))
         {
             bench.Settle(1);
-            if (bench.Bench.Flying.Find(f => f.Message is Prepare or Voted) is { } next) bench.Bench.Arrive(next);
+            if (bench.Bench.Flying.Find(f => f.Message is Prepare or Voted) is { } next)
+                bench.Bench.Arrive(next);
             bench.Settle(2);
             bench.Settle(3);
         }
@@ -108,7 +114,8 @@ public class TwoPhaseTests
         bench.Settle(2);
         bench.Crash(1);
         bench.Bench.Drop(f => f.From == 1);
-        for (int i = 0; i < 6; i++) bench.Pass(Patience, 2, 3);
+        for (int i = 0; i < 6; i++)
+            bench.Pass(Patience, 2, 3);
         Assert.Equal("committed", bench.Ended[2]);
         Assert.Equal("committed", bench.Ended[3]);
     }
@@ -156,7 +163,13 @@ public class TwoPhaseTests
         var core = new TwoPhaseCore(new TwoPhaseOptions());
         var outbox = new Outbox();
         var members = new ClusterConfiguration([new(new ReplicaId(1), 1, true, "n1"), new(new ReplicaId(2), 2, true, "n2")]);
-        var found = new Recovered { Self = new ReplicaId(1), Directory = 1, Run = 5, RecordsLost = true };
+        var found = new Recovered
+        {
+            Self = new ReplicaId(1),
+            Directory = 1,
+            Run = 5,
+            RecordsLost = true,
+        };
         core.Start(default, found with { Configurations = [new ConfigurationAt(0, members)] }, outbox);
         core.Receive(default, new Sender(new ReplicaId(2), 2), new Inquiry(new TransactionId(new ReplicaId(1), 4, 9), 1), outbox);
         Assert.True(outbox.IsEmpty);
@@ -179,6 +192,6 @@ public class TwoPhaseTests
         Assert.Equal(1, shelf.Needed);
     }
 
-    internal static void Arrive<T>(CommitBench bench, int from, int to) where T : ProtocolMessage =>
-        bench.Bench.Arrive(bench.Bench.Flying.First(f => f.From == from && f.To == to && f.Message is T));
+    internal static void Arrive<T>(CommitBench bench, int from, int to)
+        where T : ProtocolMessage => bench.Bench.Arrive(bench.Bench.Flying.First(f => f.From == from && f.To == to && f.Message is T));
 }

@@ -4,7 +4,8 @@ namespace Quorate.Protocols.Tests.Broadcast;
 
 public class TreeCodecTests
 {
-    private static readonly ReplicaId s_a = new(1), s_z = new(254);
+    private static readonly ReplicaId s_a = new(1),
+        s_z = new(254);
     private static readonly TreeReach s_few = new(3, MemberSet.Of(s_a));
     private static readonly TreeReach s_many = new(uint.MaxValue, MemberSet.Of(s_a) | new ReplicaId(100) | s_z);
 
@@ -34,8 +35,10 @@ public class TreeCodecTests
             var read = TreeCodec.Decode(bytes);
             Assert.IsType(message.GetType(), read);
             Assert.Equal(bytes, BytesOf(read!));
-            if (message is TreeGossip gossip) Assert.Equal(gossip.Reach, ((TreeGossip)read!).Reach);
-            if (message is TreeHave have) Assert.Equal(have.Ranges, ((TreeHave)read!).Ranges);
+            if (message is TreeGossip gossip)
+                Assert.Equal(gossip.Reach, ((TreeGossip)read!).Reach);
+            if (message is TreeHave have)
+                Assert.Equal(have.Ranges, ((TreeHave)read!).Ranges);
         }
     }
 
@@ -46,7 +49,8 @@ public class TreeCodecTests
         {
             byte[] bytes = BytesOf(message);
             int least = message is TreeGossip gossip ? bytes.Length - gossip.Payload.Length : bytes.Length; // a payload has any length
-            for (int length = 0; length < least; length++) Assert.Null(TreeCodec.Decode(bytes.AsSpan(0, length)));
+            for (int length = 0; length < least; length++)
+                Assert.Null(TreeCodec.Decode(bytes.AsSpan(0, length)));
         }
     }
 

@@ -6,7 +6,8 @@ namespace Quorate.Protocols.Tests.Broadcast;
 /// <summary>The rules of src/Quorate.Protocols/Broadcast/README.md, one member at a time.</summary>
 public class TreeRulesTests
 {
-    private const long Milli = 1_000, Second = 1_000_000;
+    private const long Milli = 1_000,
+        Second = 1_000_000;
 
     /// <summary>It was here long before anything that others keep.</summary>
     private static TreeStage Settled(params ReplicaId[] linked) => new TreeStage(null, linked).Waits(60 * Second);

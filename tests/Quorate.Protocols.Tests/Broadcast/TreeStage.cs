@@ -6,7 +6,11 @@ namespace Quorate.Protocols.Tests.Broadcast;
 /// <summary>One member, whose others are played by the test.</summary>
 internal sealed class TreeStage
 {
-    public static readonly ReplicaId Me = new(1), A = new(2), B = new(3), C = new(4), D = new(5);
+    public static readonly ReplicaId Me = new(1),
+        A = new(2),
+        B = new(3),
+        C = new(4),
+        D = new(5);
 
     private readonly TreeOutbox _out = new();
     private long _now = 1_000_000;
@@ -15,7 +19,8 @@ internal sealed class TreeStage
     {
         Core = new TreeCore(options ?? new TreeOptions());
         Core.Start(Now, Me, 7, _out);
-        foreach (var peer in linked) Does((core, now, step) => core.Up(now, peer, step));
+        foreach (var peer in linked)
+            Does((core, now, step) => core.Up(now, peer, step));
         Clear();
     }
 
@@ -28,7 +33,8 @@ internal sealed class TreeStage
     public string Numbers => string.Join(' ', Given.Select(static d => d.Missed > 0 ? $"(-{d.Missed}) {d.Number}" : $"{d.Number}"));
 
     /// <summary>Who was sent a message of that kind, in the order of sending.</summary>
-    public string To<T>() where T : TreeMessage => string.Join(' ', Sent.Where(static s => s.Message is T).Select(static s => s.To));
+    public string To<T>()
+        where T : TreeMessage => string.Join(' ', Sent.Where(static s => s.Message is T).Select(static s => s.To));
 
     public static TreeReach Reaching(params ReplicaId[] members) =>
         new((uint)members.Length + 1, members.Aggregate(default(MemberSet), static (set, id) => set | id));
@@ -63,7 +69,8 @@ internal sealed class TreeStage
     public TreeStage Publishes(int times = 1)
     {
         Clear();
-        while (times-- > 0) Core.Publish(Now, Encoding.UTF8.GetBytes("news"), _out);
+        while (times-- > 0)
+            Core.Publish(Now, Encoding.UTF8.GetBytes("news"), _out);
         Collect();
         return this;
     }

@@ -27,9 +27,11 @@ public static class GroupSchedules
         long write = w.Write(1, "v");
         while (w.AnswerOf(write) is null)
         {
-            for (int i = 1; i <= 3; i++) w.Bench.Complete(i);
+            for (int i = 1; i <= 3; i++)
+                w.Bench.Complete(i);
             w.Bench.Drop(f => f.Message is RegisterAccept && f.To == 3);
-            if (w.Bench.Flying.Count > 0) w.Bench.Arrive(w.Bench.Flying[0]);
+            if (w.Bench.Flying.Count > 0)
+                w.Bench.Arrive(w.Bench.Flying[0]);
         }
         Grow(w, 4, 1, 2, 3, 4, 5);
         Grow(w, 5, 1, 2, 3, 4, 5);
@@ -64,9 +66,11 @@ public static class GroupSchedules
         long write = w.Write(1, "v");
         while (w.AnswerOf(write) is null)
         {
-            for (int i = 1; i <= 3; i++) w.Bench.Complete(i);
+            for (int i = 1; i <= 3; i++)
+                w.Bench.Complete(i);
             w.Bench.Drop(f => f.Message is RegisterAccept && f.To == 3);
-            if (w.Bench.Flying.Count > 0) w.Bench.Arrive(w.Bench.Flying[0]);
+            if (w.Bench.Flying.Count > 0)
+                w.Bench.Arrive(w.Bench.Flying[0]);
         }
         w.Bench.Flying.Clear();
         w.Bench.Wipe(2, 0xE2);
@@ -92,7 +96,8 @@ public static class GroupSchedules
             w.Bench.Complete(1);
             w.Bench.Complete(2);
             w.Bench.Drop(f => f.Message is EpochTold);
-            if (w.Bench.Flying.Find(f => f.To != 3) is { } next) w.Bench.Arrive(next);
+            if (w.Bench.Flying.Find(f => f.To != 3) is { } next)
+                w.Bench.Arrive(next);
         }
         Assert.Equal((1, 0), (w.State(1).Epoch.Number, w.State(2).Epoch.Number));
         w.Bench.Flying.Clear();
@@ -117,13 +122,16 @@ public static class GroupSchedules
         long first = w.Remove(1, 5);
         while (w.AnswerOf(first) is null)
         {
-            for (int i = 1; i <= 5; i++) w.Bench.Complete(i);
+            for (int i = 1; i <= 5; i++)
+                w.Bench.Complete(i);
             w.Bench.Drop(f => f.Message is EpochTold && f.To >= 4);
-            if (w.Bench.Flying.Find(f => f.Message is not EpochTold) is { } next) w.Bench.Arrive(next);
+            if (w.Bench.Flying.Find(f => f.Message is not EpochTold) is { } next)
+                w.Bench.Arrive(next);
         }
         w.Bench.Drop(f => f.Message is EpochTold && f.To >= 4);
         w.Bench.Drop(f => f.Message is not EpochTold);
-        foreach (var told in w.Bench.Flying.Where(f => f.From == 1 && f.To <= 3).ToList()) w.Bench.Arrive(told);
+        foreach (var told in w.Bench.Flying.Where(f => f.From == 1 && f.To <= 3).ToList())
+            w.Bench.Arrive(told);
         w.Bench.Flying.Clear();
         w.Bench.Complete(1);
         w.Bench.Complete(2);
@@ -137,7 +145,8 @@ public static class GroupSchedules
         w.Bench.Flying.Clear();
         Assert.Equal("Done", Answered(w, w.Write(4, "x"), 3, 4, 5));
         w.Bench.Flying.Clear();
-        foreach (var reply in rescan) w.Bench.Arrive(reply);
+        foreach (var reply in rescan)
+            w.Bench.Arrive(reply);
         w.Pass(3_000_000, 1, 2, 3);
         Assert.Equal("Done", w.AnswerOf(second));
         return Answered(w, w.Read(1), 1, 2);

@@ -5,7 +5,8 @@ namespace Quorate.Protocols.Tests.CasPaxos;
 /// <summary>Changes of the group step by step (paxos.md §8.6, bugs 15 and 16): what an operator sees, and the schedules that lose a chosen state when a rule is left out.</summary>
 public class GroupTests
 {
-    private static string MembersAt(RegisterBench w, int node) => string.Join(' ', w.State(node).Epoch.Configuration.Members.Select(m => m.Id.Value + (m.Voter ? "" : "?")));
+    private static string MembersAt(RegisterBench w, int node) =>
+        string.Join(' ', w.State(node).Epoch.Configuration.Members.Select(m => m.Id.Value + (m.Voter ? "" : "?")));
 
     private static string? Answered(RegisterBench w, long proposal, params int[] among)
     {
@@ -66,14 +67,23 @@ public class GroupTests
     {
         var w = new RegisterBench(3, standBy: 1);
         string? Reason(long proposal) => w.Bench.Answers.Find(a => a.Proposal == proposal)?.Reason;
-        Assert.Contains("one voter", Reason(w.Change(1, c => c.Without(new ReplicaId(1)).Without(new ReplicaId(2)))), StringComparison.Ordinal);
+        Assert.Contains(
+            "one voter",
+            Reason(w.Change(1, c => c.Without(new ReplicaId(1)).Without(new ReplicaId(2)))),
+            StringComparison.Ordinal
+        );
         Assert.Contains("last voter", Reason(w.Change(1, _ => ClusterConfiguration.None)), StringComparison.Ordinal);
-        Assert.Contains("cannot be demoted", Reason(w.Change(1, c => c.With(c.Members[1] with { Voter = false }))), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be demoted",
+            Reason(w.Change(1, c => c.With(c.Members[1] with { Voter = false }))),
+            StringComparison.Ordinal
+        );
         Assert.Contains("not participating", Reason(w.Change(4, c => c)), StringComparison.Ordinal);
         w.Bench.Crash(3);
         w.Bench.Tell(1, new LinkDown(new ReplicaId(3)));
         Assert.Contains("no majority", Reason(w.Remove(1, 2)), StringComparison.Ordinal);
-        long first = w.Remove(1, 3), second = w.Add(1, 4);
+        long first = w.Remove(1, 3),
+            second = w.Add(1, 4);
         Assert.Contains("in progress", Reason(second), StringComparison.Ordinal);
         Assert.Equal("Done", Answered(w, first, 1, 2));
     }
@@ -86,8 +96,10 @@ public class GroupTests
         long added = w.Add(1, 4);
         while (w.State(1).Epoch.Number == 0)
         {
-            for (int i = 1; i <= 3; i++) w.Bench.Complete(i);
-            if (w.Bench.Flying.FirstOrDefault(f => f.Message is not EpochTold) is { } next) w.Bench.Arrive(next);
+            for (int i = 1; i <= 3; i++)
+                w.Bench.Complete(i);
+            if (w.Bench.Flying.FirstOrDefault(f => f.Message is not EpochTold) is { } next)
+                w.Bench.Arrive(next);
         }
         Assert.Equal("Done", w.AnswerOf(added));
         w.Bench.Crash(1);

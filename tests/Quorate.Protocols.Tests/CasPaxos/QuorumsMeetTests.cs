@@ -10,7 +10,8 @@ namespace Quorate.Protocols.Tests.CasPaxos;
 /// </summary>
 public class QuorumsMeetTests
 {
-    private const int Members = 5, Changes = 3;
+    private const int Members = 5,
+        Changes = 3;
 
     private sealed record Rules(bool Fence = true, bool Rescan = true, bool OneVoter = true);
 
@@ -26,7 +27,8 @@ public class QuorumsMeetTests
     public void Every_majority_that_can_promise_knows_what_was_chosen()
     {
         long states = 0;
-        foreach (var sequence in Sequences(new Rules())) Assert.Null(Missed(sequence, new Rules(), ref states));
+        foreach (var sequence in Sequences(new Rules()))
+            Assert.Null(Missed(sequence, new Rules(), ref states));
         Assert.True(states > 100_000, $"{states} states are too few to say anything");
     }
 
@@ -54,14 +56,16 @@ public class QuorumsMeetTests
             var longer = new List<int[]>();
             foreach (var sequence in all)
                 for (int next = 1; next < 1 << Members; next++)
-                    if (next != sequence[^1] && IsAllowed(sequence[^1], next, rules) && NewcomersInOrder([.. sequence, next])) longer.Add([.. sequence, next]);
+                    if (next != sequence[^1] && IsAllowed(sequence[^1], next, rules) && NewcomersInOrder([.. sequence, next]))
+                        longer.Add([.. sequence, next]);
             all = longer;
         }
         return all;
     }
 
     private static bool IsAllowed(int present, int next, Rules rules) =>
-        rules.OneVoter ? new Epoch(0, Of(present)).ValidateSuccessor(Of(next)) is null
+        rules.OneVoter
+            ? new Epoch(0, Of(present)).ValidateSuccessor(Of(next)) is null
             : BitOperations.PopCount((uint)(present ^ next)) <= 2;
 
     private static bool NewcomersInOrder(int[] sequence)
@@ -70,13 +74,19 @@ public class QuorumsMeetTests
         foreach (int voters in sequence)
         {
             seen |= voters;
-            if ((seen & (seen + 1)) != 0) return false;
+            if ((seen & (seen + 1)) != 0)
+                return false;
         }
         return true;
     }
 
     private static ClusterConfiguration Of(int voters) =>
-        new(Enumerable.Range(0, Members).Where(i => (voters >> i & 1) != 0).Select(i => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)i + 1, true, "n" + i)));
+        new(
+            Enumerable
+                .Range(0, Members)
+                .Where(i => (voters >> i & 1) != 0)
+                .Select(i => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)i + 1, true, "n" + i))
+        );
 
     /// <summary>A state in which a majority promises that knows nothing of what was chosen; null when there is none.</summary>
     private static State? Missed(int[] epochs, Rules rules, ref long states)
@@ -85,32 +95,37 @@ public class QuorumsMeetTests
         var open = new Stack<State>();
         void Reach(State state)
         {
-            if (known.Add(state)) open.Push(state);
+            if (known.Add(state))
+                open.Push(state);
         }
 
-        foreach (int quorum in QuorumsOf(epochs[0], epochs[0])) Reach(new State(0, quorum, 0));
+        foreach (int quorum in QuorumsOf(epochs[0], epochs[0]))
+            Reach(new State(0, quorum, 0));
         while (open.TryPop(out var state))
         {
             for (int epoch = 0; epoch <= state.Newest; epoch++)
             {
                 int here = 0;
                 for (int i = 0; i < Members; i++)
-                    if (state.EpochOf(i) == epoch || (!rules.Fence && state.EpochOf(i) > epoch)) here |= 1 << i;
+                    if (state.EpochOf(i) == epoch || (!rules.Fence && state.EpochOf(i) > epoch))
+                        here |= 1 << i;
                 foreach (int quorum in QuorumsOf(epochs[epoch], here))
                 {
-                    if ((quorum & state.Holders) == 0) return state;
+                    if ((quorum & state.Holders) == 0)
+                        return state;
                     Reach(state with { Holders = quorum }); // something new is chosen
                     // Who decides the next epoch has seen every register confirmed by a majority of this one.
-                    if (epoch == state.Newest && epoch + 1 < epochs.Length) Reach(state with { Newest = epoch + 1, Holders = rules.Rescan ? state.Holders | quorum : state.Holders });
+                    if (epoch == state.Newest && epoch + 1 < epochs.Length)
+                        Reach(state with { Newest = epoch + 1, Holders = rules.Rescan ? state.Holders | quorum : state.Holders });
                 }
             }
             for (int i = 0; i < Members; i++)
-                for (int epoch = state.EpochOf(i) + 1; epoch <= state.Newest; epoch++)
-                {
-                    // Who was out of the group meanwhile, or comes back with another directory, begins empty.
-                    bool stayed = Enumerable.Range(state.EpochOf(i), epoch - state.EpochOf(i) + 1).All(e => (epochs[e] >> i & 1) != 0);
-                    Reach(state.Enter(i, epoch) with { Holders = stayed ? state.Holders : state.Holders & ~(1 << i) });
-                }
+            for (int epoch = state.EpochOf(i) + 1; epoch <= state.Newest; epoch++)
+            {
+                // Who was out of the group meanwhile, or comes back with another directory, begins empty.
+                bool stayed = Enumerable.Range(state.EpochOf(i), epoch - state.EpochOf(i) + 1).All(e => (epochs[e] >> i & 1) != 0);
+                Reach(state.Enter(i, epoch) with { Holders = stayed ? state.Holders : state.Holders & ~(1 << i) });
+            }
         }
         states += known.Count;
         return null;
@@ -121,6 +136,7 @@ public class QuorumsMeetTests
     {
         int size = Majorities.Of(BitOperations.PopCount((uint)voters));
         for (int quorum = voters & here; quorum > 0; quorum = (quorum - 1) & voters & here)
-            if (BitOperations.PopCount((uint)quorum) == size) yield return quorum;
+            if (BitOperations.PopCount((uint)quorum) == size)
+                yield return quorum;
     }
 }

@@ -18,7 +18,8 @@ public class RegisterTests
         Assert.Equal("Done a", w.AnswerOf(read));
         long version = w.VersionOf(read);
         Assert.Equal(w.VersionOf(created), version);
-        long wrong = w.Write(3, "b", ifVersion: version + 1), again = w.Write(2, "b", ifVersion: 0);
+        long wrong = w.Write(3, "b", ifVersion: version + 1),
+            again = w.Write(2, "b", ifVersion: 0);
         w.Pass(300_000);
         Assert.Equal("Refused a", w.AnswerOf(wrong));
         Assert.Equal("Refused a", w.AnswerOf(again));
@@ -28,7 +29,8 @@ public class RegisterTests
         Assert.True(w.VersionOf(right) > version);
         long deleted = w.Delete(1);
         w.Bench.Settle();
-        long gone = w.Read(3), twice = w.Delete(2);
+        long gone = w.Read(3),
+            twice = w.Delete(2);
         w.Bench.Settle();
         Assert.Equal(["Done", "NotFound", "NotFound"], new[] { deleted, gone, twice }.Select(w.AnswerOf));
         long anew = w.Write(2, "c", ifVersion: 0);
@@ -108,7 +110,7 @@ public class RegisterTests
         w.Bench.Arrive(w.Find<RegisterPrepare>(1, 3));
         w.Bench.Complete(2);
         w.Bench.Complete(3);
-        w.Arrive<RegisterPromise>(2, 1);                    // proposes; its own vote is not durable
+        w.Arrive<RegisterPromise>(2, 1); // proposes; its own vote is not durable
         w.Arrive<RegisterAccept>(1, 2);
         w.Arrive<RegisterAccept>(1, 3);
         w.Bench.Complete(2);
@@ -132,11 +134,18 @@ public class RegisterTests
         w.Arrive<RegisterPrepare>(1, 2);
         w.Bench.Complete(2);
         w.Arrive<RegisterPromise>(2, 1);
-        w.Bench.Complete(1);                                // n1 alone has voted
+        w.Bench.Complete(1); // n1 alone has voted
         Assert.Null(w.AnswerOf(write));
         w.Bench.Flying.Clear();
         var seen = new List<string?>();
-        foreach (int[] quorum in (int[][])[[2, 3], [1, 2], [2, 3]])
+        foreach (
+            int[] quorum in (int[][])
+                [
+                    [2, 3],
+                    [1, 2],
+                    [2, 3],
+                ]
+        )
         {
             long read = w.Read(2);
             w.Pass(200_000, quorum);
@@ -161,9 +170,9 @@ public class RegisterTests
         w.Bench.Complete(1);
         long first = w.State(1).Registers["k"].Acceptor.Accepted.Number;
         w.Bench.Flying.Clear();
-        w.Pass(600_000);                                    // time-out, wait, a new ballot
+        w.Pass(600_000); // time-out, wait, a new ballot
         Assert.Equal("Done", w.AnswerOf(write));
-        Assert.Equal(first, w.VersionOf(write));            // not made a second time
+        Assert.Equal(first, w.VersionOf(write)); // not made a second time
     }
 
     // Seed 64 of the first hunt: the register remembers one client here, and what it forgot last is the very change that is tried again.
@@ -176,12 +185,12 @@ public class RegisterTests
         w.Arrive<RegisterPrepare>(1, 2);
         w.Bench.Complete(2);
         w.Arrive<RegisterPromise>(2, 1);
-        w.Bench.Complete(1);                                // n1 alone has voted
+        w.Bench.Complete(1); // n1 alone has voted
         w.Bench.Flying.Clear();
         long over = w.Write(2, "c");
         w.Bench.Settle(1, 2);
         w.Pass(50_000, 1, 2);
-        Assert.Equal("Done", w.AnswerOf(over));             // made on top of b, which is n1's
+        Assert.Equal("Done", w.AnswerOf(over)); // made on top of b, which is n1's
         Assert.Null(w.AnswerOf(write));
         w.Pass(600_000);
         Assert.Equal("Unknown", w.AnswerOf(write));
@@ -243,7 +252,7 @@ public class RegisterTests
         var w = new RegisterBench(3, new CasPaxosOptions { CollectAfterMicros = 20_000 });
         w.Write(1, "a");
         w.Bench.Settle();
-        w.Write(1, "late");                                 // with the next ballot in hand
+        w.Write(1, "late"); // with the next ballot in hand
         var late = w.Bench.Flying.Where(f => f.Message is RegisterAccept).ToList();
         Assert.Equal(2, late.Count);
         w.Bench.Crash(1);
@@ -252,7 +261,8 @@ public class RegisterTests
         w.Delete(2);
         w.Pass(4_000_000);
         Assert.All([1, 2, 3], i => Assert.Empty(w.State(i).Registers));
-        foreach (var f in late) w.Bench.Arrive(f);
+        foreach (var f in late)
+            w.Bench.Arrive(f);
         w.Bench.Complete(2);
         w.Bench.Complete(3);
         Assert.Equal(2, w.Bench.Flying.Count(f => f.Message is RegisterConflict));
@@ -265,7 +275,16 @@ public class RegisterTests
         var core = new CasPaxosCore(new CasPaxosOptions());
         var outbox = new Outbox();
         var members = Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "n" + i));
-        core.Start(default, new Recovered { Self = new ReplicaId(1), Directory = 99, Configurations = [new ConfigurationAt(0, new ClusterConfiguration(members))] }, outbox);
+        core.Start(
+            default,
+            new Recovered
+            {
+                Self = new ReplicaId(1),
+                Directory = 99,
+                Configurations = [new ConfigurationAt(0, new ClusterConfiguration(members))],
+            },
+            outbox
+        );
         Assert.Contains(outbox.Actions.ToArray(), v => v.Kind == OutboxActionKind.Note && v.Level == 2);
         outbox.Clear();
         core.Propose(default, [new Proposal(1, ProposalKind.Change, new RegisterChange(ChangeKind.Read, "k").Encode())], outbox);
@@ -280,15 +299,23 @@ public class RegisterTests
         var change = new RegisterChange(ChangeKind.WriteIf, "k", Payload.Of([1, 2]), 5, 6, 7);
         byte[] bytes = change.Encode().Span.ToArray();
         Assert.Equal(change with { Value = default }, RegisterChange.Decode(bytes)! with { Value = default });
-        for (int i = 0; i < bytes.Length; i++) Assert.Null(RegisterChange.Decode(bytes.AsSpan(0, i)));
+        for (int i = 0; i < bytes.Length; i++)
+            Assert.Null(RegisterChange.Decode(bytes.AsSpan(0, i)));
         Assert.Null(RegisterChange.Decode(new RegisterChange(ChangeKind.Read, "").Encode().Span));
-        Assert.Null(RegisterChange.Decode(new RegisterChange(ChangeKind.Read, new string('k', Limits.MaxRegisterKeyBytes + 1)).Encode().Span));
+        Assert.Null(
+            RegisterChange.Decode(new RegisterChange(ChangeKind.Read, new string('k', Limits.MaxRegisterKeyBytes + 1)).Encode().Span)
+        );
         Assert.Null(RegisterResult.Decode([1]));
         var codec = new CasPaxosCodec();
         var w = new ByteWriter();
-        codec.Encode(new RegisterAccept("k", new Ballot(1, new ReplicaId(1)), Payload.Of([1]), new Ballot(2, new ReplicaId(1)), 3), null!, w);
+        codec.Encode(
+            new RegisterAccept("k", new Ballot(1, new ReplicaId(1)), Payload.Of([1]), new Ballot(2, new ReplicaId(1)), 3),
+            null!,
+            w
+        );
         byte[] whole = w.Written.ToArray();
-        for (int i = 0; i < whole.Length; i++) Assert.Null(codec.Decode(whole.AsSpan(0, i), new PayloadChunks(), default));
+        for (int i = 0; i < whole.Length; i++)
+            Assert.Null(codec.Decode(whole.AsSpan(0, i), new PayloadChunks(), default));
         Assert.IsType<RegisterAccept>(codec.Decode(whole, new PayloadChunks(), default));
     }
 

@@ -4,7 +4,8 @@ namespace Quorate.Protocols.Tests.Gossip;
 
 public class SwimCodecTests
 {
-    private static readonly PeerId s_a = new(1), s_b = new(ulong.MaxValue);
+    private static readonly PeerId s_a = new(1),
+        s_b = new(ulong.MaxValue);
 
     private static readonly Rumor[] s_rumours =
     [
@@ -50,7 +51,8 @@ public class SwimCodecTests
         foreach (var message in s_messages)
         {
             byte[] bytes = BytesOf(message);
-            for (int length = 0; length < bytes.Length; length++) Assert.Null(SwimCodec.Decode(bytes.AsSpan(0, length)));
+            for (int length = 0; length < bytes.Length; length++)
+                Assert.Null(SwimCodec.Decode(bytes.AsSpan(0, length)));
         }
     }
 

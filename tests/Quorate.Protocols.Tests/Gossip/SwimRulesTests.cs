@@ -73,12 +73,17 @@ public class SwimRulesTests
     public void The_only_one_that_can_help_is_asked_every_time()
     {
         var stage = new SwimStage(others: [A, B]);
-        int failed = 0, asked = 0;
+        int failed = 0,
+            asked = 0;
         stage.Waits(120 * Second, m =>
         {
-            if (m is PingRequest) asked++;
-            if (m is Ping { To: var to } && to == A) failed++;
-            return m is PingRequest r ? new Ack(r.To, Me, r.Number, true) : m.To == B ? Well(m) : null;
+            if (m is PingRequest)
+                asked++;
+            if (m is Ping { To: var to } && to == A)
+                failed++;
+            return m is PingRequest r ? new Ack(r.To, Me, r.Number, true)
+                : m.To == B ? Well(m)
+                : null;
         });
         Assert.True(failed > 50 && asked >= failed - 1, $"{failed} probes without an answer, {asked} times the other one was asked");
         Assert.Equal(PeerState.Alive, stage.StateOf(A));
@@ -88,7 +93,8 @@ public class SwimRulesTests
     public void What_cannot_be_sent_is_tried_by_others_at_once()
     {
         var stage = new SwimStage(others: [A, B, C]);
-        while (!stage.Sent.Exists(m => m is Ping)) stage.Waits(10_000);
+        while (!stage.Sent.Exists(m => m is Ping))
+            stage.Waits(10_000);
         var target = stage.Sent.Find(m => m is Ping)!.To;
         stage.Does((core, now, step) => core.Unsent(now, target, step));
         Assert.Equal(2, stage.Sent.Count(m => m is PingRequest r && r.Target == target));
@@ -151,7 +157,8 @@ public class SwimRulesTests
         stage.Hears(new SyncRows(A, Me, [Says(A, PeerState.Dead, B, 1, 0)], []));
         Assert.Equal(PeerState.Alive, stage.StateOf(B));
         Assert.Equal(B, Assert.Single(stage.Sent).To); // it is told
-        while (!stage.Sent.Exists(m => m is Ping)) stage.Waits(10_000);
+        while (!stage.Sent.Exists(m => m is Ping))
+            stage.Waits(10_000);
         Assert.Equal(B, stage.Sent.Find(m => m is Ping)!.To); // and probed before the others
     }
 

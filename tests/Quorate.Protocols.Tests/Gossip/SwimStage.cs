@@ -5,7 +5,10 @@ namespace Quorate.Protocols.Tests.Gossip;
 /// <summary>One peer, whose others are played by the test.</summary>
 internal sealed class SwimStage
 {
-    public static readonly PeerId Me = new(1), A = new(2), B = new(3), C = new(4);
+    public static readonly PeerId Me = new(1),
+        A = new(2),
+        B = new(3),
+        C = new(4);
 
     private readonly SwimOutbox _out = new();
     private long _now = 1_000_000;
@@ -15,7 +18,8 @@ internal sealed class SwimStage
         Core = new SwimCore(options ?? new SwimOptions());
         Core.Start(Now, new SwimStartOptions(Me, start, Properties(Me), [A], 7), _out);
         Collect();
-        if (others.Length > 0) Hears(new GossipMessage(others[0], Me) { Rumors = [.. others.Select(o => Alive(o, 1, 0))] });
+        if (others.Length > 0)
+            Hears(new GossipMessage(others[0], Me) { Rumors = [.. others.Select(o => Alive(o, 1, 0))] });
     }
 
     public SwimCore Core { get; }
@@ -66,7 +70,8 @@ internal sealed class SwimStage
             Collect();
             for (; answers is not null && answered < Sent.Count; answered++)
             {
-                if (answers(Sent[answered]) is not { } answer) continue;
+                if (answers(Sent[answered]) is not { } answer)
+                    continue;
                 Core.Receive(Now, answer, _out);
                 Collect();
             }

@@ -6,7 +6,9 @@ namespace Quorate.Protocols.Tests.Leading;
 /// <summary>Checks how much log a leader keeps for a peer that has installed the snapshot at index 50 and is still catching up.</summary>
 public sealed class CompactionTests
 {
-    private const int Installed = 50, Stored = 100, Trailing = 10;
+    private const int Installed = 50,
+        Stored = 100,
+        Trailing = 10;
 
     [Theory]
     [InlineData(Installed, 70, 0, 70)]
@@ -19,8 +21,14 @@ public sealed class CompactionTests
     public void The_next_snapshot_keeps_the_entries_that_the_peer_needs(long previous, long match, long keepFrom, long begin)
     {
         var state = new RaftState { Snapshot = new SnapshotIdentity(previous, 1, 0) };
-        for (int i = 0; i < Stored; i++) state.Log.Append(term: 1, payloadBytes: 1);
-        var peer = new PeerProgress(new ReplicaId(2), 2) { State = ProgressState.Replicate, SnapshotIndex = Installed, Match = match };
+        for (int i = 0; i < Stored; i++)
+            state.Log.Append(term: 1, payloadBytes: 1);
+        var peer = new PeerProgress(new ReplicaId(2), 2)
+        {
+            State = ProgressState.Replicate,
+            SnapshotIndex = Installed,
+            Match = match,
+        };
 
         state.Compact(new SnapshotIdentity(Stored, 1, 0), keepFrom, Trailing, [peer], new Outbox());
 

@@ -26,7 +26,17 @@ public class MultiPaxosCodecTests
     }
 
     private static Accept Range(long behind, long last) =>
-        new() { Ballot = Newest, Behind = behind, Last = last, Chosen = 3, Round = 4, Connected = true, ProvenMicros = 5, ProvenLife = 6 };
+        new()
+        {
+            Ballot = Newest,
+            Behind = behind,
+            Last = last,
+            Chosen = 3,
+            Round = 4,
+            Connected = true,
+            ProvenMicros = 5,
+            ProvenLife = 6,
+        };
 
     internal static IEnumerable<ProtocolMessage> Messages()
     {
@@ -35,14 +45,56 @@ public class MultiPaxosCodecTests
         yield return new PrePrepare(Newest);
         yield return new PrePrepareReply(Newest, true, Older, known, true);
         yield return new Prepare(Newest, 4, true, Older);
-        yield return new Promised { Ballot = Newest, Chosen = known, Feeds = true, Last = 7, Runs = runs, Run = 8, SentMicros = 9 };
+        yield return new Promised
+        {
+            Ballot = Newest,
+            Chosen = known,
+            Feeds = true,
+            Last = 7,
+            Runs = runs,
+            Run = 8,
+            SentMicros = 9,
+        };
         yield return new Rejected(Older, Newest);
         yield return new Fetch(1, 2, 3);
-        yield return new Values { Token = 1, Promised = Newest, First = 1, Last = 4, Chosen = 2 };
+        yield return new Values
+        {
+            Token = 1,
+            Promised = Newest,
+            First = 1,
+            Last = 4,
+            Chosen = 2,
+        };
         yield return Range(1, 4);
-        yield return new Accept { Ballot = Newest, Behind = 4, Last = 4, Chosen = 3, Known = known, Restamped = runs, Round = 4, Connected = false, ProvenMicros = 5, ProvenLife = 6 };
-        yield return new Accepted { Ballot = Newest, UpTo = 1, Missed = 2, Ruling = 3, Round = 4, LeaseMicros = 5, Run = 6, SentMicros = 7 };
-        yield return new Install(Newest, new ConfigurationAt(2, new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 8, true, "a:1")])), new BodyHandle(new SnapshotIdentity(5, Older.Term, 3), 0, 0));
+        yield return new Accept
+        {
+            Ballot = Newest,
+            Behind = 4,
+            Last = 4,
+            Chosen = 3,
+            Known = known,
+            Restamped = runs,
+            Round = 4,
+            Connected = false,
+            ProvenMicros = 5,
+            ProvenLife = 6,
+        };
+        yield return new Accepted
+        {
+            Ballot = Newest,
+            UpTo = 1,
+            Missed = 2,
+            Ruling = 3,
+            Round = 4,
+            LeaseMicros = 5,
+            Run = 6,
+            SentMicros = 7,
+        };
+        yield return new Install(
+            Newest,
+            new ConfigurationAt(2, new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 8, true, "a:1")])),
+            new BodyHandle(new SnapshotIdentity(5, Older.Term, 3), 0, 0)
+        );
         yield return new Installed(Newest, 2, 3, 4, true);
         yield return new HandOver(Newest);
         yield return new ReadIndex(1, 2);
@@ -72,7 +124,9 @@ public class MultiPaxosCodecTests
     [Fact]
     public void There_is_a_sample_of_every_message()
     {
-        var all = typeof(MultiPaxosMessage).Assembly.GetTypes().Where(t => t.Namespace == typeof(MultiPaxosMessage).Namespace && t.IsSubclassOf(typeof(ProtocolMessage)) && !t.IsAbstract);
+        var all = typeof(MultiPaxosMessage)
+            .Assembly.GetTypes()
+            .Where(t => t.Namespace == typeof(MultiPaxosMessage).Namespace && t.IsSubclassOf(typeof(ProtocolMessage)) && !t.IsAbstract);
         Assert.Equal(all.Select(t => t.Name).Order(), Messages().Select(m => m.GetType().Name).Distinct().Order());
     }
 
@@ -91,7 +145,24 @@ public class MultiPaxosCodecTests
     public void An_older_stamp_above_what_is_chosen_is_no_Accept()
     {
         var bytes = new ByteWriter();
-        Assert.Equal(EntryRead.Here, _codec.Encode(new Accept { Ballot = Newest, Behind = 0, Last = 2, Chosen = 1, Round = 4, Connected = true, ProvenMicros = 5, ProvenLife = 6 }, Journal(), bytes));
+        Assert.Equal(
+            EntryRead.Here,
+            _codec.Encode(
+                new Accept
+                {
+                    Ballot = Newest,
+                    Behind = 0,
+                    Last = 2,
+                    Chosen = 1,
+                    Round = 4,
+                    Connected = true,
+                    ProvenMicros = 5,
+                    ProvenLife = 6,
+                },
+                Journal(),
+                bytes
+            )
+        );
         Assert.Null(_codec.Decode(bytes.Written, _chunks, default));
     }
 
@@ -102,7 +173,8 @@ public class MultiPaxosCodecTests
         foreach (var message in Messages())
         {
             byte[] bytes = Encoded(message);
-            for (int cut = 0; cut < bytes.Length; cut++) Assert.Null(_codec.Decode(bytes.AsSpan(0, cut), _chunks, default));
+            for (int cut = 0; cut < bytes.Length; cut++)
+                Assert.Null(_codec.Decode(bytes.AsSpan(0, cut), _chunks, default));
             Assert.Null(_codec.Decode([.. bytes, 0], _chunks, default));
             for (int i = 0; i < 500; i++)
             {
@@ -114,7 +186,8 @@ public class MultiPaxosCodecTests
         for (int i = 0; i < 20_000; i++)
         {
             var noise = new byte[2 + chance.Below(200)];
-            for (int at = 0; at < noise.Length; at++) noise[at] = (byte)chance.Next();
+            for (int at = 0; at < noise.Length; at++)
+                noise[at] = (byte)chance.Next();
             (noise[0], noise[1]) = (MultiPaxosCodec.Format, (byte)chance.Below(16)); // else it is dropped at its first byte
             _codec.Decode(noise, _chunks, default);
         }

@@ -65,8 +65,19 @@ public class MultiPaxosMutantTests(ITestOutputHelper output)
         {
             var weather = WorldShape.Of(seed);
             // A lost disk under changes of the membership is rare in the mixed worlds.
-            if (mutant == Mutant.SlotsDirectoryIgnored) weather = weather with { Members = 3, Spares = 1, Rule = default, Hub = false, Membership = true, Wipes = true, FaultMicros = 60_000 };
-            if (Failure(mutant, seed, weather) is not { } how) continue;
+            if (mutant == Mutant.SlotsDirectoryIgnored)
+                weather = weather with
+                {
+                    Members = 3,
+                    Spares = 1,
+                    Rule = default,
+                    Hub = false,
+                    Membership = true,
+                    Wipes = true,
+                    FaultMicros = 60_000,
+                };
+            if (Failure(mutant, seed, weather) is not { } how)
+                continue;
             Assert.Null(Failure(Mutant.None, seed, weather));
             output.WriteLine($"{mutant}: seed {seed}: {how}");
             return;

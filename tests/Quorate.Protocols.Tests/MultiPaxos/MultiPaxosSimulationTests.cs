@@ -19,16 +19,20 @@ public class MultiPaxosSimulationTests
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
-                failures.Add($"seed {seed}, {WorldShape.Of(seed)}: {e.Message} {e.StackTrace?.Split('\n')[Math.Min(1, e.StackTrace.Split('\n').Length - 1)]}");
+                failures.Add(
+                    $"seed {seed}, {WorldShape.Of(seed)}: {e.Message} {e.StackTrace?.Split('\n')[Math.Min(1, e.StackTrace.Split('\n').Length - 1)]}"
+                );
             }
         }
         Assert.True(failures.Count == 0, string.Join("\n", failures));
-        if (Seeds >= 500) Assert.True(holes > 0, "no world closed a hole: too tame");
+        if (Seeds >= 500)
+            Assert.True(holes > 0, "no world closed a hole: too tame");
     }
 
     [Fact]
     public void The_same_seed_gives_the_same_trace()
     {
-        for (ulong seed = 0; seed < 8; seed++) Assert.Equal(MultiPaxosWorld.Run(seed).Trace.Value, MultiPaxosWorld.Run(seed).Trace.Value);
+        for (ulong seed = 0; seed < 8; seed++)
+            Assert.Equal(MultiPaxosWorld.Run(seed).Trace.Value, MultiPaxosWorld.Run(seed).Trace.Value);
     }
 }

@@ -22,7 +22,8 @@ internal sealed class MultiPaxosStage : LogStage<MultiPaxosNode>, IMultiPaxosThe
 
     protected override long NextWake(MultiPaxosNode node) => node.Core.NextWake;
 
-    protected override void Leaves(MultiPaxosNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, message);
+    protected override void Leaves(MultiPaxosNode from, ReplicaId to, ProtocolMessage message) =>
+        Ghost.OnSend(from.Id, from.Directory, message);
 
     protected override ClusterConfiguration Form(ConfiguredMember[] members) => new(members, rule: _rule);
 
@@ -30,28 +31,42 @@ internal sealed class MultiPaxosStage : LogStage<MultiPaxosNode>, IMultiPaxosThe
     {
         switch (words[0])
         {
-            case "quorums": _rule = new QuorumRule(QuorumKind.Flexible, byte.Parse(words[1]), byte.Parse(words[2])); return true;
-            case "lease": _options = _options with { LeaseMicros = long.Parse(words[1]) * 1000 }; return true;
-            case "runs": _options = _options with { MaxPromiseRuns = int.Parse(words[1]) }; return true;
-            default: return false;
+            case "quorums":
+                _rule = new QuorumRule(QuorumKind.Flexible, byte.Parse(words[1]), byte.Parse(words[2]));
+                return true;
+            case "lease":
+                _options = _options with { LeaseMicros = long.Parse(words[1]) * 1000 };
+                return true;
+            case "runs":
+                _options = _options with { MaxPromiseRuns = int.Parse(words[1]) };
+                return true;
+            default:
+                return false;
         }
     }
 
-    protected override string? Find(string what, string[] words) => what switch
-    {
-        "leader" => string.Join(",", Nodes.Where(n => n.Up && n.Core.State.Role == Role.Leader).Select(n => n.Id.ToString())) is { Length: > 0 } l ? l : "none",
-        "chosen" => words[2] + " " + Node(words[2]).Core.State.Chosen,
-        "accepted" => words[2] + " " + Node(words[2]).Core.State.AcceptedUpTo,
-        "promised" => words[2] + " " + Node(words[2]).Core.State.Promised,
-        "changing" => words[2] + (Node(words[2]).Core.State.ChangeProposal != 0 ? " yes" : " no"),
-        "mark" => words[2] + " " + (Node(words[2]).Core.State.Damaged is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
-        _ => null,
-    };
+    protected override string? Find(string what, string[] words) =>
+        what switch
+        {
+            "leader" => string.Join(",", Nodes.Where(n => n.Up && n.Core.State.Role == Role.Leader).Select(n => n.Id.ToString()))
+                is { Length: > 0 } l
+                ? l
+                : "none",
+            "chosen" => words[2] + " " + Node(words[2]).Core.State.Chosen,
+            "accepted" => words[2] + " " + Node(words[2]).Core.State.AcceptedUpTo,
+            "promised" => words[2] + " " + Node(words[2]).Core.State.Promised,
+            "changing" => words[2] + (Node(words[2]).Core.State.ChangeProposal != 0 ? " yes" : " no"),
+            "mark" => words[2]
+                + " "
+                + (Node(words[2]).Core.State.Damaged is { Count: > 0 } mark ? string.Join(",", mark.Select(d => d.Index)) : "none"),
+            _ => null,
+        };
 
     public void Led(MultiPaxosNode node)
     {
         foreach (var n in Nodes)
-            if (n.Up) MultiPaxosGlobalInvariants.Leased(n.Core, Now(n), node.Core.State);
+            if (n.Up)
+                MultiPaxosGlobalInvariants.Leased(n.Core, Now(n), node.Core.State);
     }
 
     public LogMap? DurableLog(ReplicaId id, ulong directory) => Node(id).Disk.Map;
@@ -64,24 +79,34 @@ internal sealed class MultiPaxosStage : LogStage<MultiPaxosNode>, IMultiPaxosThe
 
     private static string Words(KnownChosen known) => $"({known.Index}, {Ballot.Of(known.Ballot)})";
 
-    private static string Words(AcceptedRun[] runs) => string.Join(" ", runs.Select(r => $"{r.First}{(r.Last > r.First ? $"-{r.Last}" : "")} in {Ballot.Of(r.Ballot)}{(r.Lost ? " lost" : "")}"));
+    private static string Words(AcceptedRun[] runs) =>
+        string.Join(
+            " ",
+            runs.Select(r => $"{r.First}{(r.Last > r.First ? $"-{r.Last}" : "")} in {Ballot.Of(r.Ballot)}{(r.Lost ? " lost" : "")}")
+        );
 
-    internal static string Words(ProtocolMessage message) => message switch
-    {
-        PrePrepare m => $"PrePrepare {m.Ballot}",
-        PrePrepareReply m => $"PrePrepareReply {m.Ballot} {(m.Granted ? "granted" : "refused")}, promised {m.Promised}, chosen {Words(m.Chosen)}",
-        Prepare m => $"Prepare {m.Ballot} from {m.From}{(m.More ? " on" : "")}{(m.HandedOverBy.IsNone ? "" : $", handed over by {m.HandedOverBy}")}",
-        Promised m => $"Promised {m.Ballot}, chosen {Words(m.Chosen)}{(m.Feeds ? "" : " and lost")}, last {m.Last}{(m.Runs.Length > 0 ? $", accepted {Words(m.Runs)}" : "")}",
-        Rejected m => $"Rejected {m.Ballot}, promised {m.Promised}",
-        Fetch m => $"Fetch {m.First}-{m.Last}",
-        Values m => m.Last < m.First ? "Values: a snapshot comes" : $"Values {m.First}-{m.Last}, chosen {m.Chosen}",
-        Accept m => $"Accept {m.Ballot}, behind {m.Behind} {m.Last - m.Behind}, chosen {m.Chosen}, round {m.Round}{(m.Known.Index > 0 ? $", you know {Words(m.Known)}" : "")}{(m.Restamped.Length > 0 ? $", you hold {Words(m.Restamped)}" : "")}{(m.Connected ? "" : ", without a quorum")}",
-        Accepted m => $"Accepted {m.Ballot} up to {m.UpTo}{(m.Missed > 0 ? $", missed {m.Missed}" : "")}, round {m.Round}{(m.Ruling > 0 ? $", ruled by {m.Ruling}" : "")}{(m.LeaseMicros > 0 ? ", leased" : "")}",
-        Install m => $"Install ({m.Body.Snapshot.Index}, {Ballot.Of(m.Body.Snapshot.Term)}), promised {m.Ballot}",
-        Installed m => $"Installed up to {m.UpTo}{(m.TooOld ? ", too old" : "")}",
-        HandOver m => $"HandOver {m.Ballot}",
-        ReadIndex => "ReadIndex",
-        ReadIndexReply m => m.Granted ? $"ReadIndexReply {m.Index}" : "ReadIndexReply refused",
-        _ => message.GetType().Name,
-    };
+    internal static string Words(ProtocolMessage message) =>
+        message switch
+        {
+            PrePrepare m => $"PrePrepare {m.Ballot}",
+            PrePrepareReply m =>
+                $"PrePrepareReply {m.Ballot} {(m.Granted ? "granted" : "refused")}, promised {m.Promised}, chosen {Words(m.Chosen)}",
+            Prepare m =>
+                $"Prepare {m.Ballot} from {m.From}{(m.More ? " on" : "")}{(m.HandedOverBy.IsNone ? "" : $", handed over by {m.HandedOverBy}")}",
+            Promised m =>
+                $"Promised {m.Ballot}, chosen {Words(m.Chosen)}{(m.Feeds ? "" : " and lost")}, last {m.Last}{(m.Runs.Length > 0 ? $", accepted {Words(m.Runs)}" : "")}",
+            Rejected m => $"Rejected {m.Ballot}, promised {m.Promised}",
+            Fetch m => $"Fetch {m.First}-{m.Last}",
+            Values m => m.Last < m.First ? "Values: a snapshot comes" : $"Values {m.First}-{m.Last}, chosen {m.Chosen}",
+            Accept m =>
+                $"Accept {m.Ballot}, behind {m.Behind} {m.Last - m.Behind}, chosen {m.Chosen}, round {m.Round}{(m.Known.Index > 0 ? $", you know {Words(m.Known)}" : "")}{(m.Restamped.Length > 0 ? $", you hold {Words(m.Restamped)}" : "")}{(m.Connected ? "" : ", without a quorum")}",
+            Accepted m =>
+                $"Accepted {m.Ballot} up to {m.UpTo}{(m.Missed > 0 ? $", missed {m.Missed}" : "")}, round {m.Round}{(m.Ruling > 0 ? $", ruled by {m.Ruling}" : "")}{(m.LeaseMicros > 0 ? ", leased" : "")}",
+            Install m => $"Install ({m.Body.Snapshot.Index}, {Ballot.Of(m.Body.Snapshot.Term)}), promised {m.Ballot}",
+            Installed m => $"Installed up to {m.UpTo}{(m.TooOld ? ", too old" : "")}",
+            HandOver m => $"HandOver {m.Ballot}",
+            ReadIndex => "ReadIndex",
+            ReadIndexReply m => m.Granted ? $"ReadIndexReply {m.Index}" : "ReadIndexReply refused",
+            _ => message.GetType().Name,
+        };
 }

@@ -11,7 +11,8 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
     private readonly WorldShape _shape;
     private readonly double[] _rate; // of each clock: within the bound that leases count with
 
-    private MultiPaxosWorld(ulong seed, WorldShape shape) : base(seed, shape, new MultiPaxosCodec())
+    private MultiPaxosWorld(ulong seed, WorldShape shape)
+        : base(seed, shape, new MultiPaxosCodec())
     {
         _shape = shape;
         _rate = new double[shape.Members + shape.Spares];
@@ -47,23 +48,43 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
         return world;
     }
 
-    private ClusterConfiguration Form(IEnumerable<ConfiguredMember> members) => new(
-        members.Select((m, i) => m with { Weight = (byte)(_shape.Rule.Kind == QuorumKind.Weighted ? 1 + i % 3 : 1), Zone = (byte)(_shape.Rule.Kind == QuorumKind.Zones ? i / 2 : 0) }), rule: _shape.Rule);
+    private ClusterConfiguration Form(IEnumerable<ConfiguredMember> members) =>
+        new(
+            members.Select(
+                (m, i) =>
+                    m with
+                    {
+                        Weight = (byte)(_shape.Rule.Kind == QuorumKind.Weighted ? 1 + i % 3 : 1),
+                        Zone = (byte)(_shape.Rule.Kind == QuorumKind.Zones ? i / 2 : 0),
+                    }
+            ),
+            rule: _shape.Rule
+        );
 
     protected override LogView ViewOf(MultiPaxosNode node)
     {
         var s = node.Core.State;
-        return new LogView(s.Role == Role.Leader, s.Promised.Term, s.Chosen == s.LastProposed && s.TermIsOpen, s.Snapshot.Index, s.MayServeUntil, s.SoleVoter);
+        return new LogView(
+            s.Role == Role.Leader,
+            s.Promised.Term,
+            s.Chosen == s.LastProposed && s.TermIsOpen,
+            s.Snapshot.Index,
+            s.MayServeUntil,
+            s.SoleVoter
+        );
     }
 
-    protected override IEnumerable<ClusterConfiguration> RulingAt(MultiPaxosNode node) => node.Core.State.Configurations.Where(c => c.Index >= node.Core.State.ActiveConfigSlot).Select(c => c.Configuration);
+    protected override IEnumerable<ClusterConfiguration> RulingAt(MultiPaxosNode node) =>
+        node.Core.State.Configurations.Where(c => c.Index >= node.Core.State.ActiveConfigSlot).Select(c => c.Configuration);
 
     protected override void OwnFault(int which, int n)
     {
         for (int i = 0; i < Nodes.Length; i++)
-            for (int j = i + 1; j < Nodes.Length; j++)
-                if (which == 1) Cut[i, j] = Cut[j, i] = Chance.Chance(0.4);
-                else if (i != n && j != n) Cut[i, j] = Cut[j, i] = true; // everybody reaches n, and nobody anybody else
+        for (int j = i + 1; j < Nodes.Length; j++)
+            if (which == 1)
+                Cut[i, j] = Cut[j, i] = Chance.Chance(0.4);
+            else if (i != n && j != n)
+                Cut[i, j] = Cut[j, i] = true; // everybody reaches n, and nobody anybody else
     }
 
     /// <summary>Also where only a hub is left that reaches a quorum, a world owes progress.</summary>
@@ -72,7 +93,8 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
         base.HealLinks();
         int hub = _shape.Hub ? (int)Chance.Below(Nodes.Length) : -1;
         for (int i = 0; i < Nodes.Length && hub >= 0; i++)
-            for (int j = 0; j < Nodes.Length; j++) Cut[i, j] = i != hub && j != hub;
+        for (int j = 0; j < Nodes.Length; j++)
+            Cut[i, j] = i != hub && j != hub;
     }
 
     protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, message);
@@ -82,19 +104,22 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
     public override void Noted(LogNode node, in OutboxAction note)
     {
         base.Noted(node, note);
-        if (note.Text!.StartsWith("a hole is closed", StringComparison.Ordinal)) HolesClosed++;
+        if (note.Text!.StartsWith("a hole is closed", StringComparison.Ordinal))
+            HolesClosed++;
     }
 
     public void Led(MultiPaxosNode node)
     {
         _led.Add((node.Core.State.Promised, Now));
         foreach (var n in Nodes)
-            if (n.Up) MultiPaxosGlobalInvariants.Leased(n.Core, Local(n), node.Core.State);
+            if (n.Up)
+                MultiPaxosGlobalInvariants.Leased(n.Core, Local(n), node.Core.State);
     }
 
     protected override void Stepped(int n, MultiPaxosNode node)
     {
-        if (!HasNewProof(n, out long sentAt)) return;
+        if (!HasNewProof(n, out long sentAt))
+            return;
         foreach (var (ballot, at) in _led)
             MultiPaxosGlobalInvariants.OnServePermitted(node.Id, node.Core.State.Promised, sentAt, ballot, at + 1);
     }
@@ -112,7 +137,8 @@ internal sealed class MultiPaxosWorld : LogWorld<MultiPaxosNode>, IMultiPaxosThe
     protected override long WorldAt(int n, long local)
     {
         long at = (long)((local - Offset[n]) / _rate[n]);
-        while (LocalAt(n, at).Micros < local) at++;
+        while (LocalAt(n, at).Micros < local)
+            at++;
         return at;
     }
 }

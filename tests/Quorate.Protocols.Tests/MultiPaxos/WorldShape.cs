@@ -15,7 +15,14 @@ internal sealed record WorldShape : LogWorldShape
     public static WorldShape Of(ulong seed)
     {
         var chance = new Prng(seed * 7919 + 17);
-        int members = (int)(seed % 8) switch { 0 => 5, 1 => 1, 2 => 2, 3 => 4, _ => 3 };
+        int members = (int)(seed % 8) switch
+        {
+            0 => 5,
+            1 => 1,
+            2 => 2,
+            3 => 4,
+            _ => 3,
+        };
         bool membership = chance.Chance(0.4);
         return new WorldShape
         {
@@ -40,12 +47,13 @@ internal sealed record WorldShape : LogWorldShape
     }
 
     /// <summary>Half of the worlds without changes count by majorities; the others by sizes, weights or zones.</summary>
-    private static QuorumRule RuleOf(int members, long draw) => draw switch
-    {
-        0 when members >= 4 => new QuorumRule(QuorumKind.Flexible, (byte)(members - 1), 2),
-        1 when members >= 3 => new QuorumRule(QuorumKind.Flexible, 2, (byte)(members - 1)),
-        2 => new QuorumRule(QuorumKind.Weighted),
-        3 when members >= 3 => new QuorumRule(QuorumKind.Zones),
-        _ => default,
-    };
+    private static QuorumRule RuleOf(int members, long draw) =>
+        draw switch
+        {
+            0 when members >= 4 => new QuorumRule(QuorumKind.Flexible, (byte)(members - 1), 2),
+            1 when members >= 3 => new QuorumRule(QuorumKind.Flexible, 2, (byte)(members - 1)),
+            2 => new QuorumRule(QuorumKind.Weighted),
+            3 when members >= 3 => new QuorumRule(QuorumKind.Zones),
+            _ => default,
+        };
 }

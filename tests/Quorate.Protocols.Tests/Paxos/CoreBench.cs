@@ -32,7 +32,11 @@ internal sealed class CoreBench
         _make = make;
         _codec = codec;
         _seed = seed;
-        _configuration = new ClusterConfiguration(Enumerable.Range(1, formed == 0 ? count : formed).Select(i => new ConfiguredMember(new ReplicaId((byte)i), DirectoryOf((byte)i), true, "n" + i)));
+        _configuration = new ClusterConfiguration(
+            Enumerable
+                .Range(1, formed == 0 ? count : formed)
+                .Select(i => new ConfiguredMember(new ReplicaId((byte)i), DirectoryOf((byte)i), true, "n" + i))
+        );
         _nodes = [.. Enumerable.Range(1, count).Select(i => new Node((byte)i))];
     }
 
@@ -56,13 +60,17 @@ internal sealed class CoreBench
     public Action<byte, OutboxAction> Asked { get; set; } = (_, _) => { };
 
     public IProtocolCore Core(int node) => _nodes[node - 1].Core!;
+
     public bool IsUp(int node) => _nodes[node - 1].Core is not null;
+
     public bool HasPending(int node) => _nodes[node - 1].Pending.Count > 0;
+
     public static ulong DirectoryOf(byte node) => 0xD000UL + node;
 
     public void StartAll()
     {
-        foreach (var node in _nodes) Start(node.Id);
+        foreach (var node in _nodes)
+            Start(node.Id);
     }
 
     public void Start(int number)
@@ -77,18 +85,23 @@ internal sealed class CoreBench
         foreach (var (term, entry) in node.Log)
         {
             log.Append(term, entry.Payload.Length);
-            if (entry.Kind == EntryKind.Configuration) configurations.Add(new ConfigurationAt(log.Last, ClusterConfiguration.Decode(entry.Payload.Span)!));
+            if (entry.Kind == EntryKind.Configuration)
+                configurations.Add(new ConfigurationAt(log.Last, ClusterConfiguration.Decode(entry.Payload.Span)!));
         }
-        node.Core.Start(Now, new Recovered
-        {
-            Self = new ReplicaId(node.Id),
-            Directory = node.Directory,
-            Run = node.Run,
-            Seed = _seed * 1000 + node.Id * 10UL + node.Run,
-            Log = log,
-            Configurations = configurations,
-            Records = [.. RecordsOf(number)],
-        }, node.Outbox);
+        node.Core.Start(
+            Now,
+            new Recovered
+            {
+                Self = new ReplicaId(node.Id),
+                Directory = node.Directory,
+                Run = node.Run,
+                Seed = _seed * 1000 + node.Id * 10UL + node.Run,
+                Log = log,
+                Configurations = configurations,
+                Records = [.. RecordsOf(number)],
+            },
+            node.Outbox
+        );
         Done(node);
     }
 
@@ -122,12 +135,14 @@ internal sealed class CoreBench
     public void Tell(int number, HostMessage message)
     {
         var node = _nodes[number - 1];
-        if (node.Core is null) return;
+        if (node.Core is null)
+            return;
         node.Core.Receive(Now, Sender.Host, message, node.Outbox);
         Done(node);
     }
 
-    public void Propose(int number, params ReadOnlySpan<Proposal> proposals) => Step(number, (core, outbox, p) => core.Propose(Now, p, outbox), proposals);
+    public void Propose(int number, params ReadOnlySpan<Proposal> proposals) =>
+        Step(number, (core, outbox, p) => core.Propose(Now, p, outbox), proposals);
 
     /// <summary>The oldest write of a node, or all of them, are durable.</summary>
     public void Complete(int number, bool all = true)
@@ -139,18 +154,22 @@ internal sealed class CoreBench
             node.Pending.RemoveAt(0);
             node.Log.AddRange(entries);
             foreach (var (_, entry) in entries)
-                if (entry.Kind == EntryKind.Command) Recorded(node.Id, entry.Payload);
-            foreach (var held in node.Held.FindAll(h => h.After <= ticket)) Leave(node, held.To, held.Message);
+                if (entry.Kind == EntryKind.Command)
+                    Recorded(node.Id, entry.Payload);
+            foreach (var held in node.Held.FindAll(h => h.After <= ticket))
+                Leave(node, held.To, held.Message);
             node.Held.RemoveAll(h => h.After <= ticket);
             core.Durable(Now, node.Durable = ticket, node.Outbox);
             Done(node);
-            if (!all) return;
+            if (!all)
+                return;
         }
     }
 
     public void Wake(int number)
     {
-        if (_nodes[number - 1].Core is not { } core || core.NextWake > NowMicros) return;
+        if (_nodes[number - 1].Core is not { } core || core.NextWake > NowMicros)
+            return;
         core.Wake(Now, _nodes[number - 1].Outbox);
         Done(_nodes[number - 1]);
     }
@@ -158,9 +177,11 @@ internal sealed class CoreBench
     /// <summary>Hands a message over and takes it off the table, unless a copy is to stay.</summary>
     public void Arrive(Flight flight, bool keep = false)
     {
-        if (!keep) Flying.Remove(flight);
+        if (!keep)
+            Flying.Remove(flight);
         var node = _nodes[flight.To - 1];
-        if (node.Core is null) return;
+        if (node.Core is null)
+            return;
         node.Core.Receive(Now, new Sender(new ReplicaId(flight.From), flight.Directory), Copy(flight.Message), node.Outbox);
         Done(node);
     }
@@ -172,8 +193,10 @@ internal sealed class CoreBench
         for (int rounds = 0; rounds < 1_000; rounds++)
         {
             foreach (var node in _nodes)
-                if (In(node.Id)) Complete(node.Id);
-            if (Flying.Find(f => In(f.From) && In(f.To)) is not { } next) return;
+                if (In(node.Id))
+                    Complete(node.Id);
+            if (Flying.Find(f => In(f.From) && In(f.To)) is not { } next)
+                return;
             Arrive(next);
         }
         Assert.Fail("nothing settles");
@@ -181,7 +204,8 @@ internal sealed class CoreBench
 
     public void Drop(Predicate<Flight> which) => Flying.RemoveAll(which);
 
-    public IEnumerable<Payload> RecordsOf(int node) => _nodes[node - 1].Log.Where(e => e.Entry.Kind == EntryKind.Command).Select(e => e.Entry.Payload);
+    public IEnumerable<Payload> RecordsOf(int node) =>
+        _nodes[node - 1].Log.Where(e => e.Entry.Kind == EntryKind.Command).Select(e => e.Entry.Payload);
 
     private Instant Now => new(NowMicros, NowMicros / 1000);
 
@@ -190,7 +214,8 @@ internal sealed class CoreBench
     private void Step(int number, Input input, ReadOnlySpan<Proposal> proposals)
     {
         var node = _nodes[number - 1];
-        if (node.Core is null) return;
+        if (node.Core is null)
+            return;
         input(node.Core, node.Outbox, proposals);
         Done(node);
     }

@@ -75,17 +75,17 @@ public class PaxosTests
         w.Bench.Complete(1);
         w.Arrive<Prepare>(1, 2);
         w.Bench.Complete(2);
-        w.Arrive<Promised>(2, 1);             // n1 proposes x in 1.1 and its Accepts wait
-        w.Propose(2, "y");                    // a higher ballot at n1, n2
+        w.Arrive<Promised>(2, 1); // n1 proposes x in 1.1 and its Accepts wait
+        w.Propose(2, "y"); // a higher ballot at n1, n2
         w.Bench.Complete(2);
         w.Arrive<Prepare>(2, 1);
         w.Bench.Drop(f => f is { From: 2, To: 3, Message: Prepare });
         w.Bench.Complete(1);
-        w.Arrive<Promised>(1, 2);             // n1's own vote for x may be in it: n2 proposes what it must
+        w.Arrive<Promised>(1, 2); // n1's own vote for x may be in it: n2 proposes what it must
         w.Bench.Complete(2);
-        w.Arrive<Accept>(2, 3);               // n3 never saw a Prepare
+        w.Arrive<Accept>(2, 3); // n3 never saw a Prepare
         w.Bench.Complete(3);
-        w.Arrive<Accept>(1, 3);               // the old one
+        w.Arrive<Accept>(1, 3); // the old one
         w.Bench.Complete(3);
         Assert.Contains(w.Bench.Flying, f => f is { From: 3, To: 1, Message: Rejected });
         Assert.True(w.State(3).Acceptor.Promised >= w.State(3).Acceptor.Accepted);
@@ -115,7 +115,7 @@ public class PaxosTests
         w.Bench.Complete(1);
         w.Arrive<Prepare>(1, 2);
         w.Bench.Complete(2);
-        var late = w.Find<Promised>(2, 1);    // "none", of ballot 1.1
+        var late = w.Find<Promised>(2, 1); // "none", of ballot 1.1
         w.Bench.Flying.Clear();
         w.Propose(3, "b");
         w.Bench.Complete(3);
@@ -128,9 +128,9 @@ public class PaxosTests
         }
         w.Bench.Flying.Clear();
         w.Bench.NowMicros += 400_000;
-        w.Bench.Wake(1);                      // loses 1.1
+        w.Bench.Wake(1); // loses 1.1
         w.Bench.NowMicros += 400_000;
-        w.Bench.Wake(1);                      // and begins the next
+        w.Bench.Wake(1); // and begins the next
         w.Bench.Complete(1);
         w.Bench.Flying.Clear();
         w.Bench.Flying.Add(late);
@@ -145,7 +145,8 @@ public class PaxosTests
     public void A_duel_ends_with_random_waits_and_never_without()
     {
         Assert.False(DuelEnds(new PaxosOptions { BackoffMinMicros = 0, BackoffMaxMicros = 0 }, rounds: 3_000));
-        for (ulong seed = 1; seed <= 20; seed++) Assert.True(DuelEnds(new PaxosOptions(), rounds: 3_000, seed));
+        for (ulong seed = 1; seed <= 20; seed++)
+            Assert.True(DuelEnds(new PaxosOptions(), rounds: 3_000, seed));
     }
 
     private static bool DuelEnds(PaxosOptions options, int rounds, ulong seed = 1)
@@ -156,11 +157,15 @@ public class PaxosTests
         for (int i = 0; i < rounds; i++)
         {
             w.Bench.NowMicros += 500;
-            for (int n = 1; n <= 3; n++) w.Bench.Complete(n);
+            for (int n = 1; n <= 3; n++)
+                w.Bench.Complete(n);
             var now = w.Bench.Flying.ToList();
-            foreach (var f in now.Where(f => f.Message is Prepare).Concat(now.Where(f => f.Message is not Prepare))) w.Bench.Arrive(f);
-            for (int n = 1; n <= 2; n++) w.Bench.Wake(n);
-            if (w.State(1).IsChosen && w.State(2).IsChosen) return true;
+            foreach (var f in now.Where(f => f.Message is Prepare).Concat(now.Where(f => f.Message is not Prepare)))
+                w.Bench.Arrive(f);
+            for (int n = 1; n <= 2; n++)
+                w.Bench.Wake(n);
+            if (w.State(1).IsChosen && w.State(2).IsChosen)
+                return true;
         }
         return false;
     }
@@ -168,7 +173,8 @@ public class PaxosTests
     [Fact]
     public void Random_schedules_keep_every_promise()
     {
-        for (ulong seed = 1; seed <= 1_500; seed++) PaxosWorld.RunSeed(seed);
+        for (ulong seed = 1; seed <= 1_500; seed++)
+            PaxosWorld.RunSeed(seed);
     }
 
     [Fact]
@@ -198,7 +204,8 @@ public class PaxosTests
         var w = new ByteWriter();
         codec.Encode(new Promised(new Ballot(3, new ReplicaId(1)), new Ballot(2, new ReplicaId(2)), Payload.Of([1, 2, 3])), null!, w);
         byte[] whole = w.Written.ToArray();
-        for (int length = 0; length < whole.Length; length++) Assert.Null(codec.Decode(whole.AsSpan(0, length), new PayloadChunks(), default));
+        for (int length = 0; length < whole.Length; length++)
+            Assert.Null(codec.Decode(whole.AsSpan(0, length), new PayloadChunks(), default));
         whole[^1] ^= 1;
         Assert.Null(codec.Decode(whole, new PayloadChunks(), default));
     }

@@ -28,14 +28,17 @@ internal sealed class PaxosWorld : IPaxosWitness
 
     public Acceptor DurableAcceptor(ReplicaId id) => _durable[id.Value];
 
-    public void Propose(int node, string value) => Bench.Propose(node, new Proposal(++_proposals, ProposalKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(value))));
+    public void Propose(int node, string value) =>
+        Bench.Propose(node, new Proposal(++_proposals, ProposalKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(value))));
 
     public string? ChosenAt(int node) => State(node).IsChosen ? System.Text.Encoding.UTF8.GetString(State(node).Chosen.Span) : null;
 
     /// <summary>The message of this type between these two that lies there longest.</summary>
-    public Flight Find<T>(int from, int to) where T : ProtocolMessage => Bench.Flying.First(f => f.From == from && f.To == to && f.Message is T);
+    public Flight Find<T>(int from, int to)
+        where T : ProtocolMessage => Bench.Flying.First(f => f.From == from && f.To == to && f.Message is T);
 
-    public void Arrive<T>(int from, int to) where T : ProtocolMessage => Bench.Arrive(Find<T>(from, to));
+    public void Arrive<T>(int from, int to)
+        where T : ProtocolMessage => Bench.Arrive(Find<T>(from, to));
 
     /// <summary>One random world. Throws what breaks.</summary>
     public static void RunSeed(ulong seed)
@@ -43,23 +46,30 @@ internal sealed class PaxosWorld : IPaxosWitness
         var chance = new Prng(seed);
         int members = chance.Chance(0.7) ? 3 : 5;
         var world = new PaxosWorld(members, seed);
-        double loss = chance.Chance(0.5) ? 0.15 : 0.02, twice = chance.Chance(0.5) ? 0.15 : 0, crash = chance.Chance(0.6) ? 0.04 : 0;
-        for (int step = 0; step < 220; step++) world.RandomStep(ref chance, loss, twice, crash);
+        double loss = chance.Chance(0.5) ? 0.15 : 0.02,
+            twice = chance.Chance(0.5) ? 0.15 : 0,
+            crash = chance.Chance(0.6) ? 0.04 : 0;
+        for (int step = 0; step < 220; step++)
+            world.RandomStep(ref chance, loss, twice, crash);
         world.MustDecide();
     }
 
     public void MustDecide()
     {
         for (int i = 1; i <= Bench.Count; i++)
-            if (!Bench.IsUp(i)) Bench.Start(i);
+            if (!Bench.IsUp(i))
+                Bench.Start(i);
         for (int rounds = 0; rounds < 400; rounds++)
         {
             Bench.Settle();
             for (int i = 1; i <= Bench.Count; i++)
-                if (State(i).IsChosen == false && State(i).Phase == ProposerPhase.Idle) Propose(i, "last " + i);
-            if (Enumerable.Range(1, Bench.Count).All(i => State(i).IsChosen)) break;
+                if (State(i).IsChosen == false && State(i).Phase == ProposerPhase.Idle)
+                    Propose(i, "last " + i);
+            if (Enumerable.Range(1, Bench.Count).All(i => State(i).IsChosen))
+                break;
             Bench.NowMicros += 20_000;
-            for (int i = 1; i <= Bench.Count; i++) Bench.Wake(i);
+            for (int i = 1; i <= Bench.Count; i++)
+                Bench.Wake(i);
         }
         for (int i = 1; i <= Bench.Count; i++)
         {
@@ -74,18 +84,25 @@ internal sealed class PaxosWorld : IPaxosWitness
         int node = 1 + (int)chance.Below(Bench.Count);
         if (chance.Chance(crash))
         {
-            if (Bench.IsUp(node)) Bench.Crash(node);
-            else Bench.Start(node);
+            if (Bench.IsUp(node))
+                Bench.Crash(node);
+            else
+                Bench.Start(node);
         }
-        else if (chance.Chance(0.05) && Bench.IsUp(node)) Propose(node, "v" + (_proposals + 1));
-        else if (chance.Chance(0.3)) Bench.Complete(node, all: false);
-        else if (chance.Chance(0.15)) Bench.Wake(node);
+        else if (chance.Chance(0.05) && Bench.IsUp(node))
+            Propose(node, "v" + (_proposals + 1));
+        else if (chance.Chance(0.3))
+            Bench.Complete(node, all: false);
+        else if (chance.Chance(0.15))
+            Bench.Wake(node);
         else if (Bench.Flying.Count > 0)
         {
             // The newest or any other: an old one may come years late.
             var flight = Bench.Flying[chance.Chance(0.5) ? Bench.Flying.Count - 1 : (int)chance.Below(Bench.Flying.Count)];
-            if (chance.Chance(loss)) Bench.Drop(f => f == flight);
-            else Bench.Arrive(flight, keep: chance.Chance(twice));
+            if (chance.Chance(loss))
+                Bench.Drop(f => f == flight);
+            else
+                Bench.Arrive(flight, keep: chance.Chance(twice));
         }
     }
 

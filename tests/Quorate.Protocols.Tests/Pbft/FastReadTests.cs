@@ -15,14 +15,41 @@ public class FastReadTests
     [Fact]
     public void Whoever_joins_answers_no_read_before_its_next_start_would_know_of_it()
     {
-        var four = new ClusterConfiguration(Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")));
-        var membership = new Membership([new Electorate(0, 0, four), new Electorate(1, Boundary, four.With(new ConfiguredMember(new ReplicaId(5), 5, true, "")))]);
-        var core = new PbftCore(new PbftOptions { CheckpointEvery = 4, Window = 8, FastReads = true });
+        var four = new ClusterConfiguration(
+            Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))
+        );
+        var membership = new Membership([
+            new Electorate(0, 0, four),
+            new Electorate(1, Boundary, four.With(new ConfiguredMember(new ReplicaId(5), 5, true, ""))),
+        ]);
+        var core = new PbftCore(
+            new PbftOptions
+            {
+                CheckpointEvery = 4,
+                Window = 8,
+                FastReads = true,
+            }
+        );
         var outbox = new Outbox();
         var invitation = new StableRecord(membership.Electorates, null, null, []).ToPayload();
-        core.Start(new Instant(1, 1), new Recovered { Self = new ReplicaId(5), Directory = 5, Run = 1, Records = [invitation] }, outbox);
+        core.Start(
+            new Instant(1, 1),
+            new Recovered
+            {
+                Self = new ReplicaId(5),
+                Directory = 5,
+                Run = 1,
+                Records = [invitation],
+            },
+            outbox
+        );
         var seals = membership.Electorates[0].Voters[..3].Select(v => new Seal(v, new byte[64])).ToArray();
-        core.Receive(new Instant(2, 1), new Sender(new ReplicaId(1), 1), new StableCheckpoint(new StateAt(Boundary, Digest.Of([1]), 0, default, membership.Digest), seals, membership), outbox);
+        core.Receive(
+            new Instant(2, 1),
+            new Sender(new ReplicaId(1), 1),
+            new StableCheckpoint(new StateAt(Boundary, Digest.Of([1]), 0, default, membership.Digest), seals, membership),
+            outbox
+        );
         var stable = outbox.LastTicket;
         core.Durable(new Instant(3, 1), stable, outbox);
         Assert.Equal(1U, core.State.Electorate.Number);

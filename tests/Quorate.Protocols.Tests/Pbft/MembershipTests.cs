@@ -5,17 +5,30 @@ namespace Quorate.Protocols.Tests.Pbft;
 /// <summary>Who votes (pbft.md §17 H6, H7), and how many are enough (§1).</summary>
 public class MembershipTests
 {
-    private static ConfiguredMember Member(int id, ulong directory = 0) => new(new ReplicaId((byte)id), directory == 0 ? (ulong)id : directory, true, "");
+    private static ConfiguredMember Member(int id, ulong directory = 0) =>
+        new(new ReplicaId((byte)id), directory == 0 ? (ulong)id : directory, true, "");
 
     private static readonly ClusterConfiguration s_four = new([Member(1), Member(2), Member(3), Member(4)]);
 
     private static MembershipTable Table => new(Membership.Initial(s_four), 4, 8);
 
     [Theory]
-    [InlineData(1, 0, 1, 1), InlineData(3, 0, 2, 1), InlineData(4, 1, 3, 2), InlineData(5, 1, 4, 2), InlineData(6, 1, 4, 2), InlineData(7, 2, 5, 3), InlineData(8, 2, 6, 3), InlineData(9, 2, 6, 3)]
+    [
+        InlineData(1, 0, 1, 1),
+        InlineData(3, 0, 2, 1),
+        InlineData(4, 1, 3, 2),
+        InlineData(5, 1, 4, 2),
+        InlineData(6, 1, 4, 2),
+        InlineData(7, 2, 5, 3),
+        InlineData(8, 2, 6, 3),
+        InlineData(9, 2, 6, 3)
+    ]
     public void Any_two_quorums_meet_in_one_that_does_not_lie(int voters, int faults, int quorum, int weak)
     {
-        Assert.Equal((faults, quorum, weak), (Quorums.Byzantine.Faults(voters), Quorums.Byzantine.Quorum(voters), Quorums.Byzantine.Weak(voters)));
+        Assert.Equal(
+            (faults, quorum, weak),
+            (Quorums.Byzantine.Faults(voters), Quorums.Byzantine.Quorum(voters), Quorums.Byzantine.Weak(voters))
+        );
         Assert.True(2 * quorum - voters > faults && voters - faults >= quorum);
     }
 
@@ -36,14 +49,14 @@ public class MembershipTests
     public void What_is_void()
     {
         var wanted = s_four.Without(new ReplicaId(4));
-        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 99, new Approval(0, wanted)));                                        // no voter's
-        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(1, wanted)));                                         // of another configuration
-        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(0, wanted.With(Member(5)))));                          // two steps at once
-        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(0, s_four)));                                         // no step at all
+        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 99, new Approval(0, wanted))); // no voter's
+        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(1, wanted))); // of another configuration
+        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(0, wanted.With(Member(5))))); // two steps at once
+        Assert.Equal(ApprovalOutcome.Void, Table.Apply(5, 1, new Approval(0, s_four))); // no step at all
         var table = Table;
         table.Apply(5, 1, new Approval(0, wanted));
         table.Apply(5, 2, new Approval(0, wanted));
-        Assert.Equal(ApprovalOutcome.Void, table.Apply(9, 1, new Approval(1, s_four.With(Member(5)))));                          // not before the last one is in force
+        Assert.Equal(ApprovalOutcome.Void, table.Apply(9, 1, new Approval(1, s_four.With(Member(5))))); // not before the last one is in force
     }
 
     [Fact]
@@ -62,7 +75,8 @@ public class MembershipTests
     public void A_silent_origin_holds_up_nobody_and_a_flood_only_itself()
     {
         var queues = new RequestQueues();
-        for (byte i = 0; i < 50; i++) queues.Add(Wish(1, i), 0, 1_000);
+        for (byte i = 0; i < 50; i++)
+            queues.Add(Wish(1, i), 0, 1_000);
         queues.Add(Wish(2, 0), 0, 1_000);
         queues.Add(Wish(3, 0), 0, 1_000);
         Assert.True(queues.BytesOf(1) <= 1_000);
@@ -74,5 +88,6 @@ public class MembershipTests
         Assert.True(queues.Add(Wish(2, 0), 0, 1_000));
     }
 
-    private static Envelope Wish(ulong origin, byte what) => new(EnvelopeKind.Request, origin, Protocols.Pbft.Digest.Of([what]), new byte[] { what }, new byte[8]);
+    private static Envelope Wish(ulong origin, byte what) =>
+        new(EnvelopeKind.Request, origin, Protocols.Pbft.Digest.Of([what]), new byte[] { what }, new byte[8]);
 }

@@ -8,32 +8,54 @@ public class NewViewPlanTests
 {
     private static readonly Electorate s_four = Electorate(4);
 
-    private static Electorate Electorate(int n) => new(0, 0, new ClusterConfiguration(Enumerable.Range(1, n).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))));
+    private static Electorate Electorate(int n) =>
+        new(
+            0,
+            0,
+            new ClusterConfiguration(Enumerable.Range(1, n).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")))
+        );
 
     private static Digest Of(char batch) => Digest.Of([(byte)batch]);
 
     private static PreparedCertificate Prepared(Electorate e, ulong view, long slot, Digest digest)
     {
         var primary = e.PrimaryOf(new View(0, view));
-        return new PreparedCertificate(new View(0, view), slot, digest, new Seal(primary, new byte[1]), [.. e.Voters.Where(v => v != primary).Take(e.Quorum - 1).Select(v => new Seal(v, new byte[1]))]);
+        return new PreparedCertificate(
+            new View(0, view),
+            slot,
+            digest,
+            new Seal(primary, new byte[1]),
+            [.. e.Voters.Where(v => v != primary).Take(e.Quorum - 1).Select(v => new Seal(v, new byte[1]))]
+        );
     }
 
     private static StableCheckpoint Stable(Electorate e, long slot)
     {
         var membership = new Membership([e]);
-        return new StableCheckpoint(new StateAt(slot, default, 0, default, membership.Digest), [.. e.Voters.Take(e.Quorum).Select(v => new Seal(v, new byte[1]))], membership);
+        return new StableCheckpoint(
+            new StateAt(slot, default, 0, default, membership.Digest),
+            [.. e.Voters.Take(e.Quorum).Select(v => new Seal(v, new byte[1]))],
+            membership
+        );
     }
 
     private static Signed<ViewChange> From(int member, ulong view, long stable, params PreparedCertificate[] prepared) =>
-        new(new ViewChange(new View(0, view), stable == 0 ? null : Stable(s_four, stable), prepared), new Seal(s_four.Voters[member], new byte[1]));
+        new(
+            new ViewChange(new View(0, view), stable == 0 ? null : Stable(s_four, stable), prepared),
+            new Seal(s_four.Voters[member], new byte[1])
+        );
 
-    private static string Told(NewViewPlan plan) => $"{plan.First}: " + string.Join(" ", plan.Chosen.Select(d => d.IsNull ? "null" : "bdegABc".First(c => Of(c) == d).ToString()));
+    private static string Told(NewViewPlan plan) =>
+        $"{plan.First}: " + string.Join(" ", plan.Chosen.Select(d => d.IsNull ? "null" : "bdegABc".First(c => Of(c) == d).ToString()));
 
     [Fact]
     public void Example_1_a_checkpoint_covers_what_lies_below_and_gaps_are_null()
     {
         var plan = NewViewPlan.Of([
-            From(1, 3, 4, Prepared(s_four, 2, 5, Of('e'))), From(2, 3, 0, Prepared(s_four, 0, 2, Of('b')), Prepared(s_four, 1, 4, Of('d'))), From(3, 3, 0, Prepared(s_four, 1, 7, Of('g')))]);
+            From(1, 3, 4, Prepared(s_four, 2, 5, Of('e'))),
+            From(2, 3, 0, Prepared(s_four, 0, 2, Of('b')), Prepared(s_four, 1, 4, Of('d'))),
+            From(3, 3, 0, Prepared(s_four, 1, 7, Of('g'))),
+        ]);
         Assert.Equal("5: e null g", Told(plan));
     }
 
@@ -45,22 +67,40 @@ public class NewViewPlanTests
     }
 
     [Fact]
-    public void Example_3_nothing_prepared_nothing_is_planned() => Assert.Equal("1: ", Told(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0), From(2, 1, 0)])));
+    public void Example_3_nothing_prepared_nothing_is_planned() =>
+        Assert.Equal("1: ", Told(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0), From(2, 1, 0)])));
 
     [Fact]
-    public void Example_4_a_prepared_slot_pulls_nulls_behind_it() => Assert.Equal("1: null null c", Told(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0, Prepared(s_four, 0, 3, Of('c'))), From(2, 1, 0)])));
+    public void Example_4_a_prepared_slot_pulls_nulls_behind_it() =>
+        Assert.Equal(
+            "1: null null c",
+            Told(NewViewPlan.Of([From(0, 1, 0), From(1, 1, 0, Prepared(s_four, 0, 3, Of('c'))), From(2, 1, 0)]))
+        );
 
     [Fact]
     public void The_order_of_the_view_changes_does_not_matter()
     {
-        Signed<ViewChange>[] v = [From(1, 3, 4, Prepared(s_four, 2, 5, Of('e'))), From(2, 3, 0, Prepared(s_four, 1, 4, Of('d'))), From(3, 3, 0, Prepared(s_four, 1, 7, Of('g')))];
+        Signed<ViewChange>[] v =
+        [
+            From(1, 3, 4, Prepared(s_four, 2, 5, Of('e'))),
+            From(2, 3, 0, Prepared(s_four, 1, 4, Of('d'))),
+            From(3, 3, 0, Prepared(s_four, 1, 7, Of('g'))),
+        ];
         Assert.Equal(Told(NewViewPlan.Of(v)), Told(NewViewPlan.Of([v[2], v[0], v[1]])));
     }
 
-    public static TheoryData<string, bool> Changes => new()
-    {
-        { "whole", true }, { "too few", false }, { "the primary twice", false }, { "one backup twice", false }, { "of its own view", false }, { "over the window", false }, { "not in order", false }, { "another's configuration", false },
-    };
+    public static TheoryData<string, bool> Changes =>
+        new()
+        {
+            { "whole", true },
+            { "too few", false },
+            { "the primary twice", false },
+            { "one backup twice", false },
+            { "of its own view", false },
+            { "over the window", false },
+            { "not in order", false },
+            { "another's configuration", false },
+        };
 
     /// <summary>One entry that does not hold makes the whole worthless (concord PR 50; sawtooth e7b4ba2, 180ceed).</summary>
     [Theory, MemberData(nameof(Changes))]
@@ -89,41 +129,62 @@ public class NewViewPlanTests
     public void What_was_committed_is_in_every_later_plan(int members)
     {
         var e = Electorate(members);
-        int liars = (members - 1) / 3, committed = 0;
+        int liars = (members - 1) / 3,
+            committed = 0;
         for (ulong seed = 0; seed < 1_000; seed++)
         {
             var chance = new Prng(seed);
             var held = new SortedDictionary<long, PreparedCertificate>[members]; // the highest view's, by slot
-            var shown = new List<PreparedCertificate>();                         // whatever liars can show
-            for (int i = 0; i < members; i++) held[i] = [];
+            var shown = new List<PreparedCertificate>(); // whatever liars can show
+            for (int i = 0; i < members; i++)
+                held[i] = [];
             var decided = new SortedDictionary<long, Digest>();
             for (ulong view = 1; view < 8; view++)
             {
-                var quorum = Enumerable.Range(0, members).OrderBy(_ => chance.Next()).Take(e.Quorum + (int)chance.Below(members - e.Quorum + 1)).ToArray();
-                var changes = quorum.Select(i => new Signed<ViewChange>(new ViewChange(new View(0, view), null, [.. Show(i, view)]), new Seal(e.Voters[i], new byte[1]))).ToArray();
+                var quorum = Enumerable
+                    .Range(0, members)
+                    .OrderBy(_ => chance.Next())
+                    .Take(e.Quorum + (int)chance.Below(members - e.Quorum + 1))
+                    .ToArray();
+                var changes = quorum
+                    .Select(i => new Signed<ViewChange>(
+                        new ViewChange(new View(0, view), null, [.. Show(i, view)]),
+                        new Seal(e.Voters[i], new byte[1])
+                    ))
+                    .ToArray();
                 Assert.All(changes, c => Assert.True(NewViewPlan.IsValid(c.Statement, e, true, 8)));
                 var plan = NewViewPlan.Of(changes);
-                foreach (var (slot, digest) in decided) Assert.True(slot <= plan.Last && plan.Chosen[slot - 1] == digest, $"seed {seed}, view {view}: slot {slot}");
+                foreach (var (slot, digest) in decided)
+                    Assert.True(slot <= plan.Last && plan.Chosen[slot - 1] == digest, $"seed {seed}, view {view}: slot {slot}");
                 for (long slot = 1; slot <= 4; slot++)
                 {
                     var digest = slot <= plan.Last ? plan.Chosen[slot - 1] : Digest.Of([(byte)chance.Below(250), (byte)view]);
-                    if (chance.Chance(0.3)) continue;
+                    if (chance.Chance(0.3))
+                        continue;
                     var certificate = Prepared(e, view, slot, digest);
                     shown.Add(certificate);
                     int honest = 0;
                     for (int i = liars; i < members; i++)
                     {
-                        if (!chance.Chance(0.5)) continue;
+                        if (!chance.Chance(0.5))
+                            continue;
                         held[i][slot] = certificate;
                         honest++;
                     }
-                    if (honest < e.Quorum - liars || !decided.TryAdd(slot, digest)) continue;
+                    if (honest < e.Quorum - liars || !decided.TryAdd(slot, digest))
+                        continue;
                     committed++;
                 }
             }
 
-            IEnumerable<PreparedCertificate> Show(int member, ulong view) => member >= liars ? held[member].Values
-                : shown.Where(p => p.View.Number < view && chance.Chance(0.5)).GroupBy(p => p.Slot).OrderBy(g => g.Key).Select(g => g.First());
+            IEnumerable<PreparedCertificate> Show(int member, ulong view) =>
+                member >= liars
+                    ? held[member].Values
+                    : shown
+                        .Where(p => p.View.Number < view && chance.Chance(0.5))
+                        .GroupBy(p => p.Slot)
+                        .OrderBy(g => g.Key)
+                        .Select(g => g.First());
         }
         Assert.True(committed > 500, $"{committed} decisions prove little");
     }

@@ -6,18 +6,28 @@ namespace Quorate.Protocols.Tests.Pbft;
 /// <summary>The direct client (C99 §4.1; pbft.md §7).</summary>
 public class PbftClientTests
 {
-    private static readonly Electorate s_members = new(0, 0, new ClusterConfiguration(Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))));
+    private static readonly Electorate s_members = new(
+        0,
+        0,
+        new ClusterConfiguration(Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")))
+    );
     private static readonly PublicKey s_key = PublicKey.Of([.. Enumerable.Repeat((byte)7, PublicKey.Bytes)]);
     private readonly Outbox _outbox = new();
     private readonly PbftClient _client = new(s_key, s_members, 1, new PbftClientOptions { TimeoutMicros = 100, MaxTimeoutMicros = 300 });
 
     private void Reply(int member, byte result, long sequence = 1, bool full = true) =>
-        _client.Receive(new Instant(10, 0), s_members.Voters[member], new Reply(sequence, Digest.Of([result]), full ? new[] { result } : null), _outbox);
+        _client.Receive(
+            new Instant(10, 0),
+            s_members.Voters[member],
+            new Reply(sequence, Digest.Of([result]), full ? new[] { result } : null),
+            _outbox
+        );
 
     private byte? Answer()
     {
         foreach (ref readonly var v in _outbox.Actions)
-            if (v.Kind == OutboxActionKind.Answer) return v.Result.Span[0];
+            if (v.Kind == OutboxActionKind.Answer)
+                return v.Result.Span[0];
         return null;
     }
 
@@ -25,7 +35,8 @@ public class PbftClientTests
     {
         var sent = new List<ClientRequest>();
         foreach (ref readonly var v in _outbox.Actions)
-            if (v.Kind == OutboxActionKind.Send) sent.Add((ClientRequest)v.Message!);
+            if (v.Kind == OutboxActionKind.Send)
+                sent.Add((ClientRequest)v.Message!);
         _outbox.Clear();
         return [.. sent];
     }
@@ -95,13 +106,30 @@ public class PbftClientTests
 
     private static PbftClient Reading(Outbox outbox, bool reads = true)
     {
-        var client = new PbftClient(s_key, s_members, 1, new PbftClientOptions { TimeoutMicros = 100, MaxTimeoutMicros = 300, FastReads = true });
+        var client = new PbftClient(
+            s_key,
+            s_members,
+            1,
+            new PbftClientOptions
+            {
+                TimeoutMicros = 100,
+                MaxTimeoutMicros = 300,
+                FastReads = true,
+            }
+        );
         client.Submit(default, 5, new byte[] { 1 }, outbox, reads);
         return client;
     }
 
     private void Say(PbftClient client, int member, byte? result, long number, uint configuration = 0) =>
-        client.Receive(new Instant(10, 0), s_members.Voters[member], result is { } r ? new Reply(number, Digest.Of([r]), [r], configuration: configuration) : new Reply(number, default, null, configuration: configuration), _outbox);
+        client.Receive(
+            new Instant(10, 0),
+            s_members.Voters[member],
+            result is { } r
+                ? new Reply(number, Digest.Of([r]), [r], configuration: configuration)
+                : new Reply(number, default, null, configuration: configuration),
+            _outbox
+        );
 
     [Fact]
     public void A_read_is_believed_of_a_quorum_and_takes_no_number()
@@ -124,12 +152,15 @@ public class PbftClientTests
         Say(client, 0, 8, -1);
         Say(client, 1, 9, -1);
         Assert.Equal(0, _outbox.Actions.Length);
-        if (inTime) Say(client, 2, null, -1); // it does not know: the fourth cannot make three of one
-        else client.Wake(new Instant(25, 0), _outbox);
+        if (inTime)
+            Say(client, 2, null, -1); // it does not know: the fourth cannot make three of one
+        else
+            client.Wake(new Instant(25, 0), _outbox);
         Assert.Equal(1, client.Sequence);
         Assert.Equal(4, Sent().Length);
         Say(client, 3, 9, -1); // too late
-        for (int i = 0; i < 3; i++) Say(client, i, 9, 1);
+        for (int i = 0; i < 3; i++)
+            Say(client, i, 9, 1);
         Assert.Equal(((byte)9, false), (Answer()!.Value, client.WasFastRead));
     }
 
@@ -149,10 +180,12 @@ public class PbftClientTests
     public void Answers_from_under_other_voters_count_when_their_list_is_here()
     {
         var client = Reading(_outbox, reads: false);
-        for (int i = 0; i < 3; i++) Say(client, i, 8, 1, configuration: 1);
+        for (int i = 0; i < 3; i++)
+            Say(client, i, 8, 1, configuration: 1);
         Assert.Equal((null, true), (Answer(), client.IsBehind));
         client.Follow(default, new Electorate(1, 40, s_members.Configuration), _outbox);
-        for (int i = 0; i < 3; i++) Say(client, i, 8, 1, configuration: 1);
+        for (int i = 0; i < 3; i++)
+            Say(client, i, 8, 1, configuration: 1);
         Assert.Equal(((byte)8, false), (Answer()!.Value, client.IsBehind));
     }
 }

@@ -10,7 +10,9 @@ public class PbftCodecTests
     private static readonly PbftCodec s_codec = new();
 
     private static ReadOnlyMemory<byte> Signature => new byte[] { 1, 2, 3, 4, 5, 6, 7, 8 };
+
     private static Seal By(int member) => new(new Signer(new ReplicaId((byte)member), (ulong)member * 1000), Signature);
+
     private static Digest D => Digest.Of([1]);
     private static Envelope Wish => new(EnvelopeKind.Request, 7, Digest.Of([9, 9]), new byte[] { 9, 9 }, Signature);
     private static Batch Some => new(12, [Wish, Wish]);
@@ -20,27 +22,56 @@ public class PbftCodecTests
     {
         get
         {
-            var membership = Membership.Initial(new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 1000, true, "a:1")])).With(new Electorate(1, 16, ClusterConfiguration.None));
+            var membership = Membership
+                .Initial(new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 1000, true, "a:1")]))
+                .With(new Electorate(1, 16, ClusterConfiguration.None));
             return new StableCheckpoint(new StateAt(8, D, 4, D, membership.Digest), [By(1), By(2)], membership);
         }
     }
 
     private static Signed<ViewChange> Change => new(new ViewChange(new View(1, 4), Stable, [Prepared]), By(2));
-    private static Signed<NewView> Opening => new(new NewView(new View(1, 4), [Change], [new Signed<PrePrepare>(new PrePrepare(new View(1, 4), 9, D), By(1))]), By(1));
+    private static Signed<NewView> Opening =>
+        new(new NewView(new View(1, 4), [Change], [new Signed<PrePrepare>(new PrePrepare(new View(1, 4), 9, D), By(1))]), By(1));
 
     internal static IEnumerable<ProtocolMessage> Messages =>
-    [
-        new Assignment(new Signed<PrePrepare>(new PrePrepare(new View(0, 2), 9, Some.Digest), By(3)), Some),
-        new Assignment(new Signed<PrePrepare>(new PrePrepare(new View(0, 2), 9, default), By(3)), Batch.Null),
-        new Signed<Prepare>(new Prepare(new View(0, 2), 9, D), By(1)),
-        new Signed<Commit>(new Commit(new View(0, 2), 9, D), By(1)),
-        new Signed<Checkpoint>(new Checkpoint(Stable.State), By(4)),
-        Change, Opening, Stable,
-        new Request([Wish, new Envelope(EnvelopeKind.Read, 3, D, default)]),
-        new Status { View = new View(0, 2), Active = true, Complains = false, OpenedUpTo = 3, Stable = 4, Decided = 6, First = 1, Snapshot = 4, LowSpace = true, Round = 99, Echo = 98, EchoTo = 5, ViewChanges = 3, Slots = [new SlotHeld(true, 3, 1), default] },
-        new GetBody(4, D), new Body(4, Some), new GetDecisions(7), new GetStateList(), new StateList(8, [D, default]), new GetStatePart(8, 2),
-        new ClientRequest(Wish, true), new Reply(4, D, new byte[] { 5 }), new Reply(4, D, null, 5, 6), new ClientRead(5, -1, new byte[] { 1, 2 }),
-    ];
+        [
+            new Assignment(new Signed<PrePrepare>(new PrePrepare(new View(0, 2), 9, Some.Digest), By(3)), Some),
+            new Assignment(new Signed<PrePrepare>(new PrePrepare(new View(0, 2), 9, default), By(3)), Batch.Null),
+            new Signed<Prepare>(new Prepare(new View(0, 2), 9, D), By(1)),
+            new Signed<Commit>(new Commit(new View(0, 2), 9, D), By(1)),
+            new Signed<Checkpoint>(new Checkpoint(Stable.State), By(4)),
+            Change,
+            Opening,
+            Stable,
+            new Request([Wish, new Envelope(EnvelopeKind.Read, 3, D, default)]),
+            new Status
+            {
+                View = new View(0, 2),
+                Active = true,
+                Complains = false,
+                OpenedUpTo = 3,
+                Stable = 4,
+                Decided = 6,
+                First = 1,
+                Snapshot = 4,
+                LowSpace = true,
+                Round = 99,
+                Echo = 98,
+                EchoTo = 5,
+                ViewChanges = 3,
+                Slots = [new SlotHeld(true, 3, 1), default],
+            },
+            new GetBody(4, D),
+            new Body(4, Some),
+            new GetDecisions(7),
+            new GetStateList(),
+            new StateList(8, [D, default]),
+            new GetStatePart(8, 2),
+            new ClientRequest(Wish, true),
+            new Reply(4, D, new byte[] { 5 }),
+            new Reply(4, D, null, 5, 6),
+            new ClientRead(5, -1, new byte[] { 1, 2 }),
+        ];
 
     private static byte[] Encode(ProtocolMessage message, IEntrySource? entries = null)
     {
@@ -75,11 +106,16 @@ public class PbftCodecTests
     }
 
     internal static IEnumerable<PbftRecord> Records =>
-    [
-        new StableRecord([.. Stable.Membership.Electorates], Stable, null, [Stable]), new StableRecord([.. Stable.Membership.Electorates], null, null, []),
-        new AssignedRecord(new Signed<PrePrepare>(new PrePrepare(new View(0, 2), 9, Some.Digest), By(3)), Some), new PreparedRecord(Prepared, null), new PreparedRecord(Prepared, Some), new PreparedRecord(Prepared, Batch.Null),
-        new OpenedRecord(Opening), new ReachedRecord(Stable.State),
-    ];
+        [
+            new StableRecord([.. Stable.Membership.Electorates], Stable, null, [Stable]),
+            new StableRecord([.. Stable.Membership.Electorates], null, null, []),
+            new AssignedRecord(new Signed<PrePrepare>(new PrePrepare(new View(0, 2), 9, Some.Digest), By(3)), Some),
+            new PreparedRecord(Prepared, null),
+            new PreparedRecord(Prepared, Some),
+            new PreparedRecord(Prepared, Batch.Null),
+            new OpenedRecord(Opening),
+            new ReachedRecord(Stable.State),
+        ];
 
     [Fact]
     public void Every_record_comes_back_as_it_was()
@@ -105,14 +141,18 @@ public class PbftCodecTests
             if (i % 3 == 0)
             {
                 bytes = new byte[chance.Below(80)];
-                for (int b = 0; b < bytes.Length; b++) bytes[b] = (byte)chance.Next();
-                if (bytes.Length > 1) (bytes[0], bytes[1]) = (PbftCodec.Format, (byte)chance.Below(21));
+                for (int b = 0; b < bytes.Length; b++)
+                    bytes[b] = (byte)chance.Next();
+                if (bytes.Length > 1)
+                    (bytes[0], bytes[1]) = (PbftCodec.Format, (byte)chance.Below(21));
             }
             else
             {
                 bytes = [.. seeds[(int)chance.Below(seeds.Length)]];
-                for (int flips = (int)chance.Between(1, 4); flips > 0; flips--) bytes[(int)chance.Below(bytes.Length)] = (byte)chance.Next();
-                if (chance.Chance(0.3)) bytes = bytes[..(int)chance.Below(bytes.Length)];
+                for (int flips = (int)chance.Between(1, 4); flips > 0; flips--)
+                    bytes[(int)chance.Below(bytes.Length)] = (byte)chance.Next();
+                if (chance.Chance(0.3))
+                    bytes = bytes[..(int)chance.Below(bytes.Length)];
             }
             long before = GC.GetAllocatedBytesForCurrentThread();
             s_codec.Decode(bytes, new PayloadChunks(), default);

@@ -25,11 +25,12 @@ internal interface IPbftTheatre : ILogTheatre
 /// <summary>
 /// A core with a host that does what README.md asks of one: it signs and verifies, hands own words back, certifies its state, keeps the snapshot that the log begins on, and puts parts of another one together.
 /// </summary>
-internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions options, IPbftTheatre theatre, long snapshotBytes = 600) : LogNode(id, directory, theatre)
+internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions options, IPbftTheatre theatre, long snapshotBytes = 600)
+    : LogNode(id, directory, theatre)
 {
     private readonly Queue<HostMessage> _words = [];
-    private readonly SortedDictionary<long, byte[][]> _files = [];         // stored snapshots, by slot
-    private readonly SortedDictionary<long, byte[][]> _begun = [];         // captured, in memory
+    private readonly SortedDictionary<long, byte[][]> _files = []; // stored snapshots, by slot
+    private readonly SortedDictionary<long, byte[][]> _begun = []; // captured, in memory
     private readonly SortedDictionary<long, (Sha[] List, byte[]?[] Parts)> _incoming = [];
     private readonly HashSet<PbftFact> _facts = [];
     private readonly PbftOptions _options = options;
@@ -45,7 +46,11 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
     /// <summary>Its state was harmed by a test: until it is replaced nothing that it says of it is held against it.</summary>
     public bool Harmed { get; set; }
 
-    public override IProtocolCore Protocol { get => Core; protected set => _core = (PbftCore)value; }
+    public override IProtocolCore Protocol
+    {
+        get => Core;
+        protected set => _core = (PbftCore)value;
+    }
 
     public bool HasDurable(PbftFact fact) => _facts.Contains(fact);
 
@@ -59,9 +64,12 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
         _words.Clear();
         _begun.Clear();
         Harmed = false;
-        _machine = Disk.Snapshot.IsNone ? new PbftMachine(Founders, _options, snapshotBytes) : PbftMachine.Restore(_files[Disk.Snapshot.Index], _options, snapshotBytes);
+        _machine = Disk.Snapshot.IsNone
+            ? new PbftMachine(Founders, _options, snapshotBytes)
+            : PbftMachine.Restore(_files[Disk.Snapshot.Index], _options, snapshotBytes);
         _scheduled = _machine.Membership;
-        if (!Disk.Snapshot.IsNone) _words.Enqueue(new SnapshotParts(Disk.Snapshot.Index, PbftMachine.DigestsOf(_files[Disk.Snapshot.Index])));
+        if (!Disk.Snapshot.IsNone)
+            _words.Enqueue(new SnapshotParts(Disk.Snapshot.Index, PbftMachine.DigestsOf(_files[Disk.Snapshot.Index])));
     }
 
     protected override void OnDurable(JournalRecord record)
@@ -70,31 +78,46 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
         {
             case PersistKind.Record:
                 var said = PbftRecord.Read(record.Entries[0].Payload)!;
-                foreach (var fact in PbftFact.Of(said)) _facts.Add(fact);
-                if (said is PreparedRecord p) theatre.GhostOf(this)?.HoldsPrepared(Self, p.Certificate, Core.State.Electorates.Find(e => e.Number == p.Certificate.View.Configuration)!);
+                foreach (var fact in PbftFact.Of(said))
+                    _facts.Add(fact);
+                if (said is PreparedRecord p)
+                    theatre
+                        .GhostOf(this)
+                        ?.HoldsPrepared(
+                            Self,
+                            p.Certificate,
+                            Core.State.Electorates.Find(e => e.Number == p.Certificate.View.Configuration)!
+                        );
                 break;
             case PersistKind.LogBegin or PersistKind.Switch:
                 // Only now may the older one go: until then nobody else could be given anything (README.md, What the host must do).
-                while (_files.First().Key < record.Verb.Snapshot.Index) _files.Remove(_files.First().Key);
+                while (_files.First().Key < record.Verb.Snapshot.Index)
+                    _files.Remove(_files.First().Key);
                 break;
         }
     }
 
     protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
-        if (verb.Persist is not (PersistKind.Append or PersistKind.Put)) return;
-        foreach (var e in entries) theatre.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);
+        if (verb.Persist is not (PersistKind.Append or PersistKind.Put))
+            return;
+        foreach (var e in entries)
+            theatre.GhostOf(this)?.Decided(Self, Decision.Read(e.Payload.Span.ToArray())!);
     }
 
     protected override void OnDelivered(in EntryView entry)
     {
         Machine.Apply(entry, (origin, sequence, result) => theatre.Executed(this, origin, sequence, result));
-        if (Machine.Membership.Digest != _scheduled!.Digest) _words.Enqueue(new MembershipChanged(_scheduled = Machine.Membership));
-        if (entry.Index % _options.CheckpointEvery != 0) return;
+        if (Machine.Membership.Digest != _scheduled!.Digest)
+            _words.Enqueue(new MembershipChanged(_scheduled = Machine.Membership));
+        if (entry.Index % _options.CheckpointEvery != 0)
+            return;
         var (state, snapshot) = Machine.Checkpoint();
-        if (!Harmed) theatre.GhostOf(this)?.Reached(Self, state);
+        if (!Harmed)
+            theatre.GhostOf(this)?.Reached(Self, state);
         _words.Enqueue(new CheckpointReached(state, Machine.Membership));
-        if (snapshot is null) return;
+        if (snapshot is null)
+            return;
         _begun[entry.Index] = snapshot;
         theatre.SnapshotBegan(this, entry.Index);
     }
@@ -114,22 +137,27 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
 
     protected override void OnStepped()
     {
-        if (_words.Count > 0) theatre.HostSpeaks(this);
+        if (_words.Count > 0)
+            theatre.HostSpeaks(this);
     }
 
     /// <summary>Tells the core what it has waiting, one word a step.</summary>
     public void Speak(Instant now)
     {
-        while (_words.TryDequeue(out var word)) Receive(now, Sender.Host, word);
+        while (_words.TryDequeue(out var word))
+            Receive(now, Sender.Host, word);
     }
 
     /// <summary>The snapshot that was begun there is written, if the log behind it is durable: a file never stands on decisions that a crash can take.</summary>
     public bool Store(Instant now, long slot)
     {
-        if (!_begun.TryGetValue(slot, out byte[][]? parts)) return true;
-        if (Disk.Map.Last < slot) return false;
+        if (!_begun.TryGetValue(slot, out byte[][]? parts))
+            return true;
+        if (Disk.Map.Last < slot)
+            return false;
         _begun.Remove(slot);
-        if (slot <= Disk.Snapshot.Index) return true;
+        if (slot <= Disk.Snapshot.Index)
+            return true;
         _files[slot] = parts;
         Receive(now, Sender.Host, new SnapshotParts(slot, PbftMachine.DigestsOf(parts)));
         Receive(now, Sender.Host, new SnapshotStored(new SnapshotIdentity(slot, 1, PbftMachine.RootOf(parts).A)));
@@ -150,8 +178,10 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
         var held = new List<int>();
         for (int i = 0; i < list.Parts.Length; i++)
         {
-            if (i < own.Length && Sha.Of(own[i]) == list.Parts[i]) file.Item2[i] = own[i];
-            if (file.Item2[i] is not null) held.Add(i);
+            if (i < own.Length && Sha.Of(own[i]) == list.Parts[i])
+                file.Item2[i] = own[i];
+            if (file.Item2[i] is not null)
+                held.Add(i);
         }
         Receive(now, Sender.Host, new PartsHeld(list.Slot, [.. held], list.Slot, held.Sum(i => (long)file.Item2[i]!.Length)));
     }
@@ -160,7 +190,8 @@ internal sealed class PbftNode(ReplicaId id, ulong directory, PbftOptions option
     public void TakePart(Instant now, Sender from, StatePart m, byte[] bytes)
     {
         var digest = Sha.Of(bytes);
-        if (_incoming.TryGetValue(m.Slot, out var file) && m.Part < file.List.Length && file.List[m.Part] == digest) file.Parts[m.Part] = bytes;
+        if (_incoming.TryGetValue(m.Slot, out var file) && m.Part < file.List.Length && file.List[m.Part] == digest)
+            file.Parts[m.Part] = bytes;
         Receive(now, from, new StatePart(m.Part, m.Body with { Token = m.Slot, Bytes = bytes.Length }, digest));
     }
 }

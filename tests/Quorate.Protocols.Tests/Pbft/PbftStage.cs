@@ -26,7 +26,18 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
 
     public PbftStage(PbftOptions? options = null)
     {
-        _options = options ?? new PbftOptions { CheckpointEvery = 4, Window = 8, MaxInFlight = 4, TimeoutMicros = 200_000, MaxTimeoutMicros = 1_600_000, HeartbeatMicros = 25_000, ClockSkewMillis = 500, TrailingBytes = 0 };
+        _options = options
+            ?? new PbftOptions
+            {
+                CheckpointEvery = 4,
+                Window = 8,
+                MaxInFlight = 4,
+                TimeoutMicros = 200_000,
+                MaxTimeoutMicros = 1_600_000,
+                HeartbeatMicros = 25_000,
+                ClockSkewMillis = 500,
+                TrailingBytes = 0,
+            };
         _ghost = new PbftGlobalInvariants(this, !_options.Abstaining);
     }
 
@@ -35,13 +46,16 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
     protected override IProtocolCodec Codec { get; } = new PbftCodec();
 
     /// <summary>The first line may say how the members are set.</summary>
-    public static string Run(string script) => new PbftStage(script.Split(' ', '\n')[1] switch
-    {
-        "abstaining" => new PbftStage()._options with { Abstaining = true },
-        "reading" => new PbftStage()._options with { FastReads = true },
-        "rotating" => new PbftStage()._options with { RotateEvery = 4 },
-        _ => null,
-    }).Play(script);
+    public static string Run(string script) =>
+        new PbftStage(
+            script.Split(' ', '\n')[1] switch
+            {
+                "abstaining" => new PbftStage()._options with { Abstaining = true },
+                "reading" => new PbftStage()._options with { FastReads = true },
+                "rotating" => new PbftStage()._options with { RotateEvery = 4 },
+                _ => null,
+            }
+        ).Play(script);
 
     protected override PbftNode MakeNode(ReplicaId id, ulong directory)
     {
@@ -53,7 +67,8 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
     {
         var configuration = new ClusterConfiguration(members);
         foreach (var n in Nodes)
-            if (n.Founders.Latest.Voters.Length == 0) n.Founders = Membership.Initial(configuration); // and not what is wanted later
+            if (n.Founders.Latest.Voters.Length == 0)
+                n.Founders = Membership.Initial(configuration); // and not what is wanted later
         return configuration;
     }
 
@@ -70,18 +85,31 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
     /// <summary>What a replica says to all, itself included, stands there once.</summary>
     protected override string? LineOf(PbftNode from, ReplicaId to, ProtocolMessage message)
     {
-        if (message is Status) return null;
-        bool toAll = message is Assignment { Order.Seal.IsSealed: false } or Signed<Prepare> { Seal.IsSealed: false } or Signed<Commit> { Seal.IsSealed: false }
-            or Signed<Checkpoint> { Seal.IsSealed: false } or Signed<ViewChange> { Seal.IsSealed: false } or Signed<NewView> { Seal.IsSealed: false };
-        return !toAll ? base.LineOf(from, to, message) : to == from.Id ? $"{from.Id}->* {Tell(message)}" : null;
+        if (message is Status)
+            return null;
+        bool toAll =
+            message
+            is Assignment { Order.Seal.IsSealed: false }
+                or Signed<Prepare> { Seal.IsSealed: false }
+                or Signed<Commit> { Seal.IsSealed: false }
+                or Signed<Checkpoint> { Seal.IsSealed: false }
+                or Signed<ViewChange> { Seal.IsSealed: false }
+                or Signed<NewView> { Seal.IsSealed: false };
+        return !toAll ? base.LineOf(from, to, message)
+            : to == from.Id ? $"{from.Id}->* {Tell(message)}"
+            : null;
     }
 
     protected override void Hand(PbftNode to, Sender sender, ProtocolMessage message)
     {
-        if (!Oracle.Verifies(message)) Say($"{to.Id} refuses {Tell(message)}: a signature does not hold");
-        else if (message is StateList list && sender.Id == to.Id) to.LookUp(Now(to), list);
-        else if (message is StatePart part) to.TakePart(Now(to), sender, part, _liars.Contains(sender.Id) ? [1] : Node(sender.Id).PartOf(part)!);
-        else to.Receive(Now(to), sender, message);
+        if (!Oracle.Verifies(message))
+            Say($"{to.Id} refuses {Tell(message)}: a signature does not hold");
+        else if (message is StateList list && sender.Id == to.Id)
+            to.LookUp(Now(to), list);
+        else if (message is StatePart part)
+            to.TakePart(Now(to), sender, part, _liars.Contains(sender.Id) ? [1] : Node(sender.Id).PartOf(part)!);
+        else
+            to.Receive(Now(to), sender, message);
     }
 
     /// <summary>A member's host puts its clients' writes into a numbered stream, and signs it.</summary>
@@ -105,22 +133,32 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
             case "ask":
                 var request = new Request([_asked[words[2]] = Envelope(ClientOf(words[2]), words[2])]);
                 foreach (var n in Nodes)
-                    if (n.Up && (words[1] == "*" || n == Node(words[1]))) n.Receive(Now(n), Sender.Host, request);
+                    if (n.Up && (words[1] == "*" || n == Node(words[1])))
+                        n.Receive(Now(n), Sender.Host, request);
                 return true;
             case "store":
-                foreach (var (node, slot) in _begun.Where(b => b.Node == Node(words[1])).ToArray()) Assert.True(node.Store(Now(node), slot));
+                foreach (var (node, slot) in _begun.Where(b => b.Node == Node(words[1])).ToArray())
+                    Assert.True(node.Store(Now(node), slot));
                 return true;
-            case "rot": Node(words[1]).RecordsRot = true; return true;
+            case "rot":
+                Node(words[1]).RecordsRot = true;
+                return true;
             case "harm":
                 Node(words[1]).Machine.Harm();
                 Node(words[1]).Harmed = true;
                 return true;
             case "liar":
-                foreach (string name in words.Skip(1)) _liars.Add(Node(name).Id);
+                foreach (string name in words.Skip(1))
+                    _liars.Add(Node(name).Id);
                 return true;
-            case "lie": Lie(words); return true;
-            case "run": RunOn(long.Parse(words[1], CultureInfo.InvariantCulture) * 1000); return true;
-            default: return false;
+            case "lie":
+                Lie(words);
+                return true;
+            case "run":
+                RunOn(long.Parse(words[1], CultureInfo.InvariantCulture) * 1000);
+                return true;
+            default:
+                return false;
         }
     }
 
@@ -130,7 +168,8 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
         for (long ran = 0; ran < micros; ran += _options.HeartbeatMicros)
         {
             foreach (var n in Nodes.ToArray())
-                if (n.Up && !IsQuiet(n)) Step(n, _options.HeartbeatMicros);
+                if (n.Up && !IsQuiet(n))
+                    Step(n, _options.HeartbeatMicros);
             Settle();
         }
     }
@@ -149,8 +188,16 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
     private Batch BatchOf(string[] words)
     {
         string key = string.Join(' ', words.Skip(5));
-        if (words[5] == "null") return Batch.Null;
-        if (!_batches.TryGetValue(key, out var batch)) _batches.Add(key, batch = new Batch(words.Length > 6 ? long.Parse(words[6], CultureInfo.InvariantCulture) : 0, [_asked.GetValueOrDefault(words[5]) ?? Envelope(ClientOf(words[5]), words[5])]));
+        if (words[5] == "null")
+            return Batch.Null;
+        if (!_batches.TryGetValue(key, out var batch))
+            _batches.Add(
+                key,
+                batch = new Batch(
+                    words.Length > 6 ? long.Parse(words[6], CultureInfo.InvariantCulture) : 0,
+                    [_asked.GetValueOrDefault(words[5]) ?? Envelope(ClientOf(words[5]), words[5])]
+                )
+            );
         Tell(batch);
         return batch;
     }
@@ -172,7 +219,8 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
             _ => throw new InvalidOperationException($"no such lie: {words[2]}"),
         };
         foreach (var to in Nodes)
-            if (ends[1] == "*" ? to != liar : to == Node(ends[1])) Post(liar, to.Id, liar.Sign(message));
+            if (ends[1] == "*" ? to != liar : to == Node(ends[1]))
+                Post(liar, to.Id, liar.Sign(message));
     }
 
     protected override string? Find(string what, string[] words)
@@ -200,36 +248,42 @@ internal sealed class PbftStage : LogStage<PbftNode>, IPbftTheatre, IPbftWitness
 
     private string NameOf(PbftNode node, long slot)
     {
-        if (node.Memory.Read(slot, out var entry) != EntryRead.Here) return "none";
+        if (node.Memory.Read(slot, out var entry) != EntryRead.Here)
+            return "none";
         return Tell(Decision.Read(entry.Payload.ToArray())!.Batch);
     }
 
     // ---- Words
 
-    protected override string Tell(ProtocolMessage message) => message switch
-    {
-        Assignment m => $"PRE-PREPARE {m.Order.Statement.View}/{m.Order.Statement.Slot} {Tell(m.Batch)}",
-        Signed<Prepare> m => $"PREPARE {m.Statement.View}/{m.Statement.Slot} {Tell(m.Statement.Digest)}",
-        Signed<Commit> m => $"COMMIT {m.Statement.View}/{m.Statement.Slot} {Tell(m.Statement.Digest)}",
-        Signed<Checkpoint> m => $"CHECKPOINT {m.Statement.State.Slot}",
-        Signed<ViewChange> m => $"VIEW-CHANGE {m.Statement.View} stable {m.Statement.StableSlot} prepared [{string.Join(" ", m.Statement.Prepared.Select(p => $"{p.View}/{p.Slot}:{Tell(p.Digest)}"))}]",
-        Signed<NewView> m => $"NEW-VIEW {m.Statement.View} from [{string.Join(" ", m.Statement.Changes.Select(c => c.By.ToString()))}]: [{string.Join(" ", m.Statement.Orders.Select(o => $"{o.Statement.Slot}:{Tell(o.Statement.Digest)}"))}]",
-        Request m => $"REQUEST {string.Join(" ", m.Envelopes.Select(e => _names.GetValueOrDefault(e.Digest, e.Kind.ToString())))}",
-        StableCheckpoint m => $"stable checkpoint {m.State.Slot}, snapshot {m.State.SnapshotSlot}",
-        GetBody m => $"GET-BODY {m.Slot} {Tell(m.Digest)}",
-        Body m => $"BODY {m.Slot} {Tell(m.Batch)}",
-        GetDecisions m => $"decisions from {m.First}?",
-        Decisions m => $"DECISION {m.First} to {m.Last}",
-        GetStateList => "snapshot?",
-        StateList m => $"META-DATA {m.Slot}, {m.Parts.Length} parts",
-        GetStatePart m => $"FETCH {m.Slot} part {m.Part}",
-        StatePart m => $"DATA {m.Slot} part {m.Part}",
-        _ => message.GetType().Name,
-    };
+    protected override string Tell(ProtocolMessage message) =>
+        message switch
+        {
+            Assignment m => $"PRE-PREPARE {m.Order.Statement.View}/{m.Order.Statement.Slot} {Tell(m.Batch)}",
+            Signed<Prepare> m => $"PREPARE {m.Statement.View}/{m.Statement.Slot} {Tell(m.Statement.Digest)}",
+            Signed<Commit> m => $"COMMIT {m.Statement.View}/{m.Statement.Slot} {Tell(m.Statement.Digest)}",
+            Signed<Checkpoint> m => $"CHECKPOINT {m.Statement.State.Slot}",
+            Signed<ViewChange> m =>
+                $"VIEW-CHANGE {m.Statement.View} stable {m.Statement.StableSlot} prepared [{string.Join(" ", m.Statement.Prepared.Select(p => $"{p.View}/{p.Slot}:{Tell(p.Digest)}"))}]",
+            Signed<NewView> m =>
+                $"NEW-VIEW {m.Statement.View} from [{string.Join(" ", m.Statement.Changes.Select(c => c.By.ToString()))}]: [{string.Join(" ", m.Statement.Orders.Select(o => $"{o.Statement.Slot}:{Tell(o.Statement.Digest)}"))}]",
+            Request m => $"REQUEST {string.Join(" ", m.Envelopes.Select(e => _names.GetValueOrDefault(e.Digest, e.Kind.ToString())))}",
+            StableCheckpoint m => $"stable checkpoint {m.State.Slot}, snapshot {m.State.SnapshotSlot}",
+            GetBody m => $"GET-BODY {m.Slot} {Tell(m.Digest)}",
+            Body m => $"BODY {m.Slot} {Tell(m.Batch)}",
+            GetDecisions m => $"decisions from {m.First}?",
+            Decisions m => $"DECISION {m.First} to {m.Last}",
+            GetStateList => "snapshot?",
+            StateList m => $"META-DATA {m.Slot}, {m.Parts.Length} parts",
+            GetStatePart m => $"FETCH {m.Slot} part {m.Part}",
+            StatePart m => $"DATA {m.Slot} part {m.Part}",
+            _ => message.GetType().Name,
+        };
 
     private string Tell(Batch batch)
     {
-        string told = batch.IsNull ? "null" : string.Join("+", batch.Envelopes.Select(e => _names.GetValueOrDefault(e.Digest, e.Kind.ToString())));
+        string told = batch.IsNull
+            ? "null"
+            : string.Join("+", batch.Envelopes.Select(e => _names.GetValueOrDefault(e.Digest, e.Kind.ToString())));
         _names[batch.Digest] = told;
         return told;
     }

@@ -6,7 +6,8 @@ namespace Quorate.Protocols.Tests.Pbft;
 public class RequestQueuesTests
 {
     private readonly RequestQueues _queues = new();
-    private long _number, _slot;
+    private long _number,
+        _slot;
 
     private void Add(ulong origin)
     {
@@ -25,14 +26,17 @@ public class RequestQueuesTests
     [Fact]
     public void Whoever_asks_one_thing_at_a_time_does_not_pass_whoever_has_much()
     {
-        for (int i = 0; i < 20; i++) Add(1);
-        for (ulong client = 2; client <= 4; client++) Add(client);
+        for (int i = 0; i < 20; i++)
+            Add(1);
+        for (ulong client = 2; client <= 4; client++)
+            Add(client);
         var order = new List<ulong>();
         for (int i = 0; i < 16; i++)
         {
             ulong served = Next();
             order.Add(served);
-            if (served != 1) Add(served);
+            if (served != 1)
+                Add(served);
         }
         Assert.Equal(Enumerable.Repeat<ulong[]>([1, 2, 3, 4], 4).SelectMany(static o => o), order);
     }

@@ -11,7 +11,11 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
 
     public PrimaryBackupCore Core { get; private set; } = null!;
     public PrimaryBackupState State => Core.State;
-    public override IProtocolCore Protocol { get => Core; protected set => Core = (PrimaryBackupCore)value; }
+    public override IProtocolCore Protocol
+    {
+        get => Core;
+        protected set => Core = (PrimaryBackupCore)value;
+    }
     public ReplicaIncarnation Seat => new(Id, Directory, Run);
 
     protected override void MakeCore() => Core = new PrimaryBackupCore(bench.Options);
@@ -24,7 +28,8 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
 
     protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
-        if (verb.Persist != PersistKind.Append) return;
+        if (verb.Persist != PersistKind.Append)
+            return;
         Memory.Map.TryTermOf(verb.First - 1, out ulong before);
         for (int i = 0; i < entries.Count; i++)
         {
@@ -39,13 +44,17 @@ internal sealed class BackupNode(ReplicaId id, ulong directory, BackupBench benc
 
     protected override void OnStepped()
     {
-        if (!State.IsPrimary) return;
+        if (!State.IsPrimary)
+            return;
         bench.All.Orders(State.Self, State.Term);
-        if (!State.TermIsOpen || (State.Term == _opened && State.Commit == _commit)) return;
-        if (State.Term != _opened) bench.All.Opened(State);
+        if (!State.TermIsOpen || (State.Term == _opened && State.Commit == _commit))
+            return;
+        if (State.Term != _opened)
+            bench.All.Opened(State);
         (_opened, _commit) = (State.Term, State.Commit);
         foreach (var other in bench.Nodes)
-            if (other.Up) PrimaryBackupGlobalInvariants.Answers(State, other.Core, bench.Now);
+            if (other.Up)
+                PrimaryBackupGlobalInvariants.Answers(State, other.Core, bench.Now);
     }
 }
 
@@ -69,9 +78,11 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         Nodes = [.. Enumerable.Range(1, members).Select(i => new BackupNode(new ReplicaId((byte)i), (ulong)i, this))];
         Row = View.CreateInitial(Nodes.Select(n => new ReplicaIncarnation(n.Id, n.Directory, 0)), minInSync, mode);
         All = new PrimaryBackupGlobalInvariants(this, Row);
-        foreach (var node in Nodes) Start(node.Id.Value);
+        foreach (var node in Nodes)
+            Start(node.Id.Value);
         Settle();
-        if (members > 0) TakeOver(1);
+        if (members > 0)
+            TakeOver(1);
     }
 
     public PrimaryBackupOptions Options { get; }
@@ -106,7 +117,8 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     public ViewResult Judge(ViewRequest request)
     {
         var verdict = ViewRules.Decide(Row, request);
-        if (ReferenceEquals(verdict.View, Row)) return verdict;
+        if (ReferenceEquals(verdict.View, Row))
+            return verdict;
         Row = verdict.View;
         All.Ruled(Row);
         return verdict;
@@ -173,12 +185,16 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
             bool moved = false;
             foreach (var node in Nodes)
             {
-                if (!node.Up || !Takes(among, node.Id.Value)) continue;
-                if (node.Pending > 0 && node.Id.Value != _hangs) node.Sync(Time, node.Pending);
+                if (!node.Up || !Takes(among, node.Id.Value))
+                    continue;
+                if (node.Pending > 0 && node.Id.Value != _hangs)
+                    node.Sync(Time, node.Pending);
             }
             moved |= Deliver(f => Takes(among, f.From) && Takes(among, f.To));
-            if (judges) moved |= Answer(among);
-            if (!moved && !Array.Exists(Nodes, n => n.Up && n.Pending > 0 && Takes(among, n.Id.Value) && n.Id.Value != _hangs)) return;
+            if (judges)
+                moved |= Answer(among);
+            if (!moved && !Array.Exists(Nodes, n => n.Up && n.Pending > 0 && Takes(among, n.Id.Value) && n.Id.Value != _hangs))
+                return;
         }
         Assert.Fail("it never comes to rest");
     }
@@ -191,11 +207,12 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
 
     public void Pass(long micros, bool judges, params int[] among)
     {
-        for (long until = Now + micros; Now < until;)
+        for (long until = Now + micros; Now < until; )
         {
             Now += 5_000;
             foreach (var node in Nodes)
-                if (node.Up && node.Core.NextWake <= Now) node.Wake(Time);
+                if (node.Up && node.Core.NextWake <= Now)
+                    node.Wake(Time);
             Settle(judges, among);
             _flying.RemoveAll(f => !Takes(among, f.From) || !Takes(among, f.To)); // lost
         }
@@ -208,7 +225,8 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         while (this[member].State.Round == round)
         {
             Now += 1_000;
-            if (this[member].Core.NextWake <= Now) this[member].Wake(Time);
+            if (this[member].Core.NextWake <= Now)
+                this[member].Wake(Time);
         }
     }
 
@@ -232,13 +250,15 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         for (int i = 0; i < Questions.Count; i++)
         {
             var (by, request) = Questions[i];
-            if (!Takes(among, by)) continue;
+            if (!Takes(among, by))
+                continue;
             Questions.RemoveAt(i--);
             Judge(request);
         }
         foreach (var node in Nodes)
         {
-            if (!node.Up || !Takes(among, node.Id.Value) || node.State.View.Version >= Row.Version) continue;
+            if (!node.Up || !Takes(among, node.Id.Value) || node.State.View.Version >= Row.Version)
+                continue;
             Tell(node.Id.Value);
             any = true;
         }
@@ -250,7 +270,7 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     {
         bool any = false;
         int arrived = 0;
-        for (int i = 0; i < _flying.Count;)
+        for (int i = 0; i < _flying.Count; )
         {
             var f = _flying[i];
             if (!fits((f.From, f.To, f.Message)))
@@ -283,7 +303,8 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     private void Arrive(in Sent f)
     {
         var to = this[f.To];
-        if (!to.Up) return;
+        if (!to.Up)
+            return;
         var body = f.Message is BodyMessage m ? m.Body : default;
         var message = _codec.Decode(f.Bytes, to.Chunks, body);
         Assert.NotNull(message);
@@ -298,7 +319,8 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     {
         All.OnSend(from.Id, from.Directory, message);
         var bytes = new ByteWriter();
-        if (_codec.Encode(message, from.Memory, bytes) != EntryRead.Here) return;
+        if (_codec.Encode(message, from.Memory, bytes) != EntryRead.Here)
+            return;
         _flying.Add(new Sent(from.Id.Value, to.Value, message, bytes.Written.ToArray()));
     }
 
@@ -307,8 +329,10 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
         var request = ViewRequest.Decode(question.Span);
         Assert.NotNull(request);
         Assert.Equal(question.Span, request.Encode().Span);
-        if (request.Kind == ViewRequestKind.Report) Reports[node.Id.Value] = request;
-        else Questions.Add((node.Id.Value, request));
+        if (request.Kind == ViewRequestKind.Report)
+            Reports[node.Id.Value] = request;
+        else
+            Questions.Add((node.Id.Value, request));
     }
 
     void ILogTheatre.Answered(LogNode node, in OutboxAction answer) => _answers[answer.Proposal] = (answer.Answer, answer.A);
@@ -323,7 +347,8 @@ internal sealed class BackupBench : ILogTheatre, IPrimaryBackupWitness
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {
         foreach (var node in Nodes)
-            if (node is { Up: true, State.IsPrimary: true } && node.State.Term == term) return node.State.Log;
+            if (node is { Up: true, State.IsPrimary: true } && node.State.Term == term)
+                return node.State.Log;
         return null;
     }
 }

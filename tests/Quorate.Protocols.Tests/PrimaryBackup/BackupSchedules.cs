@@ -38,7 +38,8 @@ public static class BackupSchedules
         Assert.Equal(b[4].State.Log.Last, b[4].Delivered);
         Assert.Equal(AnswerKind.ReadAt, b.AnswerOf(read)!.Value.Kind);
         Assert.Equal([b[4].Seat], b.Row.InSync);
-        for (int back = 1; back <= 3; back++) b.Start(back);
+        for (int back = 1; back <= 3; back++)
+            b.Start(back);
         b.Pass(1_000_000);
         Assert.Equal(4, b.Row.InSync.Length);
         Assert.All(b.Nodes, n => Assert.Equal(b[4].Digest, n.Digest));
@@ -107,7 +108,8 @@ public static class BackupSchedules
     {
         var b = Level(2);
         long last = b.Write(1, 2);
-        for (int i = 0; i < 120 && b[1].Delivered < last; i++) b.PassWithoutDisk(5_000, 2);
+        for (int i = 0; i < 120 && b[1].Delivered < last; i++)
+            b.PassWithoutDisk(5_000, 2);
         Assert.Equal(last, b[1].Delivered);
         Assert.Equal([b[1].Seat], b.Row.InSync);
     }
@@ -119,7 +121,8 @@ public static class BackupSchedules
         b.Write(1, 2);
         b.PassWithoutDisk(700_000, 1);
         var watch = new ViewWatch(b.Now, 250_000);
-        foreach (var report in b.Reports.Values) watch.Receive(b.Now, report);
+        foreach (var report in b.Reports.Values)
+            watch.Receive(b.Now, report);
         var proposed = watch.Next(b.Now, b.Row);
         Assert.Equal(b[2].Seat, proposed?.Of);
         Assert.Null(b.Judge(proposed!).Refusal);
@@ -132,7 +135,13 @@ public static class BackupSchedules
     public static void One_silent_primary_needs_a_second_word_against_it()
     {
         var seats = Enumerable.Range(1, 2).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
-        var row = new View { Term = 1, Version = 4, Primary = seats[0], InSync = seats };
+        var row = new View
+        {
+            Term = 1,
+            Version = 4,
+            Primary = seats[0],
+            InSync = seats,
+        };
         var watch = new ViewWatch(0, 100);
         watch.Receive(50, new ViewRequest(ViewRequestKind.Report, seats[1]));
         Assert.Null(watch.Next(60, row)); // it took office lately: it would have heard nobody yet
@@ -194,7 +203,8 @@ public static class BackupSchedules
     {
         var b = Level(2, mode: ReplicationMode.Async);
         long shared = b[1].State.Log.Last;
-        for (byte i = 0; i < 3; i++) b.Write(1, i);
+        for (byte i = 0; i < 3; i++)
+            b.Write(1, i);
         b.SyncDisk(1);
         Assert.Equal(shared + 3, b[1].Delivered);
         b.PassAlone(50_000, 1);
@@ -215,9 +225,22 @@ public static class BackupSchedules
     public static void Whoever_lacks_least_takes_over()
     {
         var seats = Enumerable.Range(1, 3).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), (ulong)i, 1)).ToArray();
-        var row = new View { Term = 1, Version = 4, Primary = seats[0], InSync = seats, Mode = ReplicationMode.Async };
+        var row = new View
+        {
+            Term = 1,
+            Version = 4,
+            Primary = seats[0],
+            InSync = seats,
+            Mode = ReplicationMode.Async,
+        };
         ViewRequest Report(int member, long last, bool hears) =>
-            new(ViewRequestKind.Report, seats[member - 1]) { Term = 1, LastTerm = 1, Last = last, Well = hears };
+            new(ViewRequestKind.Report, seats[member - 1])
+            {
+                Term = 1,
+                LastTerm = 1,
+                Last = last,
+                Well = hears,
+            };
         var watch = new ViewWatch(0, 100);
         watch.Receive(900, Report(2, 10, hears: true));
         watch.Receive(910, Report(3, 12, hears: false));
@@ -237,7 +260,8 @@ public static class BackupSchedules
         var b = new BackupBench(2, mode: ReplicationMode.Async, options: new PrimaryBackupOptions { AsyncMaxLag = 2 });
         b.Pass(50_000);
         long shared = b[1].State.Log.Last;
-        for (byte i = 0; i < 5; i++) b.Write(1, i);
+        for (byte i = 0; i < 5; i++)
+            b.Write(1, i);
         b.SyncDisk(1);
         Assert.Equal(shared + 2, b[1].Delivered);
         b.Settle();
@@ -257,7 +281,12 @@ public static class BackupSchedules
         b.Pass(500_000, 2);
         Assert.False(b[2].State.IsPrimary);
         Assert.NotNull(b.Judge(b.Named(ViewRequestKind.AcceptLoss, 2)).Refusal);
-        var nobody = new ViewRequest(ViewRequestKind.Elect) { Term = b.Row.Term, Version = b.Row.Version, Silent = b.Row.InSync };
+        var nobody = new ViewRequest(ViewRequestKind.Elect)
+        {
+            Term = b.Row.Term,
+            Version = b.Row.Version,
+            Silent = b.Row.InSync,
+        };
         Assert.Null(b.Judge(nobody).Refusal);
         Assert.Null(b.Judge(b.Named(ViewRequestKind.AcceptLoss, 2)).Refusal);
         b.Pass(700_000, 2);
@@ -316,7 +345,8 @@ public static class BackupSchedules
     {
         var b = Level(2, new PrimaryBackupOptions { TrailingBytes = 0 });
         b.Pass(400_000, 1);
-        for (byte i = 0; i < 5; i++) b.Write(1, i);
+        for (byte i = 0; i < 5; i++)
+            b.Write(1, i);
         b.Settle(1);
         b.TakeSnapshot(1);
         b.Settle(1);

@@ -26,7 +26,14 @@ public class ViewRulesTests
     public void Without_those_in_sync_nobody_takes_over_but_by_name()
     {
         var (one, two) = (new ReplicaIncarnation(new ReplicaId(1), 1, 1), new ReplicaIncarnation(new ReplicaId(2), 2, 1));
-        var row = new View { Term = 3, Version = 9, Primary = one, InSync = [one], Learners = [two] };
+        var row = new View
+        {
+            Term = 3,
+            Version = 9,
+            Primary = one,
+            InSync = [one],
+            Learners = [two],
+        };
         var watch = new ViewWatch(0, 100);
         watch.Receive(1_000, new ViewRequest(ViewRequestKind.Report, two) { LastTerm = 2, Last = 7 });
         Assert.Null(watch.Next(790, row));
@@ -36,7 +43,12 @@ public class ViewRulesTests
         Assert.Equal(two, watch.MinBehind(1_020, vacant));
 
         ViewRequest Word(View named, ViewRequestKind kind) =>
-            new(kind, Of: two) { Term = named.Term, Version = named.Version, Silent = [one] };
+            new(kind, Of: two)
+            {
+                Term = named.Term,
+                Version = named.Version,
+                Silent = [one],
+            };
         Assert.NotNull(ViewRules.Decide(row, Word(row, ViewRequestKind.Elect)).Refusal);
         Assert.NotNull(ViewRules.Decide(row, Word(row, ViewRequestKind.AcceptLoss)).Refusal);
         var accepted = ViewRules.Decide(vacant, Word(vacant, ViewRequestKind.AcceptLoss));
@@ -52,18 +64,33 @@ public class ViewRulesTests
         var seats = Enumerable.Range(1, 4).Select(i => new ReplicaIncarnation(new ReplicaId((byte)i), 7UL << i, (ulong)i)).ToArray();
         var row = new View
         {
-            Term = 5, Version = 77, Primary = seats[1], InSync = [seats[1]], Eligible = [seats[0]], Learners = [seats[2], seats[3]],
+            Term = 5,
+            Version = 77,
+            Primary = seats[1],
+            InSync = [seats[1]],
+            Eligible = [seats[0]],
+            Learners = [seats[2], seats[3]],
             MinInSync = 2,
-            Mode = ReplicationMode.Async, Released = true, Losses = 3, LossTerm = 4,
+            Mode = ReplicationMode.Async,
+            Released = true,
+            Losses = 3,
+            LossTerm = 4,
         };
         Assert.Equal(row, View.Decode(row.Encode().Span));
         var request = new ViewRequest(ViewRequestKind.Elect, seats[0], seats[1])
         {
-            Term = 5, Version = 77, Well = true, LastTerm = 4, Last = 900, Silent = seats,
+            Term = 5,
+            Version = 77,
+            Well = true,
+            LastTerm = 4,
+            Last = 900,
+            Silent = seats,
         };
         Assert.Equal(request.Encode().Span, ViewRequest.Decode(request.Encode().Span)!.Encode().Span);
-        for (int length = 0; length < row.Encode().Length; length++) Assert.Null(View.Decode(row.Encode().Span[..length]));
-        for (int length = 0; length < request.Encode().Length; length++) Assert.Null(ViewRequest.Decode(request.Encode().Span[..length]));
+        for (int length = 0; length < row.Encode().Length; length++)
+            Assert.Null(View.Decode(row.Encode().Span[..length]));
+        for (int length = 0; length < request.Encode().Length; length++)
+            Assert.Null(ViewRequest.Decode(request.Encode().Span[..length]));
     }
 
 #if MUTANTS

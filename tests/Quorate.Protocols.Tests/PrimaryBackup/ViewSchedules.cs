@@ -16,7 +16,8 @@ public static class ViewSchedules
 
     private static View After(View row, params ViewRequest[] requests)
     {
-        foreach (var request in requests) row = ViewRules.Decide(row, request).View;
+        foreach (var request in requests)
+            row = ViewRules.Decide(row, request).View;
         return row;
     }
 
@@ -24,7 +25,8 @@ public static class ViewSchedules
     private static View Led(int members, byte minInSync = 1)
     {
         var row = View.CreateInitial(Enumerable.Range(1, members).Select(i => Of((byte)i, 0)), minInSync);
-        for (byte i = 1; i <= members; i++) row = After(row, new ViewRequest(ViewRequestKind.Register, Of(i)) { Well = true });
+        for (byte i = 1; i <= members; i++)
+            row = After(row, new ViewRequest(ViewRequestKind.Register, Of(i)) { Well = true });
         return After(row, Ask(row, ViewRequestKind.Elect, default, Of(1)));
     }
 

@@ -12,6 +12,7 @@ public class QuorumSystemTests
     private readonly ref struct Values(ReadOnlySpan<long> of) : IVoterValues
     {
         private readonly ReadOnlySpan<long> _of = of;
+
         public long ValueOf(ConfiguredMember voter) => _of[voter.Id.Value - 1];
     }
 
@@ -23,16 +24,27 @@ public class QuorumSystemTests
         for (ulong seed = 1; seed <= 1_500; seed++)
         {
             var configuration = Draw(seed);
-            if (configuration.VoterCount == 0 || QuorumSystem.Validate(configuration) is not null) continue;
+            if (configuration.VoterCount == 0 || QuorumSystem.Validate(configuration) is not null)
+                continue;
             systems++;
-            int n = configuration.Members.Length, all = (1 << n) - 1;
+            int n = configuration.Members.Length,
+                all = (1 << n) - 1;
             for (int elect = 0; elect <= all; elect++)
             {
                 bool elects = QuorumSystem.Reached(configuration, QuorumPhase.Election, new Mask(elect)) >= 1;
                 // What an election misses must hold no write quorum.
-                Assert.False(elects && QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) >= 1, $"{configuration.Rule} of seed {seed}: {elect:b} elects past {all & ~elect:b}");
-                Assert.True(!elects || QuorumSystem.Reached(configuration, QuorumPhase.Election, new Mask(elect | (1 << (int)(seed % (ulong)n)))) >= 1);
-                Assert.Equal(QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) < 1, QuorumSystem.IntersectsEveryQuorum(configuration, QuorumPhase.Write, new Mask(elect)));
+                Assert.False(
+                    elects && QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) >= 1,
+                    $"{configuration.Rule} of seed {seed}: {elect:b} elects past {all & ~elect:b}"
+                );
+                Assert.True(
+                    !elects
+                        || QuorumSystem.Reached(configuration, QuorumPhase.Election, new Mask(elect | (1 << (int)(seed % (ulong)n)))) >= 1
+                );
+                Assert.Equal(
+                    QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(all & ~elect)) < 1,
+                    QuorumSystem.IntersectsEveryQuorum(configuration, QuorumPhase.Write, new Mask(elect))
+                );
             }
         }
         Assert.InRange(systems, 700, 1_499);
@@ -51,8 +63,10 @@ public class QuorumSystemTests
             {
                 int mask = 0;
                 for (int i = 0; i < values.Length; i++)
-                    if (values[i] >= v) mask |= 1 << i;
-                if (QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(mask)) >= 1) best = v;
+                    if (values[i] >= v)
+                        mask |= 1 << i;
+                if (QuorumSystem.Reached(configuration, QuorumPhase.Write, new Mask(mask)) >= 1)
+                    best = v;
             }
             long reached = QuorumSystem.Reached(configuration, QuorumPhase.Write, new Values(values));
             Assert.Equal(best, reached);
@@ -66,15 +80,24 @@ public class QuorumSystemTests
     [InlineData(6, 0, 6, "not possible")]
     public void Sizes_that_may_miss_each_other_are_refused(byte elect, byte write, int voters, string? why)
     {
-        var refusal = QuorumSystem.Validate(new ClusterConfiguration(Enumerable.Range(1, voters).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, "")), rule: new QuorumRule(QuorumKind.Flexible, elect, write)));
-        if (why is null) Assert.Null(refusal);
-        else Assert.Contains(why, refusal, StringComparison.Ordinal);
+        var refusal = QuorumSystem.Validate(
+            new ClusterConfiguration(
+                Enumerable.Range(1, voters).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, "")),
+                rule: new QuorumRule(QuorumKind.Flexible, elect, write)
+            )
+        );
+        if (why is null)
+            Assert.Null(refusal);
+        else
+            Assert.Contains(why, refusal, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Votes_without_weight_are_refused_and_the_rule_travels_with_the_configuration()
     {
-        var members = Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "h:" + i, Weight: 0, Zone: (byte)i));
+        var members = Enumerable
+            .Range(1, 3)
+            .Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "h:" + i, Weight: 0, Zone: (byte)i));
         var none = new ClusterConfiguration(members, rule: new QuorumRule(QuorumKind.Weighted));
         Assert.Equal("no voter has any weight", QuorumSystem.Validate(none));
         var back = ClusterConfiguration.Decode(none.Encode())!;
@@ -88,7 +111,22 @@ public class QuorumSystemTests
     {
         var chance = new Prng(seed);
         int n = 1 + (int)chance.Below(7);
-        var rule = (QuorumKind)chance.Below(4) is var kind && kind == QuorumKind.Flexible ? new QuorumRule(kind, (byte)chance.Below(n + 1), (byte)chance.Below(n + 1)) : new QuorumRule(kind);
-        return new ClusterConfiguration(Enumerable.Range(1, n).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, chance.Chance(0.9), "", Weight: (byte)chance.Below(4), Zone: (byte)chance.Below(3))), rule: rule);
+        var rule =
+            (QuorumKind)chance.Below(4) is var kind && kind == QuorumKind.Flexible
+                ? new QuorumRule(kind, (byte)chance.Below(n + 1), (byte)chance.Below(n + 1))
+                : new QuorumRule(kind);
+        return new ClusterConfiguration(
+            Enumerable
+                .Range(1, n)
+                .Select(i => new ConfiguredMember(
+                    new ReplicaId((byte)i),
+                    (ulong)i,
+                    chance.Chance(0.9),
+                    "",
+                    Weight: (byte)chance.Below(4),
+                    Zone: (byte)chance.Below(3)
+                )),
+            rule: rule
+        );
     }
 }

@@ -21,7 +21,18 @@ public class RaftCodecTests
         return image;
     }
 
-    private static Append Range(long prev, ulong prevTerm, long last) => new() { Term = 9, PrevIndex = prev, PrevTerm = prevTerm, Last = last, Commit = 3, Round = 4, ProvenMicros = 5, ProvenRun = 6 };
+    private static Append Range(long prev, ulong prevTerm, long last) =>
+        new()
+        {
+            Term = 9,
+            PrevIndex = prev,
+            PrevTerm = prevTerm,
+            Last = last,
+            Commit = 3,
+            Round = 4,
+            ProvenMicros = 5,
+            ProvenRun = 6,
+        };
 
     internal static IEnumerable<ProtocolMessage> Messages()
     {
@@ -31,15 +42,34 @@ public class RaftCodecTests
         yield return new VoteReply(7, false);
         yield return Range(1, 1, 4);
         yield return Range(4, 3, 4);
-        yield return new AppendReply { Term = 1, Ok = false, RejectedPrev = 2, HintIndex = 3, HintTerm = 4, Round = 5, Run = 6, SentMicros = 7 };
-        yield return new InstallSnapshot(9, new ConfigurationAt(2, new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 8, true, "a:1")])), new BodyHandle(new SnapshotIdentity(5, 4, 3), 0, 0));
+        yield return new AppendReply
+        {
+            Term = 1,
+            Ok = false,
+            RejectedPrev = 2,
+            HintIndex = 3,
+            HintTerm = 4,
+            Round = 5,
+            Run = 6,
+            SentMicros = 7,
+        };
+        yield return new InstallSnapshot(
+            9,
+            new ConfigurationAt(2, new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 8, true, "a:1")])),
+            new BodyHandle(new SnapshotIdentity(5, 4, 3), 0, 0)
+        );
         yield return new InstallReply(1, 2, 3, 4, true);
         yield return new TimeoutNow(3);
         yield return new ReadIndex(1, 2);
         yield return new ReadIndexReply(1, 2, 3, true);
         yield return new LossQuestion(7, 3, [new DamagedEntry(5, 8), new DamagedEntry(6, 9)]);
-        yield return new LossAnswer(8, 7, 3, [new DamagedEntry(5, 8), new DamagedEntry(6, 9)],
-            [LossEvidence.Had, LossEvidence.NothingOfItsTerm]);
+        yield return new LossAnswer(
+            8,
+            7,
+            3,
+            [new DamagedEntry(5, 8), new DamagedEntry(6, 9)],
+            [LossEvidence.Had, LossEvidence.NothingOfItsTerm]
+        );
     }
 
     [Fact]
@@ -70,7 +100,8 @@ public class RaftCodecTests
     }
 
     [Fact]
-    public void A_range_that_is_gone_is_not_sent() => Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
+    public void A_range_that_is_gone_is_not_sent() =>
+        Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
 
     [Fact]
     public void Cut_bytes_are_no_message_and_no_flip_is_believed_blindly()
@@ -82,7 +113,8 @@ public class RaftCodecTests
             var w = new ByteWriter();
             _codec.Encode(message, journal, w);
             var bytes = w.Written.ToArray();
-            for (int cut = 0; cut < bytes.Length; cut++) Assert.Null(_codec.Decode(bytes.AsSpan(0, cut), _chunks, default));
+            for (int cut = 0; cut < bytes.Length; cut++)
+                Assert.Null(_codec.Decode(bytes.AsSpan(0, cut), _chunks, default));
             for (int i = 0; i < 200; i++)
             {
                 var bad = (byte[])bytes.Clone();

@@ -8,15 +8,24 @@ public class RaftGlobalInvariantsTests
     private sealed class NobodyElse : IRaftWitness
     {
         public LogMap? DurableLog(ReplicaId id, ulong directory) => null;
+
         public Promise DurablePromise(ReplicaId id) => default;
+
         public LogMap? LogOfLeader(ulong term) => null;
+
         public bool IsDamaged(ReplicaId id, long index) => false;
     }
 
     private static RaftState Replica(byte id, long commit, params ulong[] terms)
     {
-        var state = new RaftState { Self = new ReplicaId(id), Term = 9, Commit = commit };
-        foreach (ulong term in terms) state.Log.Append(term, 1);
+        var state = new RaftState
+        {
+            Self = new ReplicaId(id),
+            Term = 9,
+            Commit = commit,
+        };
+        foreach (ulong term in terms)
+            state.Log.Append(term, 1);
         return state;
     }
 

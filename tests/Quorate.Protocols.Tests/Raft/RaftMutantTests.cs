@@ -12,14 +12,19 @@ public class RaftMutantTests(ITestOutputHelper output)
 {
     private const ulong Bound = 6_000;
 
-    public static TheoryData<Mutant> Planted => new(Enum.GetValues<Mutant>().Where(m => m is >= Mutant.CountSelfAtAppend and <= Mutant.KeepTailOnInstall and not Mutant.DurableByIndexNotTicket));
+    public static TheoryData<Mutant> Planted =>
+        new(
+            Enum.GetValues<Mutant>()
+                .Where(m => m is >= Mutant.CountSelfAtAppend and <= Mutant.KeepTailOnInstall and not Mutant.DurableByIndexNotTicket)
+        );
 
     [Theory, MemberData(nameof(Planted))]
     public void Is_caught_by_a_world(Mutant mutant)
     {
         for (ulong seed = 0; seed < Bound; seed++)
         {
-            if (Failure(mutant, seed) is not { } how) continue;
+            if (Failure(mutant, seed) is not { } how)
+                continue;
             Assert.Null(Failure(Mutant.None, seed));
             output.WriteLine($"{mutant}: seed {seed}: {how}");
             return;
@@ -71,10 +76,19 @@ public class RaftMutantTests(ITestOutputHelper output)
     }
 
     /// <summary>One bug needs a rare kind of weather: many elections whose votes come late.</summary>
-    private static WorldShape Shape(Mutant mutant, ulong seed) => mutant switch
-    {
-        Mutant.StaleVoteCounted => WorldShape.Of(seed) with { Members = 5, Spares = 0, Membership = false, Straggle = 0.3, Loss = 0.1, FaultMicros = 60_000 },
-        _ => WorldShape.Of(seed),
-    };
+    private static WorldShape Shape(Mutant mutant, ulong seed) =>
+        mutant switch
+        {
+            Mutant.StaleVoteCounted => WorldShape.Of(seed) with
+            {
+                Members = 5,
+                Spares = 0,
+                Membership = false,
+                Straggle = 0.3,
+                Loss = 0.1,
+                FaultMicros = 60_000,
+            },
+            _ => WorldShape.Of(seed),
+        };
 }
 #endif

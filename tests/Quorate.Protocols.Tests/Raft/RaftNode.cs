@@ -14,7 +14,11 @@ internal sealed class RaftNode(ReplicaId id, ulong directory, RaftOptions option
 {
     public RaftCore Core { get; set; } = new(options);
 
-    public override IProtocolCore Protocol { get => Core; protected set => Core = (RaftCore)value; }
+    public override IProtocolCore Protocol
+    {
+        get => Core;
+        protected set => Core = (RaftCore)value;
+    }
 
     protected override void MakeCore() => Core = new RaftCore(options);
 
@@ -24,14 +28,17 @@ internal sealed class RaftNode(ReplicaId id, ulong directory, RaftOptions option
     {
         DamagedEntry[] before = [.. Core.State.Damaged];
         step();
-        if (heard is AcceptLoss) return; // an operator's word, not the protocol's
+        if (heard is AcceptLoss)
+            return; // an operator's word, not the protocol's
         foreach (var d in before)
-            if (!Core.State.Damaged.Contains(d)) theatre.Ghost.OnDamageCleared(Id, Core.State.Log, d);
+            if (!Core.State.Damaged.Contains(d))
+                theatre.Ghost.OnDamageCleared(Id, Core.State.Log, d);
     }
 
     protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
-        if (verb.Persist != PersistKind.Append) return;
+        if (verb.Persist != PersistKind.Append)
+            return;
         for (int i = 0; i < entries.Count; i++)
         {
             Memory.Map.TryTermOf(verb.First + i - 1, out ulong before);
@@ -41,17 +48,20 @@ internal sealed class RaftNode(ReplicaId id, ulong directory, RaftOptions option
 
     protected override void OnDelivers(long first, long last)
     {
-        if (Core.State.Role == Role.Leader) theatre.Ghost.Committed(Core.State);
+        if (Core.State.Role == Role.Leader)
+            theatre.Ghost.Committed(Core.State);
     }
 
-    protected override void OnDelivered(in EntryView entry) => theatre.Ghost.Delivered(Id, Core.State.Term, entry.Index, entry.Term, entry.Kind, entry.Checksum);
+    protected override void OnDelivered(in EntryView entry) =>
+        theatre.Ghost.Delivered(Id, Core.State.Term, entry.Index, entry.Term, entry.Kind, entry.Checksum);
 
     protected override void OnInstalled(in SnapshotIdentity snapshot) => theatre.Ghost.Installed(Id, snapshot);
 
     protected override void OnStepped()
     {
         Invariant.That(Core.State.Commit == Delivered, "StateMachineSafety", $"{Id}: commit {Core.State.Commit}, delivered {Delivered}");
-        if (Core.State.Role == Role.Leader) theatre.Ghost.Led(Core.State);
+        if (Core.State.Role == Role.Leader)
+            theatre.Ghost.Led(Core.State);
     }
 
     public override string ToString()

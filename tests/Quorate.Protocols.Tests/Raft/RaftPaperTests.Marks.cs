@@ -24,7 +24,9 @@ public partial class RaftPaperTests
         Assert.Empty(core.State.Damaged);
     }
 
-    [Fact(DisplayName = "storage.md §2.1 a damaged entry inside the log is asked for again, put in its place, and nothing is delivered over it")]
+    [Fact(
+        DisplayName = "storage.md §2.1 a damaged entry inside the log is asked for again, put in its place, and nothing is delivered over it"
+    )]
     public void Repairs()
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2, 2]);
@@ -41,7 +43,9 @@ public partial class RaftPaperTests
         Assert.Empty(core.State.Damaged);
     }
 
-    [Fact(DisplayName = "storage.md §2.4 a damaged entry put back in its place is durable with its own write, and nothing above it earlier")]
+    [Fact(
+        DisplayName = "storage.md §2.4 a damaged entry put back in its place is durable with its own write, and nothing above it earlier"
+    )]
     public void RepairsAreHeld()
     {
         var core = Start(mark: [new DamagedEntry(1, 2)], terms: [1, 1, 1, 1]);
@@ -64,7 +68,8 @@ public partial class RaftPaperTests
         Assert.Equal(4, core.State.DurableIndex);
     }
 
-    private static LossAnswer Denied(RaftCore core, LossEvidence word) => new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Damaged], [.. core.State.Damaged.Select(_ => word)]);
+    private static LossAnswer Denied(RaftCore core, LossEvidence word) =>
+        new(core.State.LossTerm, core.State.LossTerm, 1, [.. core.State.Damaged], [.. core.State.Damaged.Select(_ => word)]);
 
     private void LetTime(RaftCore core, int wakes)
     {
@@ -75,7 +80,9 @@ public partial class RaftPaperTests
         }
     }
 
-    [Fact(DisplayName = "storage.md §2.4 a marked replica asks while no leader is heard, without raising its own term, and in one term for a whole run")]
+    [Fact(
+        DisplayName = "storage.md §2.4 a marked replica asks while no leader is heard, without raising its own term, and in one term for a whole run"
+    )]
     public void Asks()
     {
         var core = Start(mark: [new DamagedEntry(2, 3)], terms: [1, 1, 2]);
@@ -127,9 +134,24 @@ public partial class RaftPaperTests
     public void DamagedConfigurations()
     {
         var log = new LogMap();
-        for (int i = 0; i < 3; i++) log.Append(1, 10);
+        for (int i = 0; i < 3; i++)
+            log.Append(1, 10);
         var core = new RaftCore(new RaftOptions());
-        core.Start(Now, new Recovered { Self = N(1), Directory = D, Run = 1, Seed = 3, Promise = new Promise(1, 0, 0), Log = log, Configurations = [new ConfigurationAt(0, Voters(3)), new ConfigurationAt(3, Voters(4))], Mark = [new DamagedEntry(1, 2), new DamagedEntry(1, 3)] }, _outbox);
+        core.Start(
+            Now,
+            new Recovered
+            {
+                Self = N(1),
+                Directory = D,
+                Run = 1,
+                Seed = 3,
+                Promise = new Promise(1, 0, 0),
+                Log = log,
+                Configurations = [new ConfigurationAt(0, Voters(3)), new ConfigurationAt(3, Voters(4))],
+                Mark = [new DamagedEntry(1, 2), new DamagedEntry(1, 3)],
+            },
+            _outbox
+        );
         LetTime(core, 4);
         Assert.Contains(Sent<LossQuestion>(), q => q.To == N(4));
         var word = Denied(core, LossEvidence.NotThisEntry);
@@ -153,7 +175,9 @@ public partial class RaftPaperTests
         Assert.Empty(core.State.Damaged);
     }
 
-    [Fact(DisplayName = "storage.md §2.4 who hears a leader does not answer; who answers adopts the term first, and knows what is in its snapshot, what is damaged and what is under way")]
+    [Fact(
+        DisplayName = "storage.md §2.4 who hears a leader does not answer; who answers adopts the term first, and knows what is in its snapshot, what is damaged and what is under way"
+    )]
     public void Answers()
     {
         var core = Start(mark: [new DamagedEntry(2, 4)], terms: [1, 1, 2, 2]);
@@ -167,23 +191,42 @@ public partial class RaftPaperTests
         var (to, answer, after) = Assert.Single(Sent<LossAnswer>());
         Assert.Equal((N(2), 5UL, 5UL, 9UL), (to, answer.Term, answer.Asked, answer.Run));
         Assert.Equal(core.State.PromiseTicket, after);
-        Assert.Equal([LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.Had, LossEvidence.NotThisEntry,
-            LossEvidence.NothingOfItsTerm], answer.Words);
+        Assert.Equal(
+            [LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.Had, LossEvidence.NotThisEntry, LossEvidence.NothingOfItsTerm],
+            answer.Words
+        );
     }
 
     private RaftCore StartWithoutBase()
     {
         var log = new LogMap();
         log.Reset(25, 2);
-        for (int i = 0; i < 5; i++) log.Append(3, 10);
+        for (int i = 0; i < 5; i++)
+            log.Append(3, 10);
         var core = new RaftCore(new RaftOptions());
-        core.Start(Now, new Recovered { Self = N(1), Directory = D, Run = 1, Seed = 3, Promise = new Promise(3, 0, 0), Log = log, Configurations = [new ConfigurationAt(0, Voters(3))], Mark = [new DamagedEntry(2, 25)] }, _outbox);
+        core.Start(
+            Now,
+            new Recovered
+            {
+                Self = N(1),
+                Directory = D,
+                Run = 1,
+                Seed = 3,
+                Promise = new Promise(3, 0, 0),
+                Log = log,
+                Configurations = [new ConfigurationAt(0, Voters(3))],
+                Mark = [new DamagedEntry(2, 25)],
+            },
+            _outbox
+        );
         core.CheckInvariants();
         _outbox.Clear();
         return core;
     }
 
-    [Fact(DisplayName = "storage.md §4.5 a log whose base is lost votes for none that is shorter than itself, takes no entries, and only a leader's snapshot at or above its begin")]
+    [Fact(
+        DisplayName = "storage.md §4.5 a log whose base is lost votes for none that is shorter than itself, takes no entries, and only a leader's snapshot at or above its begin"
+    )]
     public void LostBase()
     {
         var core = StartWithoutBase();
@@ -203,29 +246,48 @@ public partial class RaftPaperTests
         Assert.Equal((0L, false), (Sent<InstallReply>()[^1].Message.Match, Sent<InstallReply>()[^1].Message.TooOld));
         Receive(core, 3, new InstallSnapshot(6, new ConfigurationAt(0, Voters(3)), new BodyHandle(new SnapshotIdentity(27, 3, 1), 1, 1)));
         Assert.Empty(core.State.Damaged);
-        Assert.Equal((27L, 27L, 30L, 27L), (Sent<InstallReply>()[0].Message.Match, core.State.Commit, core.State.Log.Last, core.State.Snapshot.Index));
+        Assert.Equal(
+            (27L, 27L, 30L, 27L),
+            (Sent<InstallReply>()[0].Message.Match, core.State.Commit, core.State.Log.Last, core.State.Snapshot.Index)
+        );
         core.CheckInvariants();
     }
 
     // Core seed 222: the snapshot below the log's begin rotted, the log was taken for empty, and a configuration that its headers name was taken for none of its own.
-    [Fact(DisplayName = "storage.md §4.5 a log whose base is lost keeps the configurations that its headers name, until a leader's snapshot that it does not match replaces all")]
+    [Fact(
+        DisplayName = "storage.md §4.5 a log whose base is lost keeps the configurations that its headers name, until a leader's snapshot that it does not match replaces all"
+    )]
     public void LostBaseKeepsConfigurations()
     {
         var log = new LogMap();
         log.Reset(40, 2);
         log.Append(2, 10);
         var core = new RaftCore(new RaftOptions());
-        core.Start(Now, new Recovered
-        {
-            Self = N(1), Directory = D, Run = 2, Seed = 3, Promise = new Promise(2, 0, 0), Log = log,
-            Configurations = [new ConfigurationAt(0, Voters(3)), new ConfigurationAt(30, Voters(5))], Mark = [new DamagedEntry(2, 40)],
-        }, _outbox);
+        core.Start(
+            Now,
+            new Recovered
+            {
+                Self = N(1),
+                Directory = D,
+                Run = 2,
+                Seed = 3,
+                Promise = new Promise(2, 0, 0),
+                Log = log,
+                Configurations = [new ConfigurationAt(0, Voters(3)), new ConfigurationAt(30, Voters(5))],
+                Mark = [new DamagedEntry(2, 40)],
+            },
+            _outbox
+        );
         Settle(core); // holds ConfigIsLog
         Assert.Equal((41L, 30L), (core.State.Log.Last, core.State.Latest.Index));
         _now += 160_000;
         Receive(core, 2, new RequestVote(3, 40, 2, false));
         Assert.False(Sent<VoteReply>()[0].Message.Granted);
-        Receive(core, 4, new InstallSnapshot(4, new ConfigurationAt(35, Voters(4)), new BodyHandle(new SnapshotIdentity(45, 3, 7), 1, 100)));
+        Receive(
+            core,
+            4,
+            new InstallSnapshot(4, new ConfigurationAt(35, Voters(4)), new BodyHandle(new SnapshotIdentity(45, 3, 7), 1, 100))
+        );
         Assert.Empty(core.State.Damaged);
         Assert.Equal((45L, 35L), (core.State.Log.Last, core.State.Latest.Index));
         Settle(core);
@@ -244,7 +306,9 @@ public partial class RaftPaperTests
         Assert.Equal(AnswerKind.Refused, Answer(4));
     }
 
-    [Fact(DisplayName = "storage.md §4.5 a leader sends its snapshot to a peer that refuses the very begin of the log, and one that was refused only once")]
+    [Fact(
+        DisplayName = "storage.md §4.5 a leader sends its snapshot to a peer that refuses the very begin of the log, and one that was refused only once"
+    )]
     public void FeedsALostBase()
     {
         var core = Lead(3);
@@ -252,15 +316,29 @@ public partial class RaftPaperTests
         Receive(core, 2, Ok(core, core.State.Log.Last));
         core.Receive(Now, Sender.Host, new SnapshotStored(new SnapshotIdentity(core.State.Commit, core.State.Log.LastTerm, 9)), _outbox);
         _outbox.Clear();
-        AppendReply Refusal(long prev) => new() { Term = core.State.Term, Ok = false, RejectedPrev = prev, HintIndex = 0, HintTerm = 0, Round = core.State.Round, Run = 1, SentMicros = 1 };
-        for (int i = 0; i < 4 && Sent<InstallSnapshot>().Count == 0; i++) Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
+        AppendReply Refusal(long prev) =>
+            new()
+            {
+                Term = core.State.Term,
+                Ok = false,
+                RejectedPrev = prev,
+                HintIndex = 0,
+                HintTerm = 0,
+                Round = core.State.Round,
+                Run = 1,
+                SentMicros = 1,
+            };
+        for (int i = 0; i < 4 && Sent<InstallSnapshot>().Count == 0; i++)
+            Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
         Assert.Equal(N(3), Assert.Single(Sent<InstallSnapshot>()).To);
         Receive(core, 3, new InstallReply(core.State.Term, 0, 1, 2));
-        for (int i = 0; i < 4 && Sent<InstallSnapshot>().Count == 0; i++) Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
+        for (int i = 0; i < 4 && Sent<InstallSnapshot>().Count == 0; i++)
+            Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
         Assert.Single(Sent<InstallSnapshot>()); // it came to nothing there, and is sent again
         Assert.False(core.StatusAt(Now).WantsSnapshot);
         Receive(core, 3, new InstallReply(core.State.Term, 0, 1, 2, tooOld: true));
-        for (int i = 0; i < 4; i++) Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
+        for (int i = 0; i < 4; i++)
+            Receive(core, 3, Refusal(Math.Max(core.State.Peer(N(3))!.Next - 1, core.State.Log.BeginIndex)));
         Assert.Empty(Sent<InstallSnapshot>());
         Assert.True(core.State.Peer(N(3))!.NeedsSnapshot);
         Assert.True(core.StatusAt(Now).WantsSnapshot); // a newer one, however short the log

@@ -16,15 +16,32 @@ public partial class RaftPaperTests
 
     private Instant Now => new(_now, 0);
 
-    private static ClusterConfiguration Voters(int count) => new(Enumerable.Range(1, count).Select(i => new ConfiguredMember(N(i), (ulong)i * D, true, $"n{i}")));
+    private static ClusterConfiguration Voters(int count) =>
+        new(Enumerable.Range(1, count).Select(i => new ConfiguredMember(N(i), (ulong)i * D, true, $"n{i}")));
 
     private RaftCore Start(int voters = 3, Promise promise = default, IReadOnlyList<DamagedEntry>? mark = null, params ulong[] terms)
     {
         var log = new LogMap();
-        foreach (ulong term in terms) log.Append(term, 10);
-        if (promise.Term == 0 && terms.Length > 0) promise = new Promise(terms[^1], 0, 0);
+        foreach (ulong term in terms)
+            log.Append(term, 10);
+        if (promise.Term == 0 && terms.Length > 0)
+            promise = new Promise(terms[^1], 0, 0);
         var core = new RaftCore(new RaftOptions());
-        core.Start(Now, new Recovered { Self = N(1), Directory = D, Run = 1, Seed = 3, Promise = promise, Log = log, Configurations = [new ConfigurationAt(0, Voters(voters))], Mark = mark ?? [] }, _outbox);
+        core.Start(
+            Now,
+            new Recovered
+            {
+                Self = N(1),
+                Directory = D,
+                Run = 1,
+                Seed = 3,
+                Promise = promise,
+                Log = log,
+                Configurations = [new ConfigurationAt(0, Voters(voters))],
+                Mark = mark ?? [],
+            },
+            _outbox
+        );
         Settle(core);
         return core;
     }
@@ -37,25 +54,29 @@ public partial class RaftPaperTests
         _outbox.Clear();
     }
 
-    private List<(ReplicaId To, T Message, Ticket After)> Sent<T>() where T : ProtocolMessage
+    private List<(ReplicaId To, T Message, Ticket After)> Sent<T>()
+        where T : ProtocolMessage
     {
         var list = new List<(ReplicaId, T, Ticket)>();
         foreach (ref readonly var v in _outbox.Actions)
-            if (v.Kind == OutboxActionKind.Send && v.Message is T m) list.Add((v.To, m, v.Ticket));
+            if (v.Kind == OutboxActionKind.Send && v.Message is T m)
+                list.Add((v.To, m, v.Ticket));
         return list;
     }
 
     private (long First, long Last)? Delivered()
     {
         foreach (ref readonly var v in _outbox.Actions)
-            if (v.Kind == OutboxActionKind.Deliver) return (v.First, v.Last);
+            if (v.Kind == OutboxActionKind.Deliver)
+                return (v.First, v.Last);
         return null;
     }
 
     private AnswerKind? Answer(long proposal)
     {
         foreach (ref readonly var v in _outbox.Actions)
-            if (v.Kind == OutboxActionKind.Answer && v.Proposal == proposal) return v.Answer;
+            if (v.Kind == OutboxActionKind.Answer && v.Proposal == proposal)
+                return v.Answer;
         return null;
     }
 
@@ -82,20 +103,39 @@ public partial class RaftPaperTests
         var core = Start(voters, terms: terms);
         WakeUntil(core, () => core.State.Role == Role.PreCandidate);
         ulong next = core.State.Term + 1;
-        for (int i = 2; i <= voters / 2 + 1; i++) Receive(core, i, new PreVoteReply(next, true));
+        for (int i = 2; i <= voters / 2 + 1; i++)
+            Receive(core, i, new PreVoteReply(next, true));
         Settle(core);
-        for (int i = 2; i <= voters / 2 + 1; i++) Receive(core, i, new VoteReply(next, true));
+        for (int i = 2; i <= voters / 2 + 1; i++)
+            Receive(core, i, new VoteReply(next, true));
         Assert.Equal(Role.Leader, core.State.Role);
         return core;
     }
 
-    private static Append Entries(ulong term, long prev, ulong prevTerm, long commit, long round, params ulong[] terms) => new()
-    {
-        Term = term, PrevIndex = prev, PrevTerm = prevTerm, Last = prev + terms.Length, Commit = commit, Round = round, ProvenMicros = 0, ProvenRun = 1,
-        Entries = terms.Select(t => new TermedEntry(t, new Entry(EntryKind.Command, Payload.Of([(byte)t])))).ToArray(),
-    };
+    private static Append Entries(ulong term, long prev, ulong prevTerm, long commit, long round, params ulong[] terms) =>
+        new()
+        {
+            Term = term,
+            PrevIndex = prev,
+            PrevTerm = prevTerm,
+            Last = prev + terms.Length,
+            Commit = commit,
+            Round = round,
+            ProvenMicros = 0,
+            ProvenRun = 1,
+            Entries = terms.Select(t => new TermedEntry(t, new Entry(EntryKind.Command, Payload.Of([(byte)t])))).ToArray(),
+        };
 
-    private AppendReply Ok(RaftCore leader, long match, long round = 0, ulong run = 1, long sent = 0) => new() { Term = leader.State.Term, Ok = true, Match = match, Round = round, Run = run, SentMicros = sent };
+    private AppendReply Ok(RaftCore leader, long match, long round = 0, ulong run = 1, long sent = 0) =>
+        new()
+        {
+            Term = leader.State.Term,
+            Ok = true,
+            Match = match,
+            Round = round,
+            Run = run,
+            SentMicros = sent,
+        };
 
     [Fact(DisplayName = "P §5.1 a lower term is refused with the own one, a higher one makes a follower")]
     public void Terms()
@@ -205,7 +245,9 @@ public partial class RaftPaperTests
         _outbox.Clear();
         core.Durable(Now, first, _outbox);
         Receive(core, 2, Entries(3, 1, 1, 0, 2));
-        Assert.All(Sent<AppendReply>(), s => Assert.True(s.Message.Match == 0 || s.After == third, $"match {s.Message.Match} after {s.After}"));
+        Assert.All(Sent<AppendReply>(), s =>
+            Assert.True(s.Message.Match == 0 || s.After == third, $"match {s.Message.Match} after {s.After}")
+        );
         Assert.NotEqual(1, core.State.DurableIndex);
     }
 
@@ -214,16 +256,37 @@ public partial class RaftPaperTests
     {
         // 1. n1 leads term 1, and n2 acknowledges its three entries; with five voters they are not committed.
         var core = Lead(5);
-        core.Propose(Now, [new Proposal(1, ProposalKind.Command, Payload.Of("a"u8.ToArray())), new Proposal(2, ProposalKind.Command, Payload.Of("b"u8.ToArray()))], _outbox);
+        core.Propose(
+            Now,
+            [
+                new Proposal(1, ProposalKind.Command, Payload.Of("a"u8.ToArray())),
+                new Proposal(2, ProposalKind.Command, Payload.Of("b"u8.ToArray())),
+            ],
+            _outbox
+        );
         Settle(core);
         Receive(core, 2, Ok(core, 3, core.State.Round));
         Assert.Equal(3, core.State.Peer(N(2))!.Match);
         // 2. somebody leads term 2, cuts n2's log down to one entry of his own, and never reaches n1, which leads term 3 then.
-        Receive(core, 3, new AppendReply { Term = 2, Ok = false, RejectedPrev = AppendReply.OnlyTheTerm, Round = 0, Run = 1, SentMicros = 0 });
+        Receive(
+            core,
+            3,
+            new AppendReply
+            {
+                Term = 2,
+                Ok = false,
+                RejectedPrev = AppendReply.OnlyTheTerm,
+                Round = 0,
+                Run = 1,
+                SentMicros = 0,
+            }
+        );
         WakeUntil(core, () => core.State.Role == Role.PreCandidate);
-        foreach (int i in new[] { 4, 5 }) Receive(core, i, new PreVoteReply(3, true));
+        foreach (int i in new[] { 4, 5 })
+            Receive(core, i, new PreVoteReply(3, true));
         Settle(core);
-        foreach (int i in new[] { 4, 5 }) Receive(core, i, new VoteReply(3, true));
+        foreach (int i in new[] { 4, 5 })
+            Receive(core, i, new VoteReply(3, true));
         Assert.Equal((Role.Leader, 3UL), (core.State.Role, core.State.Term));
         // 3. n2 is asked from the end of the log on, and followed back to where it stands.
         Assert.Equal(0, core.State.Peer(N(2))!.Match);
@@ -254,7 +317,22 @@ public partial class RaftPaperTests
         Settle(core);
         Receive(core, 3, Rejected(core, at: 30, hint: 2, hintTerm: 1));
         Assert.Equal(ProgressState.Snapshot, core.State.Peer(N(3))!.State);
-        Receive(core, 3, new AppendReply { Term = core.State.Term, Ok = false, Match = 20, RejectedPrev = 31, HintIndex = 20, HintTerm = 1, Round = core.State.Round, Run = 1, SentMicros = 0 });
+        Receive(
+            core,
+            3,
+            new AppendReply
+            {
+                Term = core.State.Term,
+                Ok = false,
+                Match = 20,
+                RejectedPrev = 31,
+                HintIndex = 20,
+                HintTerm = 1,
+                Round = core.State.Round,
+                Run = 1,
+                SentMicros = 0,
+            }
+        );
         Assert.Equal((ProgressState.Probe, 20L), (core.State.Peer(N(3))!.State, core.State.Peer(N(3))!.Match));
         Assert.Equal(20, Sent<Append>().Last(s => s.To == N(3)).Message.PrevIndex);
     }
@@ -282,7 +360,17 @@ public partial class RaftPaperTests
     }
 
     private static AppendReply Rejected(RaftCore leader, long at, long hint, ulong hintTerm) =>
-        new() { Term = leader.State.Term, Ok = false, RejectedPrev = at, HintIndex = hint, HintTerm = hintTerm, Round = leader.State.Round, Run = 1, SentMicros = 0 };
+        new()
+        {
+            Term = leader.State.Term,
+            Ok = false,
+            RejectedPrev = at,
+            HintIndex = hint,
+            HintTerm = hintTerm,
+            Round = leader.State.Round,
+            Run = 1,
+            SentMicros = 0,
+        };
 
     [Fact(DisplayName = "P §5.3 a failed check cuts nothing; a conflict cuts from there on; commit follows what was verified")]
     public void Conflicts()
@@ -346,7 +434,10 @@ public partial class RaftPaperTests
     {
         var core = Start(promise: new Promise(5, 0, 0));
         Receive(core, 2, Entries(4, 0, 0, 0, 259));
-        Assert.Equal((5UL, false, 0L), (Sent<AppendReply>()[0].Message.Term, Sent<AppendReply>()[0].Message.Ok, Sent<AppendReply>()[0].Message.Round));
+        Assert.Equal(
+            (5UL, false, 0L),
+            (Sent<AppendReply>()[0].Message.Term, Sent<AppendReply>()[0].Message.Ok, Sent<AppendReply>()[0].Message.Round)
+        );
     }
 
     [Fact(DisplayName = "sessions.md §6.2 permission counts from what was sent, old words move none")]
@@ -367,7 +458,9 @@ public partial class RaftPaperTests
         Assert.Equal(777, Sent<Append>().First(s => s.To == N(2)).Message.ProvenMicros);
     }
 
-    [Fact(DisplayName = "sessions.md §6.2 a proof is for one directory: whoever comes with another one hears of none, and nobody believes one that lies ahead")]
+    [Fact(
+        DisplayName = "sessions.md §6.2 a proof is for one directory: whoever comes with another one hears of none, and nobody believes one that lies ahead"
+    )]
     public void ProofOfAnother()
     {
         var core = Lead();
@@ -381,7 +474,19 @@ public partial class RaftPaperTests
         WakeUntil(core, () => Sent<Append>().Exists(s => s.To == N(2)));
         Assert.Equal(0, Sent<Append>().First(s => s.To == N(2)).Message.ProvenMicros);
 
-        static Append Beat(long round, long proven) => new() { Term = 1, PrevIndex = 0, PrevTerm = 0, Last = 0, Commit = 0, Round = round, ProvenMicros = proven, ProvenRun = 1, Entries = Array.Empty<TermedEntry>() };
+        static Append Beat(long round, long proven) =>
+            new()
+            {
+                Term = 1,
+                PrevIndex = 0,
+                PrevTerm = 0,
+                Last = 0,
+                Commit = 0,
+                Round = round,
+                ProvenMicros = proven,
+                ProvenRun = 1,
+                Entries = Array.Empty<TermedEntry>(),
+            };
         var follower = Start();
         Receive(follower, 2, Beat(1, _now + 1));
         Assert.Equal(0, follower.StatusAt(Now).MayServeUntilMicros);
@@ -418,7 +523,8 @@ public partial class RaftPaperTests
     public void TermOpened(int voters, byte raises)
     {
         var core = Start(voters);
-        if (voters > 1) core = Lead(voters);
+        if (voters > 1)
+            core = Lead(voters);
         else
         {
             WakeUntil(core, () => core.State.Role == Role.Candidate);
@@ -461,9 +567,11 @@ public partial class RaftPaperTests
         Receive(core, 3, Ok(core, 1));
         var payload = Payload.Of(new byte[100]);
         var batch = Enumerable.Range(1, 64).Select(i => new Proposal(i, ProposalKind.Command, payload)).ToArray();
-        for (int i = 0; i < 400; i++) Write();
+        for (int i = 0; i < 400; i++)
+            Write();
         long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 100; i++) Write();
+        for (int i = 0; i < 100; i++)
+            Write();
         long each = (GC.GetAllocatedBytesForCurrentThread() - before) / 100 / 64;
         Assert.True(each <= 32, $"{each} bytes a write");
 
@@ -471,11 +579,14 @@ public partial class RaftPaperTests
         {
             _outbox.Clear();
             core.Propose(Now, batch, _outbox);
-            int appends = 0, writes = 0;
+            int appends = 0,
+                writes = 0;
             foreach (ref readonly var v in _outbox.Actions)
             {
-                if (v.Kind == OutboxActionKind.Persist) writes++;
-                if (v is { Kind: OutboxActionKind.Send, Message: Append }) appends++;
+                if (v.Kind == OutboxActionKind.Persist)
+                    writes++;
+                if (v is { Kind: OutboxActionKind.Send, Message: Append })
+                    appends++;
             }
             Assert.True(writes == 1 && appends == 2);
             core.Durable(Now, _outbox.LastTicket, _outbox);

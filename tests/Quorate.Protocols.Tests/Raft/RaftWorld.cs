@@ -9,7 +9,14 @@ internal sealed record WorldShape : LogWorldShape
     public static WorldShape Of(ulong seed)
     {
         var chance = new Prng(seed * 7919 + 17);
-        int members = (int)(seed % 8) switch { 0 => 5, 1 => 1, 2 => 2, 3 => 4, _ => 3 };
+        int members = (int)(seed % 8) switch
+        {
+            0 => 5,
+            1 => 1,
+            2 => 2,
+            3 => 4,
+            _ => 3,
+        };
         bool membership = chance.Chance(0.5);
         return new WorldShape
         {
@@ -36,7 +43,8 @@ internal sealed class RaftWorld : LogWorld<RaftNode>, IRaftTheatre, IRaftWitness
 {
     private readonly List<(ulong Term, long At)> _led = [];
 
-    private RaftWorld(ulong seed, WorldShape shape) : base(seed, shape, new RaftCodec())
+    private RaftWorld(ulong seed, WorldShape shape)
+        : base(seed, shape, new RaftCodec())
     {
         Ghost = new RaftGlobalInvariants(this);
         var options = new RaftOptions
@@ -72,21 +80,27 @@ internal sealed class RaftWorld : LogWorld<RaftNode>, IRaftTheatre, IRaftWitness
         return new LogView(s.Role == Role.Leader, s.Term, s.Commit == s.Log.Last, s.Snapshot.Index, s.MayServeUntil, s.SoleVoter);
     }
 
-    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) => Ghost.OnSend(from.Id, from.Directory, to, message);
+    protected override void Leaves(LogNode from, ReplicaId to, ProtocolMessage message) =>
+        Ghost.OnSend(from.Id, from.Directory, to, message);
 
     protected override void Stepped(int n, RaftNode node)
     {
         var s = node.Core.State;
-        if (s.Role == Role.Leader && !_led.Exists(l => l.Term == s.Term)) _led.Add((s.Term, Now));
-        if (!HasNewProof(n, out long sentAt)) return;
-        foreach (var (term, at) in _led) RaftGlobalInvariants.OnServePermitted(node.Id, s.Term, sentAt, term, at);
+        if (s.Role == Role.Leader && !_led.Exists(l => l.Term == s.Term))
+            _led.Add((s.Term, Now));
+        if (!HasNewProof(n, out long sentAt))
+            return;
+        foreach (var (term, at) in _led)
+            RaftGlobalInvariants.OnServePermitted(node.Id, s.Term, sentAt, term, at);
     }
 
     public override void Noted(LogNode node, in OutboxAction note)
     {
         base.Noted(node, note);
-        if (note.Text!.StartsWith("damaged entry leaves the mark", StringComparison.Ordinal)) Denied++;
+        if (note.Text!.StartsWith("damaged entry leaves the mark", StringComparison.Ordinal))
+            Denied++;
     }
 
-    public LogMap? LogOfLeader(ulong term) => Nodes.FirstOrDefault(n => n.Up && n.Core.State.Role == Role.Leader && n.Core.State.Term == term)?.Core.State.Log;
+    public LogMap? LogOfLeader(ulong term) =>
+        Nodes.FirstOrDefault(n => n.Up && n.Core.State.Role == Role.Leader && n.Core.State.Term == term)?.Core.State.Log;
 }

@@ -28,9 +28,14 @@ internal sealed class JournalImage : IEntrySource
         var v = record.Verb;
         switch (v.Persist)
         {
-            case PersistKind.Promise: Promise = v.Promise; break;
+            case PersistKind.Promise:
+                Promise = v.Promise;
+                break;
             case PersistKind.Append:
-                Assert.True(v.First >= Map.First && v.First <= Map.Last + 1, $"append at {v.First} to a log ({Map.BeginIndex}, {Map.Last}]");
+                Assert.True(
+                    v.First >= Map.First && v.First <= Map.Last + 1,
+                    $"append at {v.First} to a log ({Map.BeginIndex}, {Map.Last}]"
+                );
                 Cut(v.First - 1);
                 foreach (var e in record.Entries)
                 {
@@ -40,32 +45,43 @@ internal sealed class JournalImage : IEntrySource
                 break;
             case PersistKind.Put:
                 Assert.True(v.First >= Map.First && v.First <= Map.Last + 1, $"put at {v.First} to a log ({Map.BeginIndex}, {Map.Last}]");
-                for (int i = 0; i < record.Entries.Length; i++) Put(v.First + i, v.Term, record.Entries[i]);
+                for (int i = 0; i < record.Entries.Length; i++)
+                    Put(v.First + i, v.Term, record.Entries[i]);
                 break;
             case PersistKind.Stamp:
-                Assert.True(v.First >= Map.First && v.First <= v.Last && v.Last <= Map.Last, $"stamp of {v.First} to {v.Last} in a log ({Map.BeginIndex}, {Map.Last}]");
+                Assert.True(
+                    v.First >= Map.First && v.First <= v.Last && v.Last <= Map.Last,
+                    $"stamp of {v.First} to {v.Last} in a log ({Map.BeginIndex}, {Map.Last}]"
+                );
                 for (int i = 0; i < Mark.Count; i++)
-                    if (Mark[i].Index >= v.First && Mark[i].Index <= v.Last) Mark[i] = new DamagedEntry(v.Term, Mark[i].Index);
+                    if (Mark[i].Index >= v.First && Mark[i].Index <= v.Last)
+                        Mark[i] = new DamagedEntry(v.Term, Mark[i].Index);
                 Map.Stamp(v.First, v.Last, v.Term);
                 break;
             case PersistKind.Stage:
-                if (_staged.Count == 0) _stagedFirst = v.First;
+                if (_staged.Count == 0)
+                    _stagedFirst = v.First;
                 Assert.True(v.First <= _stagedFirst + _staged.Count, $"staged at {v.First} behind {_stagedFirst + _staged.Count - 1}");
-                if (v.First < _stagedFirst) _stagedFirst = v.First;
+                if (v.First < _stagedFirst)
+                    _stagedFirst = v.First;
                 _staged.RemoveRange((int)(v.First - _stagedFirst), (int)(_stagedFirst + _staged.Count - v.First));
-                foreach (var e in record.Entries) _staged.Add((v.Term, e));
+                foreach (var e in record.Entries)
+                    _staged.Add((v.Term, e));
                 break;
             case PersistKind.Cut:
                 Cut(v.First - 1);
                 break;
             case PersistKind.Switch when v.Snapshot.IsNone:
-                if (v.Promise != default) Promise = v.Promise;
+                if (v.Promise != default)
+                    Promise = v.Promise;
                 Adopt();
                 break;
             case PersistKind.Switch:
-                if (v.Promise != default) Promise = v.Promise;
+                if (v.Promise != default)
+                    Promise = v.Promise;
                 Snapshot = v.Snapshot;
-                if (v.KeepTail) Begin(v.Snapshot.Index, v.Snapshot.Term);
+                if (v.KeepTail)
+                    Begin(v.Snapshot.Index, v.Snapshot.Term);
                 else
                 {
                     Map.Reset(v.Snapshot.Index, v.Snapshot.Term);
@@ -84,17 +100,22 @@ internal sealed class JournalImage : IEntrySource
                 Records.Add(record.Entries[0].Payload);
                 break;
             case PersistKind.RecordsFrom:
-                Assert.True(v.First > FirstRecord && v.First < FirstRecord + Records.Count, $"records from {v.First}, of {Records.Count} from {FirstRecord}");
+                Assert.True(
+                    v.First > FirstRecord && v.First < FirstRecord + Records.Count,
+                    $"records from {v.First}, of {Records.Count} from {FirstRecord}"
+                );
                 Records.RemoveRange(0, (int)(v.First - FirstRecord));
                 FirstRecord = v.First;
                 break;
-            default: throw new InvalidOperationException($"{v.Persist} is no core's");
+            default:
+                throw new InvalidOperationException($"{v.Persist} is no core's");
         }
     }
 
     private void Adopt()
     {
-        if (_staged.Count == 0) return;
+        if (_staged.Count == 0)
+            return;
         Cut(_stagedFirst - 1);
         foreach (var (term, entry) in _staged)
         {
@@ -131,7 +152,8 @@ internal sealed class JournalImage : IEntrySource
     private void Cut(long last)
     {
         Mark.RemoveAll(d => d.Index > last);
-        if (last >= Map.Last) return;
+        if (last >= Map.Last)
+            return;
         _entries.RemoveRange((int)(last - Map.BeginIndex), (int)(Map.Last - last));
         Map.TruncateAfter(last);
     }
@@ -139,15 +161,28 @@ internal sealed class JournalImage : IEntrySource
     public EntryRead Read(long index, out EntryView entry)
     {
         entry = default;
-        if (index < Map.First || !Map.TryTermOf(index, out ulong term) || Mark.Exists(d => d.Index == index)) return EntryRead.Gone;
+        if (index < Map.First || !Map.TryTermOf(index, out ulong term) || Mark.Exists(d => d.Index == index))
+            return EntryRead.Gone;
         var e = this[index];
-        entry = new EntryView { Index = index, Term = term, Kind = e.Kind, Checksum = e.Payload.Checksum, Payload = e.Payload.Span };
+        entry = new EntryView
+        {
+            Index = index,
+            Term = term,
+            Kind = e.Kind,
+            Checksum = e.Payload.Checksum,
+            Payload = e.Payload.Span,
+        };
         return EntryRead.Here;
     }
 
     public JournalImage Copy()
     {
-        var copy = new JournalImage { Map = Map.Copy(), Promise = Promise, Snapshot = Snapshot };
+        var copy = new JournalImage
+        {
+            Map = Map.Copy(),
+            Promise = Promise,
+            Snapshot = Snapshot,
+        };
         copy._entries.AddRange(_entries);
         copy._staged.AddRange(_staged);
         copy._stagedFirst = _stagedFirst;
@@ -159,7 +194,8 @@ internal sealed class JournalImage : IEntrySource
 
     private void Begin(long index, ulong term)
     {
-        if (index <= Map.BeginIndex) return;
+        if (index <= Map.BeginIndex)
+            return;
         _entries.RemoveRange(0, (int)(index - Map.BeginIndex));
         Map.BeginAt(index, term);
     }

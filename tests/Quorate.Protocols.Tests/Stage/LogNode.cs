@@ -57,16 +57,21 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
     protected abstract void MakeCore();
 
     protected virtual void OnStarted() { }
+
     protected virtual void OnStep(Action step, ProtocolMessage? heard) => step();
+
     protected virtual void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries) { }
 
     /// <summary>A write survived: with its sync, or with the crash that it was under way in.</summary>
     protected virtual void OnDurable(JournalRecord record) { }
+
     protected virtual void OnDelivers(long first, long last) { }
+
     protected virtual void OnDelivered(in EntryView entry) { }
 
     /// <summary>The term as every replica sees it that delivers the entry; 0 where later leaders may change it.</summary>
     protected virtual ulong TermOf(in EntryView entry) => entry.Term;
+
     protected virtual void OnInstalled(in SnapshotIdentity snapshot) { }
 
     /// <summary>A step is over and what it asked for is done or on its way.</summary>
@@ -82,30 +87,36 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
         Delivered = Disk.Snapshot.Index;
         Digest = Disk.Snapshot.Digest;
         var configurations = Configurations();
-        DeliveredConfiguration = configurations.LastOrDefault(c => c.Index <= Delivered) ?? new ConfigurationAt(0, ClusterConfiguration.None);
+        DeliveredConfiguration = configurations.LastOrDefault(c => c.Index <= Delivered)
+            ?? new ConfigurationAt(0, ClusterConfiguration.None);
         OnStarted();
-        Protocol.Start(now, new Recovered
-        {
-            Self = Id,
-            Directory = Directory,
-            Run = Run,
-            Seed = seed,
-            Promise = Disk.Promise,
-            Log = Disk.Map.Copy(),
-            Snapshot = Disk.Snapshot,
-            Configurations = configurations,
-            Mark = [.. Mark],
-            Records = [.. Disk.Records],
-            FirstRecord = Disk.FirstRecord,
-            RecordsLost = RecordsRot,
-        }, _outbox);
+        Protocol.Start(
+            now,
+            new Recovered
+            {
+                Self = Id,
+                Directory = Directory,
+                Run = Run,
+                Seed = seed,
+                Promise = Disk.Promise,
+                Log = Disk.Map.Copy(),
+                Snapshot = Disk.Snapshot,
+                Configurations = configurations,
+                Mark = [.. Mark],
+                Records = [.. Disk.Records],
+                FirstRecord = Disk.FirstRecord,
+                RecordsLost = RecordsRot,
+            },
+            _outbox
+        );
         Process();
     }
 
     /// <summary>Of the writes under way the first <paramref name="survive"/> made it.</summary>
     public void Crash(int survive)
     {
-        for (int i = 0; i < survive && i < _pending.Count; i++) Survive(_pending[i].Record);
+        for (int i = 0; i < survive && i < _pending.Count; i++)
+            Survive(_pending[i].Record);
         _pending.Clear();
         _held.Clear();
         Up = false;
@@ -126,7 +137,8 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
         Disk.Damage(first, Math.Min(last, Disk.Map.Last));
     }
 
-    public void Receive(Instant now, Sender from, ProtocolMessage message) => Step(() => Protocol.Receive(now, from, message, _outbox), message);
+    public void Receive(Instant now, Sender from, ProtocolMessage message) =>
+        Step(() => Protocol.Receive(now, from, message, _outbox), message);
 
     public void Wake(Instant now) => Step(() => Protocol.Wake(now, _outbox));
 
@@ -135,7 +147,8 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
     /// <summary>The core's fork takes its place, and must be the same.</summary>
     public void Fork(Instant now)
     {
-        Fingerprint original = default, fork = default;
+        Fingerprint original = default,
+            fork = default;
         Protocol.AddTo(ref original, now, Durable);
         Protocol = Protocol.Fork();
         Protocol.AddTo(ref fork, now, Durable);
@@ -146,7 +159,8 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
     public void Sync(Instant now, int count)
     {
         count = Math.Min(count, _pending.Count);
-        if (count == 0) return;
+        if (count == 0)
+            return;
         for (int i = 0; i < count; i++)
         {
             Survive(_pending[i].Record);
@@ -165,7 +179,7 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
 
     private void Release()
     {
-        for (int i = 0; i < _held.Count;)
+        for (int i = 0; i < _held.Count; )
         {
             if (_held[i].After > Durable)
             {
@@ -190,21 +204,33 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
         {
             switch (v.Kind)
             {
-                case OutboxActionKind.Persist: Persist(v); break;
-                case OutboxActionKind.Send:
-                    if (v.Ticket <= Durable) theatre.Leave(this, v.To, v.Message!);
-                    else _held.Add((v.To, v.Message!, v.Ticket));
+                case OutboxActionKind.Persist:
+                    Persist(v);
                     break;
-                case OutboxActionKind.Deliver: Deliver(v.First, v.Last); break;
+                case OutboxActionKind.Send:
+                    if (v.Ticket <= Durable)
+                        theatre.Leave(this, v.To, v.Message!);
+                    else
+                        _held.Add((v.To, v.Message!, v.Ticket));
+                    break;
+                case OutboxActionKind.Deliver:
+                    Deliver(v.First, v.Last);
+                    break;
                 case OutboxActionKind.Install:
                     OnInstalled(v.Body.Snapshot);
                     Delivered = v.Body.Snapshot.Index;
                     Digest = v.Body.Snapshot.Digest;
                     DeliveredConfiguration = theatre.SnapshotConfiguration(v.Body.Snapshot);
                     break;
-                case OutboxActionKind.Answer: theatre.Answered(this, v); break;
-                case OutboxActionKind.Note: theatre.Noted(this, v); break;
-                case OutboxActionKind.Ask: theatre.Asked(this, v.Result); break;
+                case OutboxActionKind.Answer:
+                    theatre.Answered(this, v);
+                    break;
+                case OutboxActionKind.Note:
+                    theatre.Noted(this, v);
+                    break;
+                case OutboxActionKind.Ask:
+                    theatre.Asked(this, v.Result);
+                    break;
             }
         }
         _outbox.Clear();
@@ -214,7 +240,12 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
 
     private void Persist(in OutboxAction v)
     {
-        var record = new JournalRecord(v, v.Persist is PersistKind.Append or PersistKind.Put or PersistKind.Stage or PersistKind.Record ? _outbox.EntriesOf(v).ToArray() : []);
+        var record = new JournalRecord(
+            v,
+            v.Persist is PersistKind.Append or PersistKind.Put or PersistKind.Stage or PersistKind.Record
+                ? _outbox.EntriesOf(v).ToArray()
+                : []
+        );
         Memory.Apply(record);
         _pending.Add((v.Ticket, record));
         OnPersisted(v, record.Entries);
@@ -229,7 +260,8 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
             Assert.True(Memory.Read(i, out var e) == EntryRead.Here, $"{Id} delivers {i}, which its journal does not hold");
             OnDelivered(e);
             Digest = (Digest ^ e.Checksum ^ TermOf(e) << 40) * 0x9E3779B97F4A7C15 + (ulong)i;
-            if (e.Kind == EntryKind.Configuration) DeliveredConfiguration = new ConfigurationAt(i, ClusterConfiguration.Decode(e.Payload)!);
+            if (e.Kind == EntryKind.Configuration)
+                DeliveredConfiguration = new ConfigurationAt(i, ClusterConfiguration.Decode(e.Payload)!);
         }
         Delivered = last;
     }
@@ -237,11 +269,14 @@ internal abstract class LogNode(ReplicaId id, ulong directory, ILogTheatre theat
     private List<ConfigurationAt> Configurations()
     {
         var list = new List<ConfigurationAt>();
-        if (!Disk.Snapshot.IsNone) list.Add(theatre.SnapshotConfiguration(Disk.Snapshot));
-        else if (Formed is not null) list.Add(Formed);
+        if (!Disk.Snapshot.IsNone)
+            list.Add(theatre.SnapshotConfiguration(Disk.Snapshot));
+        else if (Formed is not null)
+            list.Add(Formed);
         long above = list.Count == 0 ? -1 : list[0].Index;
         for (long i = Disk.Map.First; i <= Disk.Map.Last; i++)
-            if (Disk[i].Kind == EntryKind.Configuration && i > above) list.Add(new ConfigurationAt(i, ClusterConfiguration.Decode(Disk[i].Payload.Span)!));
+            if (Disk[i].Kind == EntryKind.Configuration && i > above)
+                list.Add(new ConfigurationAt(i, ClusterConfiguration.Decode(Disk[i].Payload.Span)!));
         return list;
     }
 }

@@ -13,14 +13,16 @@ namespace Quorate.Protocols.Tests.Stage;
 /// expect log|delivered|mark ... · expect what the protocol adds
 /// </code>
 /// </summary>
-internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
+internal abstract class LogStage<TNode> : ILogTheatre
+    where TNode : LogNode
 {
     private readonly List<(ReplicaId From, ReplicaId To, Sender Sender, byte[] Bytes, BodyHandle Body)> _wire = [];
     private readonly Dictionary<string, (ReplicaId To, Sender Sender, byte[] Bytes, BodyHandle Body)> _kept = [];
     private readonly Dictionary<SnapshotIdentity, ConfigurationAt> _snapshots = [];
     private readonly SortedDictionary<byte, TNode> _nodes = [];
     private readonly Dictionary<TNode, long> _clock = [];
-    private readonly HashSet<TNode> _stalled = [], _quiet = [];
+    private readonly HashSet<TNode> _stalled = [],
+        _quiet = [];
     private readonly HashSet<string> _cut = [];
     private readonly StringBuilder _said = new();
     private long _proposal;
@@ -70,10 +72,12 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
         bool broken = false;
         foreach (string line in script.Split('\n'))
         {
-            if (line.StartsWith(' ')) continue; // what came of it the last time
+            if (line.StartsWith(' '))
+                continue; // what came of it the last time
             string command = line.TrimEnd();
             _said.Append(command).Append('\n');
-            if (broken || command.Length == 0 || command[0] == '#') continue; // a broken play keeps its script
+            if (broken || command.Length == 0 || command[0] == '#')
+                continue; // a broken play keeps its script
             try
             {
                 Do(command.Split(' ', StringSplitOptions.RemoveEmptyEntries));
@@ -91,46 +95,114 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
     {
         switch (words[0])
         {
-            case "cluster": Cluster(int.Parse(words[1], CultureInfo.InvariantCulture)); break;
-            case "join": Join(words[1]); break;
-            case "pass" when words.Length > 2: _clock[Node(words[2])] += long.Parse(words[1], CultureInfo.InvariantCulture) * 1000; break;
-            case "pass": Pass(long.Parse(words[1], CultureInfo.InvariantCulture) * 1000); break;
-            case "wake": WakeUp(Node(words[1])); break;
-            case "beat": Step(Node(words[1]), Limits.HeartbeatMicros); break;
-            case "deliver": Deliver(words[1], words.Length > 2 ? int.Parse(words[2], CultureInfo.InvariantCulture) : int.MaxValue); break;
-            case "drop": Take(words[1]); break;
-            case "keep": Keep(words[1], words[2]); break;
-            case "replay": Replay(words[1]); break;
-            case "sync": Node(words[1]).Sync(Now(Node(words[1])), words.Length > 2 ? int.Parse(words[2], CultureInfo.InvariantCulture) : int.MaxValue); break;
-            case "disk" when words[2] == "hold": _stalled.Add(Node(words[1])); break;
-            case "disk": _stalled.Remove(Node(words[1])); break;
-            case "quiet": _quiet.Add(Node(words[1])); break;
-            case "unquiet": _quiet.Remove(Node(words[1])); break;
-            case "settle": Settle(words.Length > 1 ? int.Parse(words[1], CultureInfo.InvariantCulture) : 0); break;
-            case "run" when words.Length > 2: RunFor(long.Parse(words[1], CultureInfo.InvariantCulture) * 1000, [.. words[2].Split(',').Select(Node)]); break;
-            case "cut": _cut.Add(words[1]); break;
-            case "heal": _cut.Remove(words[1]); break;
-            case "propose": Propose(words[1], new Proposal(++_proposal, ProposalKind.Command, PayloadOf(Node(words[1]), words[2]), Counts: true)); break;
-            case "read": Propose(words[1], new Proposal(++_proposal, ProposalKind.Read)); break;
-            case "transfer": Propose(words[1], new Proposal(++_proposal, ProposalKind.Transfer, Target: Node(words[2]).Id)); break;
-            case "configure": Propose(words[1], new Proposal(++_proposal, ProposalKind.Configuration, Configuration: Parse(words[2]))); break;
-            case "unstored": Unstored(words[1]); break;
-            case "hint": Hear(words[1], new LinkDown(Node(words[2]).Id)); break;
-            case "snapshot": Snapshot(Node(words[1])); break;
-            case "crash": Node(words[1]).Crash(0); break;
-            case "damage": Damage(Node(words[1]), words[2].Split('-')); break;
-            case "accept-loss": Hear(words[1], new AcceptLoss(Numbered(), [.. words[2].Split(',').Select(w => long.Parse(w, CultureInfo.InvariantCulture))])); break;
-            case "restart": Node(words[1]).Start(Now(Node(words[1])), 7); break;
-            case "expect": Expect(words); break;
+            case "cluster":
+                Cluster(int.Parse(words[1], CultureInfo.InvariantCulture));
+                break;
+            case "join":
+                Join(words[1]);
+                break;
+            case "pass" when words.Length > 2:
+                _clock[Node(words[2])] += long.Parse(words[1], CultureInfo.InvariantCulture) * 1000;
+                break;
+            case "pass":
+                Pass(long.Parse(words[1], CultureInfo.InvariantCulture) * 1000);
+                break;
+            case "wake":
+                WakeUp(Node(words[1]));
+                break;
+            case "beat":
+                Step(Node(words[1]), Limits.HeartbeatMicros);
+                break;
+            case "deliver":
+                Deliver(words[1], words.Length > 2 ? int.Parse(words[2], CultureInfo.InvariantCulture) : int.MaxValue);
+                break;
+            case "drop":
+                Take(words[1]);
+                break;
+            case "keep":
+                Keep(words[1], words[2]);
+                break;
+            case "replay":
+                Replay(words[1]);
+                break;
+            case "sync":
+                Node(words[1])
+                    .Sync(Now(Node(words[1])), words.Length > 2 ? int.Parse(words[2], CultureInfo.InvariantCulture) : int.MaxValue);
+                break;
+            case "disk" when words[2] == "hold":
+                _stalled.Add(Node(words[1]));
+                break;
+            case "disk":
+                _stalled.Remove(Node(words[1]));
+                break;
+            case "quiet":
+                _quiet.Add(Node(words[1]));
+                break;
+            case "unquiet":
+                _quiet.Remove(Node(words[1]));
+                break;
+            case "settle":
+                Settle(words.Length > 1 ? int.Parse(words[1], CultureInfo.InvariantCulture) : 0);
+                break;
+            case "run" when words.Length > 2:
+                RunFor(long.Parse(words[1], CultureInfo.InvariantCulture) * 1000, [.. words[2].Split(',').Select(Node)]);
+                break;
+            case "cut":
+                _cut.Add(words[1]);
+                break;
+            case "heal":
+                _cut.Remove(words[1]);
+                break;
+            case "propose":
+                Propose(words[1], new Proposal(++_proposal, ProposalKind.Command, PayloadOf(Node(words[1]), words[2]), Counts: true));
+                break;
+            case "read":
+                Propose(words[1], new Proposal(++_proposal, ProposalKind.Read));
+                break;
+            case "transfer":
+                Propose(words[1], new Proposal(++_proposal, ProposalKind.Transfer, Target: Node(words[2]).Id));
+                break;
+            case "configure":
+                Propose(words[1], new Proposal(++_proposal, ProposalKind.Configuration, Configuration: Parse(words[2])));
+                break;
+            case "unstored":
+                Unstored(words[1]);
+                break;
+            case "hint":
+                Hear(words[1], new LinkDown(Node(words[2]).Id));
+                break;
+            case "snapshot":
+                Snapshot(Node(words[1]));
+                break;
+            case "crash":
+                Node(words[1]).Crash(0);
+                break;
+            case "damage":
+                Damage(Node(words[1]), words[2].Split('-'));
+                break;
+            case "accept-loss":
+                Hear(
+                    words[1],
+                    new AcceptLoss(Numbered(), [.. words[2].Split(',').Select(w => long.Parse(w, CultureInfo.InvariantCulture))])
+                );
+                break;
+            case "restart":
+                Node(words[1]).Start(Now(Node(words[1])), 7);
+                break;
+            case "expect":
+                Expect(words);
+                break;
             default:
-                if (!DoMore(words)) throw new InvalidOperationException($"no such command: {words[0]}");
+                if (!DoMore(words))
+                    throw new InvalidOperationException($"no such command: {words[0]}");
                 break;
         }
     }
 
     private void Cluster(int count)
     {
-        for (int i = 1; i <= count; i++) Make(i);
+        for (int i = 1; i <= count; i++)
+            Make(i);
         var formed = new ConfigurationAt(0, Form([.. _nodes.Values.Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}"))]));
         foreach (var n in _nodes.Values)
         {
@@ -145,7 +217,8 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
     /// <summary>Every clock goes on; nobody is woken.</summary>
     private void Pass(long micros)
     {
-        foreach (var n in _nodes.Values) _clock[n] += micros;
+        foreach (var n in _nodes.Values)
+            _clock[n] += micros;
     }
 
     private void Join(string name)
@@ -162,30 +235,41 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
         return node;
     }
 
-    private ClusterConfiguration Parse(string list) => Form([.. list.Split(',').Select(w =>
-    {
-        var node = Node("n" + w.TrimEnd('?'));
-        return new ConfiguredMember(node.Id, node.Directory, !w.EndsWith('?'), $"{node.Id}");
-    })]);
+    private ClusterConfiguration Parse(string list) =>
+        Form([
+            .. list.Split(',')
+                .Select(w =>
+                {
+                    var node = Node("n" + w.TrimEnd('?'));
+                    return new ConfiguredMember(node.Id, node.Directory, !w.EndsWith('?'), $"{node.Id}");
+                }),
+        ]);
 
     /// <summary>Lets the node's own clock run until its timer made it do something.</summary>
     private void WakeUp(TNode node)
     {
         int before = _said.Length;
-        for (int i = 0; i < 40 && _said.Length == before; i++) Step(node, NextWake(node) - _clock[node]);
+        for (int i = 0; i < 40 && _said.Length == before; i++)
+            Step(node, NextWake(node) - _clock[node]);
     }
 
     /// <summary>Their clocks go on together.</summary>
     private void RunFor(long micros, TNode[] nodes)
     {
-        while (nodes.MinBy(n => NextWake(n) - _clock[n]) is { } next && Math.Max(1, NextWake(next) - _clock[next]) is var wait && wait <= micros)
+        while (
+            nodes.MinBy(n => NextWake(n) - _clock[n]) is { } next
+            && Math.Max(1, NextWake(next) - _clock[next]) is var wait
+            && wait <= micros
+        )
         {
             micros -= wait;
-            foreach (var n in nodes) _clock[n] += wait;
+            foreach (var n in nodes)
+                _clock[n] += wait;
             next.Wake(Now(next));
             Settle();
         }
-        foreach (var n in nodes) _clock[n] += micros;
+        foreach (var n in nodes)
+            _clock[n] += micros;
     }
 
     protected void Step(TNode node, long micros)
@@ -194,7 +278,8 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
         node.Wake(Now(node));
     }
 
-    private static void Damage(TNode node, string[] range) => node.Damage(long.Parse(range[0], CultureInfo.InvariantCulture), long.Parse(range[^1], CultureInfo.InvariantCulture));
+    private static void Damage(TNode node, string[] range) =>
+        node.Damage(long.Parse(range[0], CultureInfo.InvariantCulture), long.Parse(range[^1], CultureInfo.InvariantCulture));
 
     private long Numbered()
     {
@@ -233,7 +318,8 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
             bool moved = false;
             foreach (var node in _nodes.Values)
             {
-                if (!node.Up || _quiet.Contains(node) || _stalled.Contains(node) || node.Pending == 0) continue;
+                if (!node.Up || _quiet.Contains(node) || _stalled.Contains(node) || node.Pending == 0)
+                    continue;
                 node.Sync(Now(node), int.MaxValue);
                 moved = true;
             }
@@ -245,21 +331,25 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
                 Arrive(w.To, w.Sender, w.Bytes, w.Body);
                 moved = true;
             }
-            if (!moved) return;
+            if (!moved)
+                return;
         }
-        if (rounds == 0) throw new InvalidOperationException("it does not settle");
+        if (rounds == 0)
+            throw new InvalidOperationException("it does not settle");
     }
 
     private void Deliver(string link, int count)
     {
-        foreach (var w in Take(link, count)) Arrive(w.To, w.Sender, w.Bytes, w.Body);
+        foreach (var w in Take(link, count))
+            Arrive(w.To, w.Sender, w.Bytes, w.Body);
     }
 
     private List<(ReplicaId From, ReplicaId To, Sender Sender, byte[] Bytes, BodyHandle Body)> Take(string link, int count = int.MaxValue)
     {
         var ends = link.Split("->");
         var taken = _wire.Where(w => Fits(ends[0], w.From) && Fits(ends[1], w.To)).Take(count).ToList();
-        foreach (var w in taken) _wire.Remove(w);
+        foreach (var w in taken)
+            _wire.Remove(w);
         return taken;
 
         static bool Fits(string name, ReplicaId id) => name == "*" || name == id.ToString();
@@ -276,7 +366,8 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
     private void Arrive(ReplicaId to, Sender sender, byte[] bytes, BodyHandle body)
     {
         var node = _nodes[to.Value];
-        if (!node.Up) return;
+        if (!node.Up)
+            return;
         Hand(node, sender, Codec.Decode(bytes, node.Chunks, body)!);
     }
 
@@ -289,14 +380,17 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
             _ => Find(words[1], words) ?? throw new InvalidOperationException($"expect what: {words[1]}"),
         };
         string wanted = string.Join(" ", words.Skip(2));
-        if (found != wanted) throw new InvalidOperationException($"expected {words[1]} {wanted}, found {found}");
+        if (found != wanted)
+            throw new InvalidOperationException($"expected {words[1]} {wanted}, found {found}");
     }
 
     private IEnumerable<string> Terms(LogMap map)
     {
-        if (map.BeginIndex > 0) yield return $"({map.BeginIndex}:{Tell(map.BeginTerm)})";
+        if (map.BeginIndex > 0)
+            yield return $"({map.BeginIndex}:{Tell(map.BeginTerm)})";
         for (long i = map.First; i <= map.Last; i++)
-            if (map.TryTermOf(i, out ulong term)) yield return Tell(term);
+            if (map.TryTermOf(i, out ulong term))
+                yield return Tell(term);
     }
 
     /// <summary>A term in the words of the transcript.</summary>
@@ -316,25 +410,31 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
     {
         var left = Seal((TNode)from, message);
         Leaves((TNode)from, to, left);
-        if (LineOf((TNode)from, to, message) is { } line) Say(line);
+        if (LineOf((TNode)from, to, message) is { } line)
+            Say(line);
         Post(from, to, left);
     }
 
     /// <summary>Puts a message on the wire, whoever made it.</summary>
     protected void Post(LogNode from, ReplicaId to, ProtocolMessage message)
     {
-        if (_cut.Contains($"{from.Id}->{to}")) return;
+        if (_cut.Contains($"{from.Id}->{to}"))
+            return;
         var bytes = new ByteWriter();
         Assert.Equal(EntryRead.Here, Codec.Encode(message, from.Memory, bytes));
         var body = message is BodyMessage b ? b.Body with { Token = 1 } : default;
         _wire.Add((from.Id, to, new Sender(from.Id, from.Directory, (long)from.Run), bytes.Written.ToArray(), body));
     }
 
-    public void Answered(LogNode node, in OutboxAction answer) => Say($"{node.Id} answers #{answer.Proposal} {answer.Answer}{(answer.Answer == AnswerKind.ReadAt ? $" {answer.A}" : "")}{(answer.Text is null ? "" : $": {answer.Text}")}");
+    public void Answered(LogNode node, in OutboxAction answer) =>
+        Say(
+            $"{node.Id} answers #{answer.Proposal} {answer.Answer}{(answer.Answer == AnswerKind.ReadAt ? $" {answer.A}" : "")}{(answer.Text is null ? "" : $": {answer.Text}")}"
+        );
 
     public void Noted(LogNode node, in OutboxAction note)
     {
-        if (note.Text!.StartsWith("recovered", StringComparison.Ordinal)) return;
+        if (note.Text!.StartsWith("recovered", StringComparison.Ordinal))
+            return;
         Say($"{node.Id} notes {note.Text} {note.A}{(note.B != 0 || note.C != 0 ? $" {note.B}" : "")}{(note.C != 0 ? $" {note.C}" : "")}");
     }
 
@@ -344,14 +444,19 @@ internal abstract class LogStage<TNode> : ILogTheatre where TNode : LogNode
 /// <summary>The folder of a protocol's transcripts. QUORATE_REWRITE=1 writes them anew; read them before they are committed.</summary>
 internal static class Transcripts
 {
-    public static TheoryData<string> Names([CallerFilePath] string here = "") => new(Directory.GetFiles(Folder(here), "*.txt").Select(f => Path.GetFileNameWithoutExtension(f)!).Order(StringComparer.Ordinal));
+    public static TheoryData<string> Names([CallerFilePath] string here = "") =>
+        new(Directory.GetFiles(Folder(here), "*.txt").Select(f => Path.GetFileNameWithoutExtension(f)!).Order(StringComparer.Ordinal));
 
     /// <summary>Plays one as it stands, and compares what came of it.</summary>
     public static void PlayAsWritten(string name, Func<string, string> play, [CallerFilePath] string here = "")
     {
-        string file = Path.Combine(Folder(here), name + ".txt"), written = File.ReadAllText(file), played = play(written);
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(file, played);
-        else Assert.Equal(written, played);
+        string file = Path.Combine(Folder(here), name + ".txt"),
+            written = File.ReadAllText(file),
+            played = play(written);
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(file, played);
+        else
+            Assert.Equal(written, played);
         Assert.DoesNotContain("BROKEN", played, StringComparison.Ordinal);
     }
 
@@ -359,7 +464,8 @@ internal static class Transcripts
     public static void PlayWhole(string name, Func<string, string> play, [CallerFilePath] string here = "")
     {
         string played = play(File.ReadAllText(Path.Combine(Folder(here), name + ".txt")));
-        if (played.IndexOf("BROKEN: ", StringComparison.Ordinal) is var at and >= 0) throw new InvalidOperationException(played[at..].Split('\n')[0]);
+        if (played.IndexOf("BROKEN: ", StringComparison.Ordinal) is var at and >= 0)
+            throw new InvalidOperationException(played[at..].Split('\n')[0]);
     }
 
     private static string Folder(string here) => Path.Combine(Path.GetDirectoryName(here)!, "Scenarios");

@@ -14,11 +14,13 @@ internal abstract partial class LogWorld<TNode>
 
     private void ProposeSomething()
     {
-        if (Healed) return;
+        if (Healed)
+            return;
         At(Now + Chance.Between(1, _shape.ProposeMicros * 2), ProposeSomething);
         int n = (int)Chance.Below(Nodes.Length);
         var node = Nodes[n];
-        if (!node.Up) return;
+        if (!node.Up)
+            return;
         if (Chance.Chance(0.4))
         {
             var read = new Proposal(++_nextId, ProposalKind.Read);
@@ -42,10 +44,13 @@ internal abstract partial class LogWorld<TNode>
     private void Propose(int n, params Proposal[] proposals)
     {
         var node = Nodes[n];
-        if (!node.Up || _stalledUntil[n] > Now) return;
-        int may = node.Protocol.StatusAt(Local(node)).MayPropose, bytes = proposals.Sum(p => p.Payload.Length);
+        if (!node.Up || _stalledUntil[n] > Now)
+            return;
+        int may = node.Protocol.StatusAt(Local(node)).MayPropose,
+            bytes = proposals.Sum(p => p.Payload.Length);
         foreach (var p in proposals)
-            if (p.Kind == ProposalKind.Command && bytes <= may) _promised.Add(p.Id);
+            if (p.Kind == ProposalKind.Command && bytes <= may)
+                _promised.Add(p.Id);
         node.Propose(Local(node), proposals);
         After(n);
     }

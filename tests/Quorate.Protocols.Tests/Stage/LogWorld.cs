@@ -11,13 +11,16 @@ internal readonly record struct LogView(bool Leads, ulong Term, bool Settled, lo
 /// Under every seeded world of real cores that order a log: a network that loses, delays, doubles and reorders, disks that are slow and lose what was not synced, stopped processes, lying hints, changes of membership, snapshots. One thread, virtual time; the same seed gives the same trace.
 /// Global promises are checked at every step; at the end everything heals and progress is demanded. A protocol adds faults of its own, its promises and its words. Time and phases stand here, clients, faults, network and disks in the partials.
 /// </summary>
-internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogNode
+internal abstract partial class LogWorld<TNode> : ILogTheatre
+    where TNode : LogNode
 {
     protected const long HealMicros = 4_000_000;
     private readonly PriorityQueue<Action, (long At, long Order)> _events = new();
     private readonly LogWorldShape _shape;
     private readonly IProtocolCodec _codec;
-    private readonly long[] _stalledUntil, _wakeAt, _permission;
+    private readonly long[] _stalledUntil,
+        _wakeAt,
+        _permission;
     private readonly bool[] _syncing;
     private long _order;
     protected Prng Chance;
@@ -66,13 +69,21 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
     protected virtual void HealLinks() => Array.Clear(Cut);
 
     /// <summary>The members' first starts; joiners come without the formed list unless it is said to be everybody's (docs/decisions/0007).</summary>
-    protected void Populate(Func<ReplicaId, ulong, TNode> make, Func<IEnumerable<ConfiguredMember>, ClusterConfiguration> form, bool joinersKnow = false)
+    protected void Populate(
+        Func<ReplicaId, ulong, TNode> make,
+        Func<IEnumerable<ConfiguredMember>, ClusterConfiguration> form,
+        bool joinersKnow = false
+    )
     {
         Nodes = [.. Enumerable.Range(1, Offset.Length).Select(i => make(new ReplicaId((byte)i), (ulong)i * 1000))];
-        Formed = new ConfigurationAt(0, form(Nodes.Take(_shape.Members).Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}"))));
+        Formed = new ConfigurationAt(
+            0,
+            form(Nodes.Take(_shape.Members).Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}")))
+        );
         for (int i = 0; i < Nodes.Length; i++)
         {
-            if (i < _shape.Members || joinersKnow) Nodes[i].Formed = Formed;
+            if (i < _shape.Members || joinersKnow)
+                Nodes[i].Formed = Formed;
             DrawClock(i);
             int n = i;
             At(Chance.Below(50_000), () => Restart(n));
@@ -99,14 +110,17 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
         for (int i = 0; i < Nodes.Length; i++)
         {
             _stalledUntil[i] = Math.Min(_stalledUntil[i], Now);
-            if (!Nodes[i].Up) Restart(i);
+            if (!Nodes[i].Up)
+                Restart(i);
         }
         bool links = Chance.Chance(0.5); // progress must not hang on them: what was lost on a link that stayed has no other sign
         for (int i = 0; i < Nodes.Length && links; i++)
-            for (int j = 0; j < Nodes.Length; j++)
-                if (i != j) LinkUp(i, j);
+        for (int j = 0; j < Nodes.Length; j++)
+            if (i != j)
+                LinkUp(i, j);
         RunUntil(Now + HealMicros);
-        if (!CanElect()) return;
+        if (!CanElect())
+            return;
         var leader = Leader() ?? throw new InvariantException("Progress", $"no leader though a quorum is well:\n  {Everybody()}");
         ulong term = ViewOf(leader).Term;
         for (int k = 0; k < 3; k++)
@@ -114,7 +128,11 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
             Propose(leader.Id.Value - 1, Command());
             RunUntil(Now + 300_000);
         }
-        Invariant.That(!LeadersStay || (Leader() == leader && ViewOf(leader).Term == term), "StableLeader", $"{leader.Id} led {term} and nothing failed:\n  {Everybody()}");
+        Invariant.That(
+            !LeadersStay || (Leader() == leader && ViewOf(leader).Term == term),
+            "StableLeader",
+            $"{leader.Id} led {term} and nothing failed:\n  {Everybody()}"
+        );
         CheckProgress(Leader() ?? leader);
     }
 
@@ -124,9 +142,18 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
         foreach (var m in leader.Protocol.Configuration.Members)
         {
             var node = Node(m.Id);
-            if (node.Directory != m.Directory || (node != leader && Cut[node.Id.Value - 1, leader.Id.Value - 1])) continue;
-            Invariant.That(node.Delivered == leader.Delivered && node.Digest == leader.Digest, "Progress", $"{node.Id} delivered {node.Delivered}, its leader {leader.Delivered}:\n  {Everybody()}");
-            Invariant.That(ViewOf(node).MayServeUntil > Local(node).Micros || ViewOf(leader).SoleVoter, "Progress", $"{node.Id} may not serve, by {Local(node).Micros - ViewOf(node).MayServeUntil} micros:\n  {Everybody()}");
+            if (node.Directory != m.Directory || (node != leader && Cut[node.Id.Value - 1, leader.Id.Value - 1]))
+                continue;
+            Invariant.That(
+                node.Delivered == leader.Delivered && node.Digest == leader.Digest,
+                "Progress",
+                $"{node.Id} delivered {node.Delivered}, its leader {leader.Delivered}:\n  {Everybody()}"
+            );
+            Invariant.That(
+                ViewOf(node).MayServeUntil > Local(node).Micros || ViewOf(leader).SoleVoter,
+                "Progress",
+                $"{node.Id} may not serve, by {Local(node).Micros - ViewOf(node).MayServeUntil} micros:\n  {Everybody()}"
+            );
         }
     }
 
@@ -134,14 +161,22 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
     private bool CanElect()
     {
         foreach (var node in Nodes)
-            foreach (var c in RulingAt(node))
-                if (c.VoterCount > 0 && (QuorumSystem.Reached(c, QuorumPhase.Election, new Well(this)) < 1 || QuorumSystem.Reached(c, QuorumPhase.Write, new Well(this)) < 1)) return false;
+        foreach (var c in RulingAt(node))
+            if (
+                c.VoterCount > 0
+                && (
+                    QuorumSystem.Reached(c, QuorumPhase.Election, new Well(this)) < 1
+                    || QuorumSystem.Reached(c, QuorumPhase.Write, new Well(this)) < 1
+                )
+            )
+                return false;
         return true;
     }
 
     private readonly struct Well(LogWorld<TNode> world) : IVoterValues
     {
-        public long ValueOf(ConfiguredMember voter) => world.Node(voter.Id) is var n && n.Directory == voter.Directory && n.Mark.Count == 0 ? 1 : 0;
+        public long ValueOf(ConfiguredMember voter) =>
+            world.Node(voter.Id) is var n && n.Directory == voter.Directory && n.Mark.Count == 0 ? 1 : 0;
     }
 
     protected void RunUntil(long end)
@@ -150,7 +185,8 @@ internal abstract partial class LogWorld<TNode> : ILogTheatre where TNode : LogN
         {
             _events.Dequeue();
             Now = key.At;
-            if (++Steps > 400_000) throw new InvariantException("Progress", $"livelock at {Now} micros:\n  {Everybody()}");
+            if (++Steps > 400_000)
+                throw new InvariantException("Progress", $"livelock at {Now} micros:\n  {Everybody()}");
             action();
         }
         Now = end;

@@ -9,7 +9,20 @@ internal sealed class CalmWorld : PrimaryWorld
     private const long Never = 1L << 50;
 
     public CalmWorld(int members, int spares = 0, TotemOptions? options = null)
-        : base(7, new Weather { Members = members, Spares = spares, DelayMicros = 60, DiskMicros = 150, FaultMicros = Never, ProposeMicros = Never, ChaosMicros = 0 }, options ?? new TotemOptions()) => Pass(1_000_000);
+        : base(
+            7,
+            new Weather
+            {
+                Members = members,
+                Spares = spares,
+                DelayMicros = 60,
+                DiskMicros = 150,
+                FaultMicros = Never,
+                ProposeMicros = Never,
+                ChaosMicros = 0,
+            },
+            options ?? new TotemOptions()
+        ) => Pass(1_000_000);
 
     public TotemNode this[int i] => Nodes[i - 1];
 
@@ -21,7 +34,8 @@ internal sealed class CalmWorld : PrimaryWorld
     public void Kill(int i, bool comesBack = false)
     {
         Crash(i - 1);
-        if (!comesBack) _gone.Add(i - 1);
+        if (!comesBack)
+            _gone.Add(i - 1);
     }
 
     public void StandStill(int i, long micros) => Stall(i - 1, micros);

@@ -8,7 +8,11 @@ internal sealed class RingNode(ReplicaId id, ulong directory, TotemOptions optio
 {
     public AgreedCore Core { get; private set; } = new(options);
 
-    public override IProtocolCore Protocol { get => Core; protected set => Core = (AgreedCore)value; }
+    public override IProtocolCore Protocol
+    {
+        get => Core;
+        protected set => Core = (AgreedCore)value;
+    }
 
     protected override void MakeCore() => Core = new AgreedCore(options);
 
@@ -23,9 +27,16 @@ internal sealed class RingNode(ReplicaId id, ulong directory, TotemOptions optio
         }
         var change = ClusterConfiguration.Decode(entry.Payload)!;
         var members = default(MemberSet);
-        foreach (var m in change.Members) members |= m.Id;
-        if (change.Outgoing.Length > 0) world.Ghost.Transitional(Id, members);
-        else world.Ghost.Installed(Id, new RingId(members.Lowest, world.Runs[(members.Lowest, change.Members[0].Directory)], entry.Term), members);
+        foreach (var m in change.Members)
+            members |= m.Id;
+        if (change.Outgoing.Length > 0)
+            world.Ghost.Transitional(Id, members);
+        else
+            world.Ghost.Installed(
+                Id,
+                new RingId(members.Lowest, world.Runs[(members.Lowest, change.Members[0].Directory)], entry.Term),
+                members
+            );
     }
 
     public override string ToString()
@@ -41,12 +52,29 @@ internal sealed class RingWorld : TotemWorld<RingNode>
     private readonly ConfigurationAt _formed;
     private long _nextMessage;
 
-    public RingWorld(ulong seed, Weather weather) : base(seed, weather with { Spares = 0, Members = Math.Max(2, weather.Members) })
+    public RingWorld(ulong seed, Weather weather)
+        : base(seed, weather with { Spares = 0, Members = Math.Max(2, weather.Members) })
     {
-        var options = new TotemOptions { Safe = weather.Safe, MessageBytes = (int)Chance.Between(1, 100), MaxMessages = (int)Chance.Between(1, 20), WindowMessages = (int)Chance.Between(10, 60), AcceleratedMessages = (int)Chance.Below(10) };
-        Nodes = [.. Enumerable.Range(1, Math.Max(2, weather.Members)).Select(i => new RingNode(new ReplicaId((byte)i), (ulong)i * 1000, options, this))];
-        _formed = new ConfigurationAt(0, new ClusterConfiguration(Nodes.Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}"))));
-        foreach (var n in Nodes) n.Formed = _formed;
+        var options = new TotemOptions
+        {
+            Safe = weather.Safe,
+            MessageBytes = (int)Chance.Between(1, 100),
+            MaxMessages = (int)Chance.Between(1, 20),
+            WindowMessages = (int)Chance.Between(10, 60),
+            AcceleratedMessages = (int)Chance.Below(10),
+        };
+        Nodes =
+        [
+            .. Enumerable
+                .Range(1, Math.Max(2, weather.Members))
+                .Select(i => new RingNode(new ReplicaId((byte)i), (ulong)i * 1000, options, this)),
+        ];
+        _formed = new ConfigurationAt(
+            0,
+            new ClusterConfiguration(Nodes.Select(n => new ConfiguredMember(n.Id, n.Directory, true, $"{n.Id}")))
+        );
+        foreach (var n in Nodes)
+            n.Formed = _formed;
         Begin();
     }
 
@@ -80,19 +108,43 @@ internal sealed class RingWorld : TotemWorld<RingNode>
         string State() => string.Join("\n  ", Nodes.AsEnumerable());
         var ring = Nodes[0].Core.Ring.State.Settled;
         foreach (var n in Nodes)
-            Invariant.That(n.Core.Ring.State.Phase == RingPhase.Operational && n.Core.Ring.State.Settled.Id == ring.Id && ring.Members.Count == Nodes.Length, "OneRingOfAllConnected", $"\n  {State()}");
-        for (int patience = 0; patience < 100 && Nodes.Any(n => n.Core.Ring.State.Waiting > 0 || n.Core.Ring.State.Settled.Delivered < Nodes.Max(m => m.Core.Ring.State.Settled.High)); patience++) RunUntil(Now + 100_000); // what waited for the ring
+            Invariant.That(
+                n.Core.Ring.State.Phase == RingPhase.Operational
+                    && n.Core.Ring.State.Settled.Id == ring.Id
+                    && ring.Members.Count == Nodes.Length,
+                "OneRingOfAllConnected",
+                $"\n  {State()}"
+            );
+        for (
+            int patience = 0;
+            patience < 100
+                && Nodes.Any(n =>
+                    n.Core.Ring.State.Waiting > 0 || n.Core.Ring.State.Settled.Delivered < Nodes.Max(m => m.Core.Ring.State.Settled.High)
+                );
+            patience++
+        )
+            RunUntil(Now + 100_000); // what waited for the ring
         long before = Ghost.Deliveries;
-        for (int i = 0; i < Nodes.Length; i++) Propose(i, Message());
+        for (int i = 0; i < Nodes.Length; i++)
+            Propose(i, Message());
         RunUntil(Now + 200_000);
-        Invariant.That(Ghost.Deliveries == before + Nodes.Length * Nodes.Length, "Progress", $"{Ghost.Deliveries - before} deliveries of {Nodes.Length} messages:\n  {State()}");
-        Invariant.That(Nodes.All(n => n.Core.Ring.State.Settled.Id == ring.Id), "StableRing", $"nothing failed, and there is another ring:\n  {State()}");
+        Invariant.That(
+            Ghost.Deliveries == before + Nodes.Length * Nodes.Length,
+            "Progress",
+            $"{Ghost.Deliveries - before} deliveries of {Nodes.Length} messages:\n  {State()}"
+        );
+        Invariant.That(
+            Nodes.All(n => n.Core.Ring.State.Settled.Id == ring.Id),
+            "StableRing",
+            $"nothing failed, and there is another ring:\n  {State()}"
+        );
     }
 
     protected override void ProposeSomething()
     {
         for (int i = 0; i < Nodes.Length; i++)
-            if (Chance.Chance(0.5)) Propose(i, [.. Enumerable.Range(0, (int)Chance.Between(1, 6)).Select(_ => Message())]);
+            if (Chance.Chance(0.5))
+                Propose(i, [.. Enumerable.Range(0, (int)Chance.Between(1, 6)).Select(_ => Message())]);
     }
 
     private Proposal Message()
@@ -104,7 +156,8 @@ internal sealed class RingWorld : TotemWorld<RingNode>
 
     protected override void Leaves(RingNode from, ReplicaId to, ProtocolMessage message)
     {
-        if (message is Regular m) Ghost.OnSend(from.Id, m);
+        if (message is Regular m)
+            Ghost.OnSend(from.Id, m);
     }
 
     protected override string Tell(ProtocolMessage message) => TotemWords.Tell(message);

@@ -49,7 +49,8 @@ public class TotemMutantTests
     {
         for (ulong seed = (ulong)from; seed < (ulong)from + 2_000; seed++)
         {
-            if (Record.Exception(() => With(mutant, () => run(seed))) is null) continue;
+            if (Record.Exception(() => With(mutant, () => run(seed))) is null)
+                continue;
             run(seed); // and the true code passes
             return;
         }

@@ -13,14 +13,19 @@ internal interface ITotemTheatre : ILogTheatre
 }
 
 /// <summary>A Totem core on the least host, with everything that the promises about all replicas want to hear.</summary>
-internal sealed class TotemNode(ReplicaId id, ulong directory, TotemOptions options, ITotemTheatre theatre) : LogNode(id, directory, theatre)
+internal sealed class TotemNode(ReplicaId id, ulong directory, TotemOptions options, ITotemTheatre theatre)
+    : LogNode(id, directory, theatre)
 {
     private readonly SortedDictionary<long, ulong> _staged = [];
     private ulong _planned;
 
     public TotemCore Core { get; private set; } = new(options);
 
-    public override IProtocolCore Protocol { get => Core; protected set => Core = (TotemCore)value; }
+    public override IProtocolCore Protocol
+    {
+        get => Core;
+        protected set => Core = (TotemCore)value;
+    }
 
     protected override void MakeCore() => Core = new TotemCore(options);
 
@@ -33,13 +38,17 @@ internal sealed class TotemNode(ReplicaId id, ulong directory, TotemOptions opti
     protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
         bool stages = verb.Persist == PersistKind.Stage;
-        if (!stages && verb.Persist != PersistKind.Append) return;
-        if (stages && entries.Count == 0) _staged.Clear();
+        if (!stages && verb.Persist != PersistKind.Append)
+            return;
+        if (stages && entries.Count == 0)
+            _staged.Clear();
         for (int i = 0; i < entries.Count; i++)
         {
             long index = verb.First + i;
-            if (!stages || !_staged.TryGetValue(index - 1, out ulong before)) Memory.Map.TryTermOf(index - 1, out before);
-            if (stages) _staged[index] = verb.Term;
+            if (!stages || !_staged.TryGetValue(index - 1, out ulong before))
+                Memory.Map.TryTermOf(index - 1, out before);
+            if (stages)
+                _staged[index] = verb.Term;
             theatre.Ghost.Appended(index, verb.Term, before, entries[i].Kind, entries[i].Payload.Checksum);
         }
     }
@@ -53,12 +62,14 @@ internal sealed class TotemNode(ReplicaId id, ulong directory, TotemOptions opti
     private void Planned()
     {
         var s = Core.State;
-        if (s.Epoch == 0 || s.Epoch == _planned) return;
+        if (s.Epoch == 0 || s.Epoch == _planned)
+            return;
         _planned = s.Epoch;
         theatre.Ghost.Planned(Id, Core.Ring.State.Settled.Id, s.Plan!, s.Plan!.Best == Id ? s.Log : null);
     }
 
-    protected override void OnDelivered(in EntryView entry) => theatre.Ghost.Delivered(Id, entry.Index, entry.Term, entry.Kind, entry.Checksum);
+    protected override void OnDelivered(in EntryView entry) =>
+        theatre.Ghost.Delivered(Id, entry.Index, entry.Term, entry.Kind, entry.Checksum);
 
     protected override void OnInstalled(in SnapshotIdentity snapshot) => theatre.Ghost.Installed(Id, snapshot);
 

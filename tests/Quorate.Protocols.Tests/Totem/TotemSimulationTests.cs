@@ -15,7 +15,8 @@ public class TotemSimulationTests
     [Fact]
     public void The_same_seed_gives_the_same_trace()
     {
-        for (ulong seed = 0; seed < 8; seed++) Assert.Equal(PrimaryWorld.Run(seed).Trace.Value, PrimaryWorld.Run(seed).Trace.Value);
+        for (ulong seed = 0; seed < 8; seed++)
+            Assert.Equal(PrimaryWorld.Run(seed).Trace.Value, PrimaryWorld.Run(seed).Trace.Value);
     }
 
     private static void Hunt(ulong seeds, Action<ulong> run)
@@ -29,7 +30,9 @@ public class TotemSimulationTests
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
-                failures.Add($"seed {seed}, {Weather.Of(seed)}: {e.Message} {e.StackTrace?.Split('\n')[Math.Min(1, e.StackTrace.Split('\n').Length - 1)]}");
+                failures.Add(
+                    $"seed {seed}, {Weather.Of(seed)}: {e.Message} {e.StackTrace?.Split('\n')[Math.Min(1, e.StackTrace.Split('\n').Length - 1)]}"
+                );
             }
         }
         Assert.True(failures.Count == 0, string.Join("\n", failures));

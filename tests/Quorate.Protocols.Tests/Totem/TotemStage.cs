@@ -9,7 +9,12 @@ namespace Quorate.Protocols.Tests.Totem;
 /// </summary>
 internal sealed class TotemStage : LogStage<TotemNode>, ITotemTheatre, ITotemWitness
 {
-    private static readonly TotemOptions s_options = new() { TrailingBytes = 0, AcceleratedMessages = 0, FarBehindBytes = 1_000 };
+    private static readonly TotemOptions s_options = new()
+    {
+        TrailingBytes = 0,
+        AcceleratedMessages = 0,
+        FarBehindBytes = 1_000,
+    };
 
     public TotemStage() => Ghost = new TotemGlobalInvariants(this);
 
@@ -31,16 +36,24 @@ internal sealed class TotemStage : LogStage<TotemNode>, ITotemTheatre, ITotemWit
     {
         switch (words[0])
         {
-            case "link": Hear(words[1], new LinkUp(Node(words[2]).Id, Node(words[2]).Directory, Node(words[2]).Run)); return true;
-            case "retire": Hear(words[1], new Retire()); return true;
-            case "undelivered": Hear(words[1], new Undelivered(Node(words[2]).Id)); return true;
-            default: return false;
+            case "link":
+                Hear(words[1], new LinkUp(Node(words[2]).Id, Node(words[2]).Directory, Node(words[2]).Run));
+                return true;
+            case "retire":
+                Hear(words[1], new Retire());
+                return true;
+            case "undelivered":
+                Hear(words[1], new Undelivered(Node(words[2]).Id));
+                return true;
+            default:
+                return false;
         }
     }
 
     protected override string? Find(string what, string[] words)
     {
-        if (words.Length < 3) return null;
+        if (words.Length < 3)
+            return null;
         var node = Node(words[2]);
         var (log, ring) = (node.Core.State, node.Core.Ring.State);
         string? found = what switch

@@ -32,7 +32,8 @@ public class TotemTimeTests(ITestOutputHelper output)
         var world = new CalmWorld(3);
         world.WriteAndWait(1);
         world.Pass(2_000);
-        long here = world.WriteAndWait(1), elsewhere = world.WriteAndWait(2);
+        long here = world.WriteAndWait(1),
+            elsewhere = world.WriteAndWait(2);
         output.WriteLine($"at the holder {here} us, elsewhere {elsewhere} us");
         Assert.InRange(here, 1, 300);
         Assert.InRange(elsewhere, 1, 500);

@@ -26,7 +26,14 @@ internal sealed record Weather
     public static Weather Of(ulong seed)
     {
         var chance = new Prng(seed * 7919 + 17);
-        int members = (int)(seed % 8) switch { 0 => 5, 1 => 1, 2 => 2, 3 => 4, _ => 3 };
+        int members = (int)(seed % 8) switch
+        {
+            0 => 5,
+            1 => 1,
+            2 => 2,
+            3 => 4,
+            _ => 3,
+        };
         bool membership = chance.Chance(0.5);
         return new Weather
         {

@@ -21,7 +21,13 @@ public class ElectionTests
         }
     }
 
-    private static ElectionShape Shape(ElectionKind kind, bool nasty, ulong seed) => new() { Kind = kind, Carrier = nasty ? Carrier.Nasty : Carrier.LatestWins, Members = seed % 3 == 0 ? 5 : 3 };
+    private static ElectionShape Shape(ElectionKind kind, bool nasty, ulong seed) =>
+        new()
+        {
+            Kind = kind,
+            Carrier = nasty ? Carrier.Nasty : Carrier.LatestWins,
+            Members = seed % 3 == 0 ? 5 : 3,
+        };
 
     [Theory, MemberData(nameof(Worlds))]
     public void Connected_voters_agree_on_one(object kind, bool nasty)
@@ -29,7 +35,14 @@ public class ElectionTests
         for (ulong seed = 0; seed < Seeds; seed++)
         {
             var shape = Shape((ElectionKind)kind, nasty, seed);
-            var world = new ElectionWorld(seed, shape with { Absent = seed % 2 == 0 ? shape.Members / 2 : 0, Unrest = seed % 4 < 2 ? 300_000 : 0 });
+            var world = new ElectionWorld(
+                seed,
+                shape with
+                {
+                    Absent = seed % 2 == 0 ? shape.Members / 2 : 0,
+                    Unrest = seed % 4 < 2 ? 300_000 : 0,
+                }
+            );
             world.Run(seed % 4 < 2 ? 400_000 : 0);
             Assert.True(world.RunToAgreement(2_000_000) >= 0, $"seed {seed}: nobody leads");
             var leader = world.Agreed;
@@ -45,10 +58,18 @@ public class ElectionTests
         int upsets = 0;
         for (ulong seed = 0; seed < Seeds; seed++)
         {
-            var world = new ElectionWorld(seed, Shape((ElectionKind)kind, nasty, seed) with { Spread = 0, Options = new ElectionOptions { WaitMicros = 20_000 } });
+            var world = new ElectionWorld(
+                seed,
+                Shape((ElectionKind)kind, nasty, seed) with
+                {
+                    Spread = 0,
+                    Options = new ElectionOptions { WaitMicros = 20_000 },
+                }
+            );
             Assert.True(world.RunToAgreement(2_000_000) >= 0, $"seed {seed}: nobody leads");
             var best = world.Members.MaxBy(m => (m.End.Epoch, m.End.Index, m.Id))!;
-            if (world.Agreed != best) upsets++;
+            if (world.Agreed != best)
+                upsets++;
         }
         Assert.True(upsets <= (nasty ? Seeds / 10 : 0), $"{upsets} of {Seeds} elections had a worse winner"); // where words are lost the best may be heard too late
     }
@@ -77,8 +98,10 @@ public class ElectionTests
     public void Five_started_one_by_one(bool firstHasHistory, int expected)
     {
         var world = new ElectionWorld(1, new ElectionShape { Members = 5, Absent = 5 });
-        foreach (var m in world.Members) m.End = default;
-        if (firstHasHistory) world.Members[0].End = new LogEnd(1, 2);
+        foreach (var m in world.Members)
+            m.End = default;
+        if (firstHasHistory)
+            world.Members[0].End = new LogEnd(1, 2);
         foreach (var m in world.Members)
         {
             world.Rise(m);
@@ -92,7 +115,9 @@ public class ElectionTests
     public void A_vote_that_shows_no_challenge_is_not_believed()
     {
         var election = new AuthFastLeaderElection(new ElectionOptions { WaitMicros = 0 }, 7);
-        var voters = new ClusterConfiguration(Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")));
+        var voters = new ClusterConfiguration(
+            Enumerable.Range(1, 3).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))
+        );
         var outbox = new Outbox();
         election.StartLooking(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
         var forged = new VoterState(ElectionState.Looking, new Vote(new ReplicaId(2), new LogEnd(8, 8)), 1, 0);
@@ -102,7 +127,9 @@ public class ElectionTests
 
     private static (FastLeaderElection Election, Outbox Outbox) Looker(int members)
     {
-        var voters = new ClusterConfiguration(Enumerable.Range(1, members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, "")));
+        var voters = new ClusterConfiguration(
+            Enumerable.Range(1, members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), (ulong)i, true, ""))
+        );
         var election = new FastLeaderElection(new ElectionOptions { WaitMicros = 0 });
         var outbox = new Outbox();
         election.StartLooking(0, new Vote(new ReplicaId(1), default), new Electorate(new ReplicaId(1), 1, voters), outbox);
@@ -130,8 +157,14 @@ public class ElectionTests
     {
         var (election, outbox) = Looker(5);
         var follows = new VoterState(ElectionState.Following, new Vote(new ReplicaId(5), default), 7, 3);
-        for (byte i = 2; i <= 4; i++) Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(i), i), new Notification(follows), outbox));
-        Assert.Equal(new ReplicaId(5), election.Receive(0, new Sender(new ReplicaId(5), 5), new Notification(follows with { State = ElectionState.Leading }), outbox).Leader);
+        for (byte i = 2; i <= 4; i++)
+            Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(i), i), new Notification(follows), outbox));
+        Assert.Equal(
+            new ReplicaId(5),
+            election
+                .Receive(0, new Sender(new ReplicaId(5), 5), new Notification(follows with { State = ElectionState.Leading }), outbox)
+                .Leader
+        );
     }
 
     /// <summary>ZOOKEEPER-1732, 1805: members of one ensemble came at different times, by different rounds, and say so; they agree on leader and epoch, and a latecomer asks for no more.</summary>
@@ -140,9 +173,35 @@ public class ElectionTests
     {
         var (election, outbox) = Looker(5);
         var leader = new ReplicaId(5);
-        Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(2), 2), new Notification(new VoterState(ElectionState.Following, new Vote(leader, new LogEnd(2, 5)), 3, 4)), outbox));
-        Assert.Equal(Vote.None, election.Receive(0, new Sender(new ReplicaId(3), 3), new Notification(new VoterState(ElectionState.Following, new Vote(leader, default), 6, 4)), outbox));
-        Assert.Equal(leader, election.Receive(0, new Sender(leader, 5), new Notification(new VoterState(ElectionState.Leading, new Vote(leader, new LogEnd(3, 9)), 8, 4)), outbox).Leader);
+        Assert.Equal(
+            Vote.None,
+            election.Receive(
+                0,
+                new Sender(new ReplicaId(2), 2),
+                new Notification(new VoterState(ElectionState.Following, new Vote(leader, new LogEnd(2, 5)), 3, 4)),
+                outbox
+            )
+        );
+        Assert.Equal(
+            Vote.None,
+            election.Receive(
+                0,
+                new Sender(new ReplicaId(3), 3),
+                new Notification(new VoterState(ElectionState.Following, new Vote(leader, default), 6, 4)),
+                outbox
+            )
+        );
+        Assert.Equal(
+            leader,
+            election
+                .Receive(
+                    0,
+                    new Sender(leader, 5),
+                    new Notification(new VoterState(ElectionState.Leading, new Vote(leader, new LogEnd(3, 9)), 8, 4)),
+                    outbox
+                )
+                .Leader
+        );
     }
 
     /// <summary>ZOOKEEPER-569: the best candidate dies at any moment of the election.</summary>

@@ -43,7 +43,8 @@ internal sealed class ElectionWorld
     private readonly Link[,] _links;
     private readonly Outbox _outbox = new();
     private Prng _chance;
-    private long _now, _order;
+    private long _now,
+        _order;
     private ulong _epoch;
 
     internal sealed class Member(ReplicaId id, IElection election)
@@ -56,12 +57,15 @@ internal sealed class ElectionWorld
         public bool Established;
         public readonly HashSet<ReplicaId> Followers = [];
         public long WakeAt = Instant.Never;
-        public int Looks, Life;
+        public int Looks,
+            Life;
     }
 
     private sealed class Link
     {
-        public ElectionMessage? Flying, Waiting, Last;
+        public ElectionMessage? Flying,
+            Waiting,
+            Last;
     }
 
     public ElectionWorld(ulong seed, ElectionShape shape)
@@ -71,15 +75,18 @@ internal sealed class ElectionWorld
         _members = [.. Enumerable.Range(1, shape.Members).Select(i => new Member(new ReplicaId((byte)i), Make((ulong)i)))];
         _links = new Link[shape.Members, shape.Members];
         for (int i = 0; i < shape.Members; i++)
-            for (int j = 0; j < shape.Members; j++) _links[i, j] = new Link();
+        for (int j = 0; j < shape.Members; j++)
+            _links[i, j] = new Link();
         Voters = new ClusterConfiguration(_members.Select(m => new ConfiguredMember(m.Id, m.Id.Value, true, "")));
-        foreach (var m in _members) m.End = new LogEnd((ulong)_chance.Below(3), _chance.Below(4));
+        foreach (var m in _members)
+            m.End = new LogEnd((ulong)_chance.Below(3), _chance.Below(4));
         for (int i = 0; i < shape.Members - shape.Absent; i++)
         {
             var m = _members[i];
             At(_chance.Below(shape.Spread + 1), () => Rise(m));
         }
-        if (shape.Unrest > 0) At(_chance.Below(20_000), Disturb);
+        if (shape.Unrest > 0)
+            At(_chance.Below(20_000), Disturb);
     }
 
     public ClusterConfiguration Voters { get; }
@@ -91,12 +98,13 @@ internal sealed class ElectionWorld
     /// <summary>For a person that looks at one seed.</summary>
     public Action<string>? Said { get; init; }
 
-    private IElection Make(ulong seed) => _shape.Kind switch
-    {
-        ElectionKind.Leader => new LeaderElection(_shape.Options),
-        ElectionKind.Auth => new AuthFastLeaderElection(_shape.Options, seed),
-        _ => new FastLeaderElection(_shape.Options),
-    };
+    private IElection Make(ulong seed) =>
+        _shape.Kind switch
+        {
+            ElectionKind.Leader => new LeaderElection(_shape.Options),
+            ElectionKind.Auth => new AuthFastLeaderElection(_shape.Options, seed),
+            _ => new FastLeaderElection(_shape.Options),
+        };
 
     public void Run(long until)
     {
@@ -116,7 +124,8 @@ internal sealed class ElectionWorld
         while (_now < began + bound)
         {
             Run(_now + 100);
-            if (Agreed is not null) return _now - began;
+            if (Agreed is not null)
+                return _now - began;
         }
         return -1;
     }
@@ -136,7 +145,8 @@ internal sealed class ElectionWorld
     /// <summary>Begins anew, with the end of its log as the only memory.</summary>
     public void Rise(Member m)
     {
-        if (m.Up) return;
+        if (m.Up)
+            return;
         m.Up = true;
         m.Life++;
         m.Election = Make(_chance.Next());
@@ -151,7 +161,7 @@ internal sealed class ElectionWorld
     public void Fall(Member m)
     {
         Part(m);
-        Said?.Invoke($"{_now,9} {m.Id} falls");
+        Said?.Invoke($"{_now, 9} {m.Id} falls");
         m.Up = false;
         m.Established = false;
         m.Leader = ReplicaId.None;
@@ -164,17 +174,24 @@ internal sealed class ElectionWorld
     {
         foreach (var m in _members)
         {
-            if (m == leader || !m.Up || m.Leader != leader.Id) continue;
-            int life = m.Life, looks = m.Looks;
-            At(_now + _chance.Below(_shape.Spread + 1), () => { if (m.Up && m.Life == life && m.Looks == looks) Look(m); });
+            if (m == leader || !m.Up || m.Leader != leader.Id)
+                continue;
+            int life = m.Life,
+                looks = m.Looks;
+            At(_now + _chance.Below(_shape.Spread + 1), () =>
+            {
+                if (m.Up && m.Life == life && m.Looks == looks)
+                    Look(m);
+            });
         }
     }
 
     public void Look(Member m)
     {
         Part(m);
-        Said?.Invoke($"{_now,9} {m.Id} looks, {m.End}");
-        if (m.Leader == m.Id) Desert(m);
+        Said?.Invoke($"{_now, 9} {m.Id} looks, {m.End}");
+        if (m.Leader == m.Id)
+            Desert(m);
         m.Looks++;
         m.Leader = ReplicaId.None;
         m.Established = false;
@@ -187,23 +204,33 @@ internal sealed class ElectionWorld
     {
         foreach (var leader in _members)
         {
-            if (leader == m || !leader.Followers.Remove(m.Id) || !leader.Established || leader.Followers.Count > _members.Length / 2) continue;
-            int life = leader.Life, looks = leader.Looks;
-            At(_now + 30_000, () => { if (leader.Up && leader.Life == life && leader.Looks == looks && leader.Followers.Count <= _members.Length / 2) Look(leader); });
+            if (leader == m || !leader.Followers.Remove(m.Id) || !leader.Established || leader.Followers.Count > _members.Length / 2)
+                continue;
+            int life = leader.Life,
+                looks = leader.Looks;
+            At(_now + 30_000, () =>
+            {
+                if (leader.Up && leader.Life == life && leader.Looks == looks && leader.Followers.Count <= _members.Length / 2)
+                    Look(leader);
+            });
         }
     }
 
     private void Take(Member m, Vote decided)
     {
         foreach (ref readonly var v in _outbox.Actions)
-            if (v.Kind == OutboxActionKind.Send) Send(m, v.To, (ElectionMessage)v.Message!);
+            if (v.Kind == OutboxActionKind.Send)
+                Send(m, v.To, (ElectionMessage)v.Message!);
         _outbox.Clear();
-        if (!decided.Leader.IsNone) Decide(m, decided);
-        if (m.Election.NextWake >= m.WakeAt) return;
+        if (!decided.Leader.IsNone)
+            Decide(m, decided);
+        if (m.Election.NextWake >= m.WakeAt)
+            return;
         long at = m.WakeAt = Math.Max(m.Election.NextWake, _now);
         At(at, () =>
         {
-            if (m.WakeAt != at || !m.Up) return;
+            if (m.WakeAt != at || !m.Up)
+                return;
             m.WakeAt = Instant.Never;
             Take(m, m.Election.Wake(_now, _outbox));
         });
@@ -212,31 +239,42 @@ internal sealed class ElectionWorld
     private void Decide(Member m, Vote vote)
     {
         m.Leader = vote.Leader;
-        Said?.Invoke($"{_now,9} {m.Id} decides for {vote.Leader}");
+        Said?.Invoke($"{_now, 9} {m.Id} decides for {vote.Leader}");
         m.Election.OnLeaderFound(vote.Leader, 0, vote.End);
-        int looks = m.Looks, life = m.Life;
+        int looks = m.Looks,
+            life = m.Life;
         var leader = _members[vote.Leader.Value - 1];
-        if (leader == m) Turn(m, m);
-        else At(_now + Delay(), () => Turn(leader, m));
-        At(_now + 40_000, () => { if (m.Up && m.Life == life && m.Looks == looks && !m.Established) Look(m); });
+        if (leader == m)
+            Turn(m, m);
+        else
+            At(_now + Delay(), () => Turn(leader, m));
+        At(_now + 40_000, () =>
+        {
+            if (m.Up && m.Life == life && m.Looks == looks && !m.Established)
+                Look(m);
+        });
     }
 
     /// <summary>CEPOCH, and all that follows when a quorum has sent it; it waits at one that has not decided yet.</summary>
     private void Turn(Member leader, Member m)
     {
-        if (!leader.Up || !m.Up || m.Leader != leader.Id || (!leader.Leader.IsNone && leader.Leader != leader.Id)) return;
+        if (!leader.Up || !m.Up || m.Leader != leader.Id || (!leader.Leader.IsNone && leader.Leader != leader.Id))
+            return;
         if (leader.Leader.IsNone)
         {
             At(_now + 500, () => Turn(leader, m));
             return;
         }
         leader.Followers.Add(m.Id);
-        if (leader.Followers.Count <= _members.Length / 2) return;
-        if (!leader.Established) _epoch++;
+        if (leader.Followers.Count <= _members.Length / 2)
+            return;
+        if (!leader.Established)
+            _epoch++;
         ulong epoch = _epoch;
         foreach (var f in _members)
         {
-            if (!f.Up || !leader.Followers.Contains(f.Id) || f.Leader != leader.Id || f.Established) continue;
+            if (!f.Up || !leader.Followers.Contains(f.Id) || f.Leader != leader.Id || f.Established)
+                continue;
             f.Established = true;
             f.Election.OnLeaderFound(leader.Id, epoch, leader.End);
         }
@@ -248,13 +286,16 @@ internal sealed class ElectionWorld
 
     private void Send(Member from, ReplicaId to, ElectionMessage message)
     {
-        int n = from.Id.Value - 1, target = to.Value - 1;
-        Said?.Invoke($"{_now,9} {from.Id}->{to} {ZabWords.Tell(message)}");
+        int n = from.Id.Value - 1,
+            target = to.Value - 1;
+        Said?.Invoke($"{_now, 9} {from.Id}->{to} {ZabWords.Tell(message)}");
         if (_shape.Carrier == Carrier.Nasty)
         {
-            if (_chance.Chance(0.1)) return;
+            if (_chance.Chance(0.1))
+                return;
             Fly(n, target, message);
-            if (_chance.Chance(0.1)) Fly(n, target, message);
+            if (_chance.Chance(0.1))
+                Fly(n, target, message);
             return;
         }
         var link = _links[n, target];
@@ -263,7 +304,8 @@ internal sealed class ElectionWorld
             link.Flying = message;
             Fly(n, target, message);
         }
-        else link.Waiting = message; // the newest replaces what waits
+        else
+            link.Waiting = message; // the newest replaces what waits
     }
 
     private void Fly(int n, int target, ElectionMessage message) => At(_now + Delay(), () => Arrive(n, target, message));
@@ -275,10 +317,12 @@ internal sealed class ElectionWorld
         {
             link.Last = message;
             (link.Flying, link.Waiting) = (link.Waiting, null);
-            if (link.Flying is { } next) Fly(n, target, next);
+            if (link.Flying is { } next)
+                Fly(n, target, next);
         }
         var m = _members[target];
-        if (m.Up) Take(m, m.Election.Receive(_now, new Sender(_members[n].Id, _members[n].Id.Value), message, _outbox));
+        if (m.Up)
+            Take(m, m.Election.Receive(_now, new Sender(_members[n].Id, _members[n].Id.Value), message, _outbox));
     }
 
     /// <summary>What was on its way is lost, and the last that arrived comes once more.</summary>
@@ -286,7 +330,8 @@ internal sealed class ElectionWorld
     {
         var last = _links[n, target].Last;
         _links[n, target] = new Link { Last = last };
-        if (last is not null && _members[n].Up) Fly(n, target, last);
+        if (last is not null && _members[n].Up)
+            Fly(n, target, last);
         if (_members[n].Up && n != target)
         {
             _members[n].Election.OnLinkUp(_members[target].Id, _outbox);
@@ -300,16 +345,23 @@ internal sealed class ElectionWorld
     {
         if (_now > _shape.Unrest)
         {
-            foreach (var up in _members.Take(_members.Length - _shape.Absent)) Rise(up);
+            foreach (var up in _members.Take(_members.Length - _shape.Absent))
+                Rise(up);
             return;
         }
         At(_now + _chance.Below(40_000), Disturb);
         var m = _members[_chance.Below(_members.Length - _shape.Absent)];
         switch (_chance.Below(3))
         {
-            case 0 when m.Up: Fall(m); break;
-            case 1: Rise(m); break;
-            default: Reconnect((int)_chance.Below(_members.Length), m.Id.Value - 1); break;
+            case 0 when m.Up:
+                Fall(m);
+                break;
+            case 1:
+                Rise(m);
+                break;
+            default:
+                Reconnect((int)_chance.Below(_members.Length), m.Id.Value - 1);
+                break;
         }
     }
 

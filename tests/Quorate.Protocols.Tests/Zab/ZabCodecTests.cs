@@ -23,19 +23,64 @@ public class ZabCodecTests
         return image;
     }
 
-    private static Propose Range(long prev, ulong prevEpoch, long last) => new() { Epoch = 9, Run = 8, Attempt = 7, PrevIndex = prev, PrevEpoch = prevEpoch, Last = last, Commit = 3, Round = 4, ProvenMicros = 5 };
+    private static Propose Range(long prev, ulong prevEpoch, long last) =>
+        new()
+        {
+            Epoch = 9,
+            Run = 8,
+            Attempt = 7,
+            PrevIndex = prev,
+            PrevEpoch = prevEpoch,
+            Last = last,
+            Commit = 3,
+            Round = 4,
+            ProvenMicros = 5,
+        };
 
     private static IEnumerable<ProtocolMessage> Messages()
     {
         yield return new Call(new LogEnd(1, 2));
         yield return new CEpoch(1, 2, new LogEnd(3, 4), new LogEnd(3, 3), true, false);
         yield return new NewEpoch(5, new LogEnd(4, 9), true);
-        yield return new AckEpoch { Epoch = 5, Run = 6, Attempt = 7, Answer = EpochAnswer.Marked, End = new LogEnd(4, 9), Committed = 3, Whole = 8, Runs = [new EpochRun(1, 1), new EpochRun(5, 4)], LostBase = 0, SentMicros = 10 };
+        yield return new AckEpoch
+        {
+            Epoch = 5,
+            Run = 6,
+            Attempt = 7,
+            Answer = EpochAnswer.Marked,
+            End = new LogEnd(4, 9),
+            Committed = 3,
+            Whole = 8,
+            Runs = [new EpochRun(1, 1), new EpochRun(5, 4)],
+            LostBase = 0,
+            SentMicros = 10,
+        };
         yield return Range(1, 1, 4);
         yield return Range(4, 3, 4);
-        yield return new Ping { Epoch = 1, Run = 2, Attempt = 3, Commit = 4, Round = 5, ProvenMicros = 6, Sent = 7 };
-        yield return new Ack { Epoch = 1, Run = 2, Match = 3, Round = 4, Activated = 5, SentMicros = 6 };
-        yield return new Snap(9, new ConfigurationAt(2, new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 8, true, "a:1")])), new BodyHandle(new SnapshotIdentity(5, 4, 3), 0, 0));
+        yield return new Ping
+        {
+            Epoch = 1,
+            Run = 2,
+            Attempt = 3,
+            Commit = 4,
+            Round = 5,
+            ProvenMicros = 6,
+            Sent = 7,
+        };
+        yield return new Ack
+        {
+            Epoch = 1,
+            Run = 2,
+            Match = 3,
+            Round = 4,
+            Activated = 5,
+            SentMicros = 6,
+        };
+        yield return new Snap(
+            9,
+            new ConfigurationAt(2, new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 8, true, "a:1")])),
+            new BodyHandle(new SnapshotIdentity(5, 4, 3), 0, 0)
+        );
         yield return new HandOver(3, new ReplicaId(2));
         yield return new SyncRequest(1, 2);
         yield return new SyncReply(1, 2, 3, true);
@@ -54,9 +99,17 @@ public class ZabCodecTests
     [Fact]
     public void Every_message_stands_in_the_list()
     {
-        var kinds = typeof(ZabMessage).Assembly.GetTypes().Where(t => !t.IsAbstract && t.IsSubclassOf(typeof(ProtocolMessage))
-            && t.Namespace?.StartsWith(typeof(ZabMessage).Namespace!, StringComparison.Ordinal) == true);
-        Assert.Equal(kinds.Select(t => t.Name).Order(StringComparer.Ordinal), Messages().Select(m => m.GetType().Name).Distinct().Order(StringComparer.Ordinal));
+        var kinds = typeof(ZabMessage)
+            .Assembly.GetTypes()
+            .Where(t =>
+                !t.IsAbstract
+                && t.IsSubclassOf(typeof(ProtocolMessage))
+                && t.Namespace?.StartsWith(typeof(ZabMessage).Namespace!, StringComparison.Ordinal) == true
+            );
+        Assert.Equal(
+            kinds.Select(t => t.Name).Order(StringComparer.Ordinal),
+            Messages().Select(m => m.GetType().Name).Distinct().Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -87,7 +140,8 @@ public class ZabCodecTests
     }
 
     [Fact]
-    public void A_range_that_is_gone_is_not_sent() => Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
+    public void A_range_that_is_gone_is_not_sent() =>
+        Assert.Equal(EntryRead.Gone, _codec.Encode(Range(1, 1, 9), Journal(1, 1), new ByteWriter()));
 
     /// <summary>A message or none; never an exception (ZOOKEEPER-3769), never an allocation by an unchecked count.</summary>
     [Fact]
@@ -100,11 +154,13 @@ public class ZabCodecTests
             var w = new ByteWriter();
             _codec.Encode(message, journal, w);
             var bytes = w.Written.ToArray();
-            for (int cut = 0; cut < bytes.Length; cut++) Assert.Null(_codec.Decode(bytes.AsSpan(0, cut), _chunks, default));
+            for (int cut = 0; cut < bytes.Length; cut++)
+                Assert.Null(_codec.Decode(bytes.AsSpan(0, cut), _chunks, default));
             for (int i = 0; i < 300; i++)
             {
                 var bad = (byte[])bytes.Clone();
-                for (long flips = chance.Between(1, 4); flips > 0; flips--) bad[chance.Below(bad.Length)] ^= (byte)(1 << (int)chance.Below(8));
+                for (long flips = chance.Between(1, 4); flips > 0; flips--)
+                    bad[chance.Below(bad.Length)] ^= (byte)(1 << (int)chance.Below(8));
                 _codec.Decode(bad, _chunks, default);
             }
         }
@@ -117,8 +173,10 @@ public class ZabCodecTests
         for (int i = 0; i < 20_000; i++)
         {
             var bytes = new byte[chance.Below(120)];
-            for (int at = 0; at < bytes.Length; at++) bytes[at] = (byte)chance.Below(256);
-            if (bytes.Length > 1) (bytes[0], bytes[1]) = (ZabCodec.Format, (byte)(i % 24)); // as if it were one
+            for (int at = 0; at < bytes.Length; at++)
+                bytes[at] = (byte)chance.Below(256);
+            if (bytes.Length > 1)
+                (bytes[0], bytes[1]) = (ZabCodec.Format, (byte)(i % 24)); // as if it were one
             _codec.Decode(bytes, _chunks, default);
         }
     }

@@ -46,7 +46,8 @@ public class ZabMutantTests
     {
         for (ulong seed = (ulong)from; seed < (ulong)from + 2_000; seed++)
         {
-            if (Record.Exception(() => With(mutant, () => ZabWorld.Run(seed))) is null) continue;
+            if (Record.Exception(() => With(mutant, () => ZabWorld.Run(seed))) is null)
+                continue;
             ZabWorld.Run(seed); // and the true code passes
             return;
         }

@@ -22,7 +22,11 @@ internal sealed class ZabNode(ReplicaId id, ulong directory, ZabOptions options,
 
     public ZabCore Core { get; set; } = new(options);
 
-    public override IProtocolCore Protocol { get => Core; protected set => Core = (ZabCore)value; }
+    public override IProtocolCore Protocol
+    {
+        get => Core;
+        protected set => Core = (ZabCore)value;
+    }
 
     protected override void MakeCore() => Core = new ZabCore(options, theatre.Oracle(Id));
 
@@ -32,14 +36,17 @@ internal sealed class ZabNode(ReplicaId id, ulong directory, ZabOptions options,
     {
         DamagedEntry[] before = [.. Core.State.Damaged];
         step();
-        if (heard is AcceptLoss) return; // an operator's word, not the protocol's
+        if (heard is AcceptLoss)
+            return; // an operator's word, not the protocol's
         foreach (var d in before)
-            if (!Core.State.Damaged.Contains(d)) theatre.Ghost.OnDamageCleared(Core.State, d);
+            if (!Core.State.Damaged.Contains(d))
+                theatre.Ghost.OnDamageCleared(Core.State, d);
     }
 
     protected override void OnPersisted(in OutboxAction verb, IReadOnlyList<Entry> entries)
     {
-        if (verb.Persist != PersistKind.Append) return;
+        if (verb.Persist != PersistKind.Append)
+            return;
         var counts = new bool[entries.Count];
         for (int i = 0; i < entries.Count; i++)
         {
@@ -47,32 +54,46 @@ internal sealed class ZabNode(ReplicaId id, ulong directory, ZabOptions options,
             theatre.Ghost.Appended(verb.First + i, verb.Term, before, entries[i].Kind, entries[i].Payload.Checksum);
             counts[i] = entries[i].Kind == EntryKind.Command && theatre.Counts(entries[i].Payload.Span);
         }
-        if (Core.State.Role == Role.Leader && Core.State.Accepted == verb.Term) theatre.Ghost.Numbered(verb.First, verb.Term, counts, Core.State.Counter);
+        if (Core.State.Role == Role.Leader && Core.State.Accepted == verb.Term)
+            theatre.Ghost.Numbered(verb.First, verb.Term, counts, Core.State.Counter);
     }
 
     protected override void OnDelivers(long first, long last)
     {
-        if (Core.State.Role != Role.Leader) return;
+        if (Core.State.Role != Role.Leader)
+            return;
         theatre.Ghost.Committed(Core.State);
         var before = DeliveredConfiguration;
         foreach (var c in Core.State.Configurations)
         {
-            if (c.Index < first || c.Index > last) continue;
-            if (before.Configuration.VoterCount > 0 && Core.State.Log.TryTermOf(c.Index, out ulong epoch)) theatre.Ghost.ConfigurationCommitted(Id, before, c.Index, epoch);
+            if (c.Index < first || c.Index > last)
+                continue;
+            if (before.Configuration.VoterCount > 0 && Core.State.Log.TryTermOf(c.Index, out ulong epoch))
+                theatre.Ghost.ConfigurationCommitted(Id, before, c.Index, epoch);
             before = c;
         }
     }
 
     protected override void OnDelivered(in EntryView entry) =>
-        theatre.Ghost.Delivered(Id, Core.State.Accepted, entry.Index, entry.Term, entry.Kind, entry.Checksum, entry.Kind == EntryKind.Command && theatre.Counts(entry.Payload));
+        theatre.Ghost.Delivered(
+            Id,
+            Core.State.Accepted,
+            entry.Index,
+            entry.Term,
+            entry.Kind,
+            entry.Checksum,
+            entry.Kind == EntryKind.Command && theatre.Counts(entry.Payload)
+        );
 
     protected override void OnInstalled(in SnapshotIdentity snapshot) => theatre.Ghost.Installed(Id, snapshot);
 
     protected override void OnStepped()
     {
         Invariant.That(Core.State.Commit == Delivered, "Z-PREFIX", $"{Id}: commit {Core.State.Commit}, delivered {Delivered}");
-        if (Core.State.Role == Role.Leader) theatre.Ghost.Led(Core.State);
-        if (_ruled == Core.State.Latest) return;
+        if (Core.State.Role == Role.Leader)
+            theatre.Ghost.Led(Core.State);
+        if (_ruled == Core.State.Latest)
+            return;
         _ruled = Core.State.Latest;
         theatre.Ghost.Ruled(Core.State);
     }

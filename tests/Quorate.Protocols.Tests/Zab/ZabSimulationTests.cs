@@ -23,7 +23,9 @@ public class ZabSimulationTests(ITestOutputHelper output)
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
-                failures.Add($"seed {seed}, {ZabWorldShape.Of(seed)}: {e.Message} {e.StackTrace?.Split('\n')[Math.Min(1, e.StackTrace.Split('\n').Length - 1)]}");
+                failures.Add(
+                    $"seed {seed}, {ZabWorldShape.Of(seed)}: {e.Message} {e.StackTrace?.Split('\n')[Math.Min(1, e.StackTrace.Split('\n').Length - 1)]}"
+                );
             }
         }
         Assert.True(failures.Count == 0, string.Join("\n", failures));
@@ -40,7 +42,8 @@ public class ZabSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_same_seed_gives_the_same_trace()
     {
-        for (ulong seed = 0; seed < 8; seed++) Assert.Equal(ZabWorld.Run(seed).Trace.Value, ZabWorld.Run(seed).Trace.Value);
+        for (ulong seed = 0; seed < 8; seed++)
+            Assert.Equal(ZabWorld.Run(seed).Trace.Value, ZabWorld.Run(seed).Trace.Value);
     }
 
     /// <summary>With messages of 0.2 to 3 ms and disks of 0.1 to 2 ms. The must is 300 ms, a lost link is a hint to look at once.</summary>
@@ -51,7 +54,10 @@ public class ZabSimulationTests(ITestOutputHelper output)
     [InlineData(ElectionKind.Fast, false, 300)]
     public void A_dead_leader_is_replaced_in_time(object election, bool linksReset, int mostMillis)
     {
-        long[] times = [.. Enumerable.Range(0, 100).Select(seed => ZabWorld.TimeToReplace((ulong)seed, (ElectionKind)election, linksReset)).Order()];
+        long[] times =
+        [
+            .. Enumerable.Range(0, 100).Select(seed => ZabWorld.TimeToReplace((ulong)seed, (ElectionKind)election, linksReset)).Order(),
+        ];
         output.WriteLine($"{((ElectionKind)election)}: median {times[50] / 1000.0} ms, most {times[^1] / 1000.0} ms");
         Assert.True(times[0] >= 0, "nobody leads any more");
         Assert.True(times[^1] <= mostMillis * 1000, $"{times[^1]} micros without a leader");

@@ -23,20 +23,28 @@ internal sealed partial class ZabWorld
 
         public Vote Wake(long now, Outbox outbox)
         {
-            if (now < _wake) return Vote.None;
+            if (now < _wake)
+                return Vote.None;
             _wake = Instant.Never;
             var named = world.Healed ? world.Best(self, _electorate!) : world.Nodes[_chance.Below(world.Nodes.Length)];
-            if (named is not null) return new Vote(named.Id, named.Core.State.End);
+            if (named is not null)
+                return new Vote(named.Id, named.Core.State.End);
             _wake = now + 20_000;
             return Vote.None;
         }
 
         public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox) => Vote.None;
-        public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end) => _wake = world.Healed || _chance.Chance(0.7) ? Instant.Never : _wake;
+
+        public void OnLeaderFound(ReplicaId leader, ulong epoch, in LogEnd end) =>
+            _wake = world.Healed || _chance.Chance(0.7) ? Instant.Never : _wake;
+
         public void OnLinkUp(ReplicaId peer, Outbox outbox) { }
+
         public Vote CurrentVote => Vote.None;
         public long NextWake => _wake;
+
         public IElection Copy() => (IElection)MemberwiseClone();
+
         public void AddTo(ref Fingerprint print) => print.Add(_wake != Instant.Never);
     }
 
@@ -45,7 +53,14 @@ internal sealed partial class ZabWorld
         var rules = Node(asker).Core.State;
         ZabNode? best = null;
         foreach (var node in Nodes)
-            if (node.Up && node.Mark.Count == 0 && electorate.MayLead(node.Id) && (rules.Configuration.IsVoter(node.Id, node.Directory) || rules.Outgoing?.IsVoter(node.Id, node.Directory) == true) && (best is null || best.Core.State.End.IsBehind(node.Core.State.End))) best = node;
+            if (
+                node.Up
+                && node.Mark.Count == 0
+                && electorate.MayLead(node.Id)
+                && (rules.Configuration.IsVoter(node.Id, node.Directory) || rules.Outgoing?.IsVoter(node.Id, node.Directory) == true)
+                && (best is null || best.Core.State.End.IsBehind(node.Core.State.End))
+            )
+                best = node;
         return best;
     }
 }

@@ -22,7 +22,14 @@ internal sealed record ZabWorldShape : LogWorldShape
     public static ZabWorldShape Of(ulong seed)
     {
         var chance = new Prng(seed * 7919 + 23);
-        int members = (int)(seed % 8) switch { 0 => 5, 1 => 1, 2 => 2, 3 => 4, _ => 3 };
+        int members = (int)(seed % 8) switch
+        {
+            0 => 5,
+            1 => 1,
+            2 => 2,
+            3 => 4,
+            _ => 3,
+        };
         bool membership = chance.Chance(0.5);
         return new ZabWorldShape
         {
@@ -32,9 +39,17 @@ internal sealed record ZabWorldShape : LogWorldShape
             Snapshots = chance.Chance(0.5),
             Wipes = membership && chance.Chance(0.3),
             Damage = chance.Chance(0.3),
-            Rule = members >= 4 && chance.Chance(0.3) ? new QuorumRule(QuorumKind.Zones) : RuleOf(members, membership, new Prng(seed * 7919 + 29).Below(10)),
+            Rule =
+                members >= 4 && chance.Chance(0.3)
+                    ? new QuorumRule(QuorumKind.Zones)
+                    : RuleOf(members, membership, new Prng(seed * 7919 + 29).Below(10)),
             FalseHints = chance.Chance(0.5),
-            Election = chance.Below(10) switch { 0 => ElectionKind.Leader, 1 => ElectionKind.Auth, _ => ElectionKind.Fast },
+            Election = chance.Below(10) switch
+            {
+                0 => ElectionKind.Leader,
+                1 => ElectionKind.Auth,
+                _ => ElectionKind.Fast,
+            },
             MadOracle = chance.Chance(0.15),
             Ordered = chance.Chance(0.5),
             Loss = chance.Chance(0.5) ? 0 : chance.Below(10) * 0.01,
@@ -49,12 +64,13 @@ internal sealed record ZabWorldShape : LogWorldShape
     }
 
     /// <summary>Sizes of their own only where nobody comes or goes: they are those of one number of voters.</summary>
-    private static QuorumRule RuleOf(int members, bool membership, long draw) => draw switch
-    {
-        0 or 1 when members >= 2 => new QuorumRule(QuorumKind.Weighted),
-        2 when members >= 3 && !membership => new QuorumRule(QuorumKind.Flexible, (byte)(members - 1), 2),
-        3 when members >= 3 && !membership => new QuorumRule(QuorumKind.Flexible, 1, (byte)members),
-        4 when members >= 3 && !membership => new QuorumRule(QuorumKind.Flexible, (byte)members, 1),
-        _ => default,
-    };
+    private static QuorumRule RuleOf(int members, bool membership, long draw) =>
+        draw switch
+        {
+            0 or 1 when members >= 2 => new QuorumRule(QuorumKind.Weighted),
+            2 when members >= 3 && !membership => new QuorumRule(QuorumKind.Flexible, (byte)(members - 1), 2),
+            3 when members >= 3 && !membership => new QuorumRule(QuorumKind.Flexible, 1, (byte)members),
+            4 when members >= 3 && !membership => new QuorumRule(QuorumKind.Flexible, (byte)members, 1),
+            _ => default,
+        };
 }

@@ -29,7 +29,8 @@ internal sealed class KeptCluster : IAsyncDisposable
             foreach (var member in cluster.Members)
             {
                 var first = await Task.WhenAny(member.Serving, member.Ended).WaitAsync(TimeSpan.FromSeconds(60));
-                if (first == member.Ended) throw new InvalidOperationException($"member {member.Options.Id} ended", await member.Ended);
+                if (first == member.Ended)
+                    throw new InvalidOperationException($"member {member.Options.Id} ended", await member.Ended);
             }
             return cluster;
         }
@@ -49,7 +50,12 @@ internal sealed class KeptCluster : IAsyncDisposable
     /// <summary>The flags of `serve` that the release was given, as options.</summary>
     public static QuorateOptions OptionsOf(int id, DirectoryInfo copy, string[] arguments)
     {
-        var options = new QuorateOptions { Id = id, Data = Path.Combine(copy.FullName, $"d{id}"), ZooKeeper = "127.0.0.1:0" };
+        var options = new QuorateOptions
+        {
+            Id = id,
+            Data = Path.Combine(copy.FullName, $"d{id}"),
+            ZooKeeper = "127.0.0.1:0",
+        };
         for (int i = 0; i < arguments.Length; i += 2)
         {
             var (flag, value) = (arguments[i], arguments[i + 1]);
@@ -63,8 +69,10 @@ internal sealed class KeptCluster : IAsyncDisposable
     {
         var options = OptionsOf(id, _copy, arguments);
         string keys = Path.Combine(_copy.FullName, "group.keys");
-        if (File.Exists(keys)) options.Keys = keys;
-        else options.Members = addresses;
+        if (File.Exists(keys))
+            options.Keys = keys;
+        else
+            options.Members = addresses;
         return options;
     }
 

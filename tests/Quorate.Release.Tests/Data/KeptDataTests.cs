@@ -17,8 +17,10 @@ public class KeptDataTests
             string difference = Difference(group.Facts.Tree, client.ReadTree());
             Assert.True(difference.Length == 0, $"member {member.Options.Id} has another tree than {release} left:\n{difference}");
         }
-        if (Released.Recording is null) await NothingGoesBackwardsAsync(group);
-        else await group.RecordAsync(name);
+        if (Released.Recording is null)
+            await NothingGoesBackwardsAsync(group);
+        else
+            await group.RecordAsync(name);
     }
 
     /// <summary>The comparison names what differs.</summary>
@@ -27,12 +29,41 @@ public class KeptDataTests
     {
         var node = new Node
         {
-            DataHash = "ab", DataLength = 1, Czxid = 1, Mzxid = 1, Pzxid = 1, Ctime = 1, Mtime = 1, Version = 1, Cversion = 1, Aversion = 1,
-            EphemeralOwner = 0, AccessList = [[31, "world", "anyone"]],
+            DataHash = "ab",
+            DataLength = 1,
+            Czxid = 1,
+            Mzxid = 1,
+            Pzxid = 1,
+            Ctime = 1,
+            Mtime = 1,
+            Version = 1,
+            Cversion = 1,
+            Aversion = 1,
+            EphemeralOwner = 0,
+            AccessList =
+            [
+                [31, "world", "anyone"],
+            ],
         };
-        var kept = new Dictionary<string, Node> { ["/lost"] = node, ["/same"] = node, ["/changed"] = node };
-        var changed = node with { AccessList = [[1, "world", "anyone"]] };
-        var found = new Dictionary<string, Node> { ["/same"] = node with { }, ["/changed"] = changed, ["/new"] = node };
+        var kept = new Dictionary<string, Node>
+        {
+            ["/lost"] = node,
+            ["/same"] = node,
+            ["/changed"] = node,
+        };
+        var changed = node with
+        {
+            AccessList =
+            [
+                [1, "world", "anyone"],
+            ],
+        };
+        var found = new Dictionary<string, Node>
+        {
+            ["/same"] = node with { },
+            ["/changed"] = changed,
+            ["/new"] = node,
+        };
         string[] lines = Difference(kept, found).Split('\n');
         var named = lines.Where(l => l[0] == '/').Select(l => string.Join(' ', l.Split(' ')[..3]));
         Assert.Equal(["/changed was data", "/lost was data", "/new was not"], named);
@@ -73,8 +104,10 @@ public class KeptDataTests
         var lines = new List<string>();
         foreach (string path in kept.Keys.Union(found.Keys).Order(StringComparer.Ordinal))
         {
-            string? before = kept.GetValueOrDefault(path)?.ToString(), now = found.GetValueOrDefault(path)?.ToString();
-            if (before != now) lines.Add($"{path} was {before ?? "not there"}\n    and is {now ?? "lost"}");
+            string? before = kept.GetValueOrDefault(path)?.ToString(),
+                now = found.GetValueOrDefault(path)?.ToString();
+            if (before != now)
+                lines.Add($"{path} was {before ?? "not there"}\n    and is {now ?? "lost"}");
         }
         return string.Join('\n', lines);
     }

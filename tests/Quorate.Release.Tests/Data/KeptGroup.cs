@@ -18,14 +18,16 @@ internal sealed record KeptMember(int Id, string Cluster, string Directory, ulon
 /// <summary>The members of a group that a release left, run by today's code over a copy of their directories.</summary>
 internal sealed partial class KeptGroup : IAsyncDisposable
 {
-    private const string MembersFile = ".members.json", MetricsFile = ".metrics.txt";
+    private const string MembersFile = ".members.json",
+        MetricsFile = ".metrics.txt";
     private static readonly JsonSerializerOptions s_camelCase = new(JsonSerializerDefaults.Web) { WriteIndented = true };
     private readonly KeptCluster _cluster;
 
     private KeptGroup(string release, string name, KeptFacts facts, KeptCluster cluster)
     {
         (Facts, _cluster) = (facts, cluster);
-        if (Released.Recording is not null) return;
+        if (Released.Recording is not null)
+            return;
         Left = JsonSerializer.Deserialize<KeptMember[]>(File.ReadAllText(Released.PathOf(release, name + MembersFile)), s_camelCase)!;
         LeftMetrics = File.ReadAllLines(Released.PathOf(release, name + MetricsFile));
     }

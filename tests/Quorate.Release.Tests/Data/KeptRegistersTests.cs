@@ -36,9 +36,11 @@ public class KeptRegistersTests
                 members.Add(new RegisterGroup(options, NullLogger.Instance));
                 members[^1].Start();
             }
-            foreach (var member in members) await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
             foreach (var member in members)
-                foreach (var (key, left) in facts.Registers) Assert.Equal((key, left), (key, await ReadAsync(member, key)));
+                await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
+            foreach (var member in members)
+            foreach (var (key, left) in facts.Registers)
+                Assert.Equal((key, left), (key, await ReadAsync(member, key)));
             await GoOnAsync(members, facts.Registers);
         }
         finally

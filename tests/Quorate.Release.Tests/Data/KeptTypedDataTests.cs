@@ -23,7 +23,8 @@ public class KeptTypedDataTests
         string servers = string.Join(',', cluster.Members.Select(m => m.ZooKeeper));
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "stored", "Stored"), ["show", servers, .. facts.Groups])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         using var program = Process.Start(start)!; // it cancels itself after 150 s
         string[] output = await Task.WhenAll(program.StandardOutput.ReadToEndAsync(), program.StandardError.ReadToEndAsync());

@@ -9,8 +9,16 @@ namespace Quorate.Release.Tests.Data;
 internal sealed class TreeClient : IDisposable
 {
     public const int NoAuth = -102;
-    private const int Create = 1, GetData = 4, GetAccessList = 6, Sync = 9, GetChildren = 12, Auth = 100, Close = -11;
-    private const int AuthXid = -4, PersistentSequential = 2, All = 31;
+    private const int Create = 1,
+        GetData = 4,
+        GetAccessList = 6,
+        Sync = 9,
+        GetChildren = 12,
+        Auth = 100,
+        Close = -11;
+    private const int AuthXid = -4,
+        PersistentSequential = 2,
+        All = 31;
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 60_000 };
     private int _xid;
 
@@ -50,8 +58,9 @@ internal sealed class TreeClient : IDisposable
     /// <summary>The name that a new sequential node gets, and the transaction that made it.</summary>
     public (string Path, long Zxid) CreateSequential(string prefix)
     {
-        var (error, zxid, reply) = Ask(Create, w => w
-            .Text(prefix).Buffer([]).Int(1).Int(All).Text("world").Text("anyone").Int(PersistentSequential));
+        var (error, zxid, reply) = Ask(Create, w =>
+            w.Text(prefix).Buffer([]).Int(1).Int(All).Text("world").Text("anyone").Int(PersistentSequential)
+        );
         Assert.Equal(0, error);
         return (reply.Text(), zxid);
     }
@@ -70,7 +79,8 @@ internal sealed class TreeClient : IDisposable
             for (int i = reply.Int(); i > 0; i--)
             {
                 string child = (path == "/" ? "" : path) + "/" + reply.Text();
-                if (child != "/zookeeper") todo.Push(child);
+                if (child != "/zookeeper")
+                    todo.Push(child);
             }
         }
         return tree;
@@ -81,7 +91,8 @@ internal sealed class TreeClient : IDisposable
     {
         try
         {
-            if (Session != 0) Ask(Close, _ => { });
+            if (Session != 0)
+                Ask(Close, _ => { });
         }
         catch (Exception gone) when (gone is SocketException or IOException)
         {
@@ -98,13 +109,22 @@ internal sealed class TreeClient : IDisposable
         var access = Ask(GetAccessList, w => w.Text(path));
         Assert.Equal(0, access.Error);
         object[][] list = new object[access.Reply.Int()][];
-        for (int i = 0; i < list.Length; i++) list[i] = [access.Reply.Int(), access.Reply.Text(), access.Reply.Text()];
+        for (int i = 0; i < list.Length; i++)
+            list[i] = [access.Reply.Int(), access.Reply.Text(), access.Reply.Text()];
         var node = new Node
         {
-            DataHash = Convert.ToHexStringLower(SHA256.HashData(data))[..16], AccessList = list,
-            Czxid = reply.Long(), Mzxid = reply.Long(), Ctime = reply.Long(), Mtime = reply.Long(),
-            Version = reply.Int(), Cversion = reply.Int(), Aversion = reply.Int(),
-            EphemeralOwner = reply.Long(), DataLength = reply.Int(), Pzxid = SkipChildren(reply),
+            DataHash = Convert.ToHexStringLower(SHA256.HashData(data))[..16],
+            AccessList = list,
+            Czxid = reply.Long(),
+            Mzxid = reply.Long(),
+            Ctime = reply.Long(),
+            Mtime = reply.Long(),
+            Version = reply.Int(),
+            Cversion = reply.Int(),
+            Aversion = reply.Int(),
+            EphemeralOwner = reply.Long(),
+            DataLength = reply.Int(),
+            Pzxid = SkipChildren(reply),
         };
         Assert.Equal(data.Length, node.DataLength);
         return node;
@@ -128,8 +148,10 @@ internal sealed class TreeClient : IDisposable
 
     private JuteReader Exchange(JuteWriter request)
     {
-        byte[] frame = request.Framed(), length = new byte[4];
-        for (int sent = 0; sent < frame.Length;) sent += _socket.Send(frame.AsSpan(sent));
+        byte[] frame = request.Framed(),
+            length = new byte[4];
+        for (int sent = 0; sent < frame.Length; )
+            sent += _socket.Send(frame.AsSpan(sent));
         Fill(length);
         byte[] body = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
         Fill(body);
@@ -141,7 +163,8 @@ internal sealed class TreeClient : IDisposable
         while (!bytes.IsEmpty)
         {
             int read = _socket.Receive(bytes);
-            if (read == 0) throw new IOException("the member closed the connection");
+            if (read == 0)
+                throw new IOException("the member closed the connection");
             bytes = bytes[read..];
         }
     }

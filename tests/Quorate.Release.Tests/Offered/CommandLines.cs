@@ -22,20 +22,25 @@ internal static class CommandLines
             yield return $"{path} ARGUMENT-{position + 1}";
             if (argument.Arity.MinimumNumberOfValues == 0 || argument.HasDefaultValue)
                 yield return $"{path} without ARGUMENT-{position + 1}";
-            if (argument.Arity.MaximumNumberOfValues > 1) yield return $"{path} ARGUMENT-{position + 1}...";
+            if (argument.Arity.MaximumNumberOfValues > 1)
+                yield return $"{path} ARGUMENT-{position + 1}...";
         }
         foreach (var option in command.Options.Concat(inherited).Where(o => !o.Hidden))
-            foreach (string line in Of(option, path)) yield return line;
+        foreach (string line in Of(option, path))
+            yield return line;
         Option[] handedDown = [.. inherited, .. command.Options.Where(o => o.Recursive)];
         foreach (var part in command.Subcommands.Where(c => !c.Hidden))
-            foreach (string line in Of(part, path + " " + part.Name, handedDown)) yield return line;
+        foreach (string line in Of(part, path + " " + part.Name, handedDown))
+            yield return line;
     }
 
     private static IEnumerable<string> Of(Option option, string path)
     {
         bool takesValue = option.ValueType != typeof(bool) && option.Arity.MaximumNumberOfValues > 0;
-        foreach (string name in option.Aliases.Prepend(option.Name)) yield return $"{path} {name}{(takesValue ? " VALUE" : "")}";
-        if (!option.Required) yield return $"{path} without {option.Name}";
+        foreach (string name in option.Aliases.Prepend(option.Name))
+            yield return $"{path} {name}{(takesValue ? " VALUE" : "")}";
+        if (!option.Required)
+            yield return $"{path} without {option.Name}";
         if (takesValue && option.HasDefaultValue && !s_ofTheMachine.Contains(option.Name) && option.GetDefaultValue() is { } value)
             yield return $"{path} without {option.Name} is {option.Name} {Convert.ToString(value, CultureInfo.InvariantCulture)}";
         // disk|mapped|memory are words to write; HOST:PORT only says what to write.

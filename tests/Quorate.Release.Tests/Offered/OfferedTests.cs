@@ -33,7 +33,7 @@ public class OfferedTests
     internal static IEnumerable<Type> PublicTypes()
     {
         var assemblies = new HashSet<Assembly> { typeof(QuorateOptions).Assembly };
-        for (int known = 0; known != assemblies.Count;)
+        for (int known = 0; known != assemblies.Count; )
         {
             known = assemblies.Count;
             var needed = assemblies.SelectMany(a => a.GetReferencedAssemblies());

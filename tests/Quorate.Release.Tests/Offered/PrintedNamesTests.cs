@@ -16,7 +16,8 @@ public class PrintedNamesTests
             .. OperationTable.All.Select(row => $"operation {row.Name}").Distinct(),
         ];
         string path = PinnedFile();
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllLines(path, File.ReadAllLines(path).Union(names));
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllLines(path, File.ReadAllLines(path).Union(names));
         Assert.Equal(File.ReadAllLines(path).Order(StringComparer.Ordinal), names.Order(StringComparer.Ordinal));
     }
 

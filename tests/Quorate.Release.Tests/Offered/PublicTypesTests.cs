@@ -11,9 +11,11 @@ public class PublicTypesTests
     {
         string list = Path.Combine(Released.TestsFolder, "Offered", "public-types.txt");
         string[] found = [.. OfferedTests.PublicTypes().Select(t => t.FullName!).Order(StringComparer.Ordinal)];
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllLines(list, found);
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllLines(list, found);
         string[] listed = File.ReadAllLines(list);
-        string added = string.Join(", ", found.Except(listed)), gone = string.Join(", ", listed.Except(found));
+        string added = string.Join(", ", found.Except(listed)),
+            gone = string.Join(", ", listed.Except(found));
         bool same = found.SequenceEqual(listed);
         Assert.True(same, $"make them internal, or list them because users need them: {added}; these are gone: {gone}");
     }

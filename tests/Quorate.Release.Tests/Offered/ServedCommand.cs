@@ -38,7 +38,8 @@ internal sealed partial class ServedCommand : IDisposable
     {
         var start = new ProcessStartInfo(_process.StartInfo.FileName, [.. arguments, "--servers", _servers])
         {
-            RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         using var process = Process.Start(start)!;
         string[] output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
@@ -49,7 +50,8 @@ internal sealed partial class ServedCommand : IDisposable
     public void Dispose()
     {
         Client.Dispose();
-        if (!_process.HasExited) _process.Kill();
+        if (!_process.HasExited)
+            _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
         _data.Delete(recursive: true);
@@ -61,7 +63,8 @@ internal sealed partial class ServedCommand : IDisposable
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
         {
             said.Add(line);
-            if (!Ready().IsMatch(line)) continue;
+            if (!Ready().IsMatch(line))
+                continue;
             _ = _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null); // or the pipe would fill
             var addresses = Ready().Match(line).Groups;
             _servers = addresses[1].Value;

@@ -19,6 +19,7 @@ internal static class SettingLines
         }
         foreach (var property in typeof(QuorateOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance))
             yield return $"option {property.Name} = {Convert.ToString(property.GetValue(defaults), CultureInfo.InvariantCulture)}";
-        foreach (string protocol in QuorateOptions.Protocols) yield return "protocol " + protocol;
+        foreach (string protocol in QuorateOptions.Protocols)
+            yield return "protocol " + protocol;
     }
 }

@@ -11,11 +11,17 @@ public class MovesTests
 
     private static ClusterConfiguration Cluster(int members) => new(Enumerable.Range(1, members).Select(id => Member(id)));
 
-    private static GroupRow Group(string name, int first, params ClusterConfiguration[] partitions) => new()
-    {
-        Name = name, State = GroupState.Listed, Protocol = "raft", PartitionCount = partitions.Length, Replicas = 0, Epoch = 1,
-        Partitions = [.. partitions.Select((p, i) => new GroupPartition(first + i, p, []))],
-    };
+    private static GroupRow Group(string name, int first, params ClusterConfiguration[] partitions) =>
+        new()
+        {
+            Name = name,
+            State = GroupState.Listed,
+            Protocol = "raft",
+            PartitionCount = partitions.Length,
+            Replicas = 0,
+            Epoch = 1,
+            Partitions = [.. partitions.Select((p, i) => new GroupPartition(first + i, p, []))],
+        };
 
     private static MemberAvailability All(ClusterConfiguration root) => new(root, _ => 0);
 
@@ -34,11 +40,15 @@ public class MovesTests
         return moves;
     }
 
-    private static GroupPartition End(GroupPartition p) => p with
-    {
-        Present = p.Wanted, PresentAt = p.PresentAt + 1, Incoming = null, Outgoing = null, Left = [.. p.Left,
-            (p.Outgoing!.Id, p.Outgoing.Directory)],
-    };
+    private static GroupPartition End(GroupPartition p) =>
+        p with
+        {
+            Present = p.Wanted,
+            PresentAt = p.PresentAt + 1,
+            Incoming = null,
+            Outgoing = null,
+            Left = [.. p.Left, (p.Outgoing!.Id, p.Outgoing.Directory)],
+        };
 
     private static GroupPartition Find(List<GroupRow> groups, int partition) =>
         groups.SelectMany(g => g.Partitions).Single(p => p.Number == partition);
@@ -56,11 +66,13 @@ public class MovesTests
     [Fact]
     public void Two_thousand_clusters_are_balanced_and_then_have_a_member_emptied()
     {
-        int moved = 0, emptied = 0;
+        int moved = 0,
+            emptied = 0;
         for (ulong seed = 1; seed <= 2_000; seed++)
         {
             var chance = new Prng(seed);
-            int before = (int)chance.Between(3, 7), after = before + (int)chance.Between(1, 4);
+            int before = (int)chance.Between(3, 7),
+                after = before + (int)chance.Between(1, 4);
             var groups = new List<GroupRow>();
             for (int i = 0, next = 1; i < 3; i++, next += groups[^1].PartitionCount)
             {
@@ -69,16 +81,19 @@ public class MovesTests
             }
             var members = All(Cluster(after));
             Assert.Null(new MovePlanner(groups, members).Next()); // nobody asked for it
-            for (int i = 0; i < groups.Count; i++) groups[i] = groups[i] with { Balances = true };
+            for (int i = 0; i < groups.Count; i++)
+                groups[i] = groups[i] with { Balances = true };
             moved += Run(groups, members);
             var loads = members.Root.Members.Select(m => LoadOf(groups, m)).ToList();
             Assert.True(loads.Max() - loads.Min() <= 1, $"cluster {seed}: {string.Join(" ", loads)}");
             var leaving = members.Root.Members[chance.Below(after)];
-            for (int i = 0; i < groups.Count; i++) groups[i] = groups[i] with { Balances = false, Drained = [leaving.Id.Value] };
+            for (int i = 0; i < groups.Count; i++)
+                groups[i] = groups[i] with { Balances = false, Drained = [leaving.Id.Value] };
             Run(groups, members);
             bool isStuck = groups.Exists(g => new MovePlanner(groups, members).TroubleOf(g).Length > 0);
             Assert.Equal(isStuck, LoadOf(groups, leaving) > 0);
-            if (!isStuck) emptied++;
+            if (!isStuck)
+                emptied++;
         }
         Assert.True(moved > 5_000 && emptied > 1_500, $"{moved} moved, {emptied} emptied");
     }
@@ -98,7 +113,12 @@ public class MovesTests
     [Fact]
     public void Who_is_dead_is_replaced_while_another_one_comes_and_goes()
     {
-        var members = new MemberAvailability(Cluster(4), id => id.Value switch { 2 => 600_000_000, 3 => 1_000_000, _ => 0 });
+        var members = new MemberAvailability(Cluster(4), id => id.Value switch
+            {
+                2 => 600_000_000,
+                3 => 1_000_000,
+                _ => 0,
+            });
         Assert.True(new MovePlanner([Group("orders", 1, Cluster(3))], members).Next() is { Source.Value: 2 });
     }
 
@@ -108,7 +128,8 @@ public class MovesTests
         string Why(MemberAvailability members, GroupPartition? partition = null)
         {
             var group = Group("orders", 7, Cluster(3)) with { Drained = [3] };
-            if (partition is not null) group = group with { Partitions = [partition] };
+            if (partition is not null)
+                group = group with { Partitions = [partition] };
             return new MovePlanner([group], members).TroubleOf(group);
         }
 
@@ -127,8 +148,11 @@ public class MovesTests
         List<GroupRow> groups = [Group("orders", 1, Cluster(3)) with { Partitions = [moving] }];
         MemberAvailability Away(int members) => new(Cluster(members), id => id.Value == 4 ? 60_000_000 : 0);
         Assert.Null(new MovePlanner(groups, Away(4)).Next());
-        Assert.Contains("member 4 was to take it, and is away", new MovePlanner(groups, Away(4)).TroubleOf(groups[0]),
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "member 4 was to take it, and is away",
+            new MovePlanner(groups, Away(4)).TroubleOf(groups[0]),
+            StringComparison.Ordinal
+        );
         Assert.Equal("", new MovePlanner(groups, All(Cluster(4))).TroubleOf(groups[0]));
         Assert.Equal(new Move(moving, null, new ReplicaId(4)), new MovePlanner(groups, Away(5)).Next());
         var wiped = Cluster(4).With(Member(4) with { Directory = 5 });
@@ -136,7 +160,13 @@ public class MovesTests
     }
 
     private static (MoveStep Step, int Member) Next(
-        MoveSequencer office, GroupPartition row, ClusterConfiguration present, int at, int self = 2, bool isCommitted = true)
+        MoveSequencer office,
+        GroupPartition row,
+        ClusterConfiguration present,
+        int at,
+        int self = 2,
+        bool isCommitted = true
+    )
     {
         var (step, member) = office.Next(row, present, at, isCommitted, new ReplicaId((byte)self), _ => true);
         return (step, member?.Id.Value ?? 0);
@@ -146,7 +176,12 @@ public class MovesTests
     [Fact]
     public void Who_comes_votes_before_anybody_goes()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Incoming = Member(4), Outgoing = Member(1) };
+        var row = new GroupPartition(1, Cluster(3), [])
+        {
+            Moves = 1,
+            Incoming = Member(4),
+            Outgoing = Member(1),
+        };
         var (present, office) = (Cluster(3), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.Add, 4), Next(office, row, present, 0, self: 1));
         present = present.With(Member(4) with { Voter = false });
@@ -179,7 +214,12 @@ public class MovesTests
     [Fact]
     public void A_configuration_that_is_not_committed_ends_nothing()
     {
-        var row = new GroupPartition(1, Cluster(3), []) { Moves = 1, Incoming = Member(4), Outgoing = Member(1) };
+        var row = new GroupPartition(1, Cluster(3), [])
+        {
+            Moves = 1,
+            Incoming = Member(4),
+            Outgoing = Member(1),
+        };
         var (present, office) = (Cluster(4).Without(new ReplicaId(1)), new MoveSequencer(7) { IsFresh = true });
         Assert.Equal((MoveStep.None, 0), Next(office, row, present, 8, isCommitted: false));
         Assert.Equal((MoveStep.Tell, 0), Next(office, row, present, 8));

@@ -11,15 +11,23 @@ public class PlacementTests
 
     private static ClusterConfiguration Cluster(int members) => new(Enumerable.Range(1, members).Select(id => Member(id, "h" + id)));
 
-    private static GroupRow Wanted(string name, int partitions, int replicas) => new()
-    {
-        Name = name, State = GroupState.Wanted, Protocol = "raft", PartitionCount = partitions, Replicas = replicas, Epoch = 1,
-    };
+    private static GroupRow Wanted(string name, int partitions, int replicas) =>
+        new()
+        {
+            Name = name,
+            State = GroupState.Wanted,
+            Protocol = "raft",
+            PartitionCount = partitions,
+            Replicas = replicas,
+            Epoch = 1,
+        };
 
-    private static GroupRow Begun(GroupRow wanted, IEnumerable<ClusterConfiguration> partitions, int first = 1) => wanted with
-    {
-        State = GroupState.Listed, Partitions = [.. partitions.Select((p, i) => new GroupPartition(first + i, p, []))],
-    };
+    private static GroupRow Begun(GroupRow wanted, IEnumerable<ClusterConfiguration> partitions, int first = 1) =>
+        wanted with
+        {
+            State = GroupState.Listed,
+            Partitions = [.. partitions.Select((p, i) => new GroupPartition(first + i, p, []))],
+        };
 
     /// <summary>Clusters of 1 to 9 members on some hosts, some of them away, with groups that are made one after the other.</summary>
     [Fact]
@@ -29,7 +37,8 @@ public class PlacementTests
         for (ulong seed = 1; seed <= 10_000; seed++)
         {
             var chance = new Prng(seed);
-            int members = (int)chance.Between(1, 10), hosts = chance.Chance(0.5) ? members : (int)chance.Between(1, members + 1);
+            int members = (int)chance.Between(1, 10),
+                hosts = chance.Chance(0.5) ? members : (int)chance.Between(1, members + 1);
             var root = new ClusterConfiguration(Enumerable.Range(1, members).Select(id => Member(id * 3, "h" + id % hosts)));
             ulong away = chance.Chance(0.7) ? 0 : chance.Next();
             bool IsHere(ReplicaId id) => (away >> id.Value & 1) == 0;
@@ -42,8 +51,10 @@ public class PlacementTests
                 var plan = Placement.Of(wanted, root, IsHere, groups, next);
                 Assert.Equal(replicas > here.Count, plan.Missing.Length > 0);
                 Assert.Equal(plan.Missing.Length > 0 ? 0 : wanted.PartitionCount, plan.Partitions.Length);
-                foreach (var p in plan.Partitions) CheckPartition(p, here, replicas);
-                if (plan.Missing.Length > 0) continue;
+                foreach (var p in plan.Partitions)
+                    CheckPartition(p, here, replicas);
+                if (plan.Missing.Length > 0)
+                    continue;
                 groups.Add(Begun(wanted, plan.Partitions, next));
                 next += wanted.PartitionCount;
                 planned++;
@@ -75,11 +86,13 @@ public class PlacementTests
     private static void CheckSpread(ulong seed, List<GroupRow> groups, List<ConfiguredMember> here, bool allApart)
     {
         var partitions = groups.SelectMany(g => g.Partitions).ToList();
-        if (partitions.Count == 0) return;
+        if (partitions.Count == 0)
+            return;
         var replicas = here.Select(m => partitions.Count(p => p.Formed.Find(m.Id) is not null)).ToList();
         var leads = here.Select(m => partitions.Count(p => Placement.Preferred(p) == m.Id)).ToList();
         Assert.Equal(partitions.Count, leads.Sum());
-        if (!allApart) return; // a host with one member has more to hold than one with three
+        if (!allApart)
+            return; // a host with one member has more to hold than one with three
         Assert.True(replicas.Max() - replicas.Min() <= 1, $"cluster {seed}: replicas {string.Join(" ", replicas)}");
         Assert.True(leads.Max() - leads.Min() <= 3, $"cluster {seed}: leaders {string.Join(" ", leads)}");
     }

@@ -6,33 +6,50 @@ namespace Quorate.Runtime.Tests.Groups;
 /// <summary>Replicas stand in different zones, racks and hosts as far as they can (partitions.md §6).</summary>
 public class SitesTests
 {
-    private static GroupRow Wanted(int partitions, int replicas, string labels = "") => new()
-    {
-        Name = "orders", State = GroupState.Wanted, Protocol = "raft", PartitionCount = partitions, Replicas = replicas, Epoch = 1,
-        Labels = Labels.Parse(labels, isChoice: true, out _)!,
-    };
+    private static GroupRow Wanted(int partitions, int replicas, string labels = "") =>
+        new()
+        {
+            Name = "orders",
+            State = GroupState.Wanted,
+            Protocol = "raft",
+            PartitionCount = partitions,
+            Replicas = replicas,
+            Epoch = 1,
+            Labels = Labels.Parse(labels, isChoice: true, out _)!,
+        };
 
-    private static GroupRow Listed(GroupRow wanted, IEnumerable<ClusterConfiguration> partitions) => wanted with
-    {
-        State = GroupState.Listed, Partitions = [.. partitions.Select((p, i) => new GroupPartition(i + 1, p, []))],
-    };
+    private static GroupRow Listed(GroupRow wanted, IEnumerable<ClusterConfiguration> partitions) =>
+        wanted with
+        {
+            State = GroupState.Listed,
+            Partitions = [.. partitions.Select((p, i) => new GroupPartition(i + 1, p, []))],
+        };
 
     /// <summary>Members whose zones, racks and hosts are letters: "ars" is host s in rack r of zone a.</summary>
     private static (ClusterConfiguration Root, Sites Sites) Cluster(params string[] places) =>
-        (new(places.Select((place, i) => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)i + 1, true, $"{place}:{i + 1}"))),
-            new Sites(id => [new Label("rack", places[id.Value - 1][1..2]), new Label("zone", places[id.Value - 1][..1])]));
+        (
+            new(places.Select((place, i) => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)i + 1, true, $"{place}:{i + 1}"))),
+            new Sites(id => [new Label("rack", places[id.Value - 1][1..2]), new Label("zone", places[id.Value - 1][..1])])
+        );
 
     private static string[] Places(Prng chance, int members) =>
-        [.. Enumerable.Range(0, members).Select(_ =>
-            $"{"abc"[(int)chance.Below(3)]}{"rs"[(int)chance.Below(2)]}{"hij"[(int)chance.Below(3)]}")];
+        [
+            .. Enumerable
+                .Range(0, members)
+                .Select(_ => $"{"abc"[(int)chance.Below(3)]}{"rs"[(int)chance.Below(2)]}{"hij"[(int)chance.Below(3)]}"),
+        ];
 
     /// <summary>Pairs of members in one zone, then in one rack, then on one host.</summary>
     private static int Closeness(IReadOnlyList<string> places)
     {
         int sum = 0;
         for (int i = 0; i < places.Count; i++)
-            for (int j = 0; j < i; j++)
-                if (places[i][0] == places[j][0]) sum += places[i][1] != places[j][1] ? 10_000 : places[i] != places[j] ? 10_100 : 10_101;
+        for (int j = 0; j < i; j++)
+            if (places[i][0] == places[j][0])
+                sum +=
+                    places[i][1] != places[j][1] ? 10_000
+                    : places[i] != places[j] ? 10_100
+                    : 10_101;
         return sum;
     }
 
@@ -43,7 +60,8 @@ public class SitesTests
     {
         int least = int.MaxValue;
         for (int choice = 0; choice < 1 << places.Length; choice++)
-            if (int.PopCount(choice) == replicas) least = Math.Min(least, Closeness([.. places.Where((_, i) => (choice >> i & 1) == 1)]));
+            if (int.PopCount(choice) == replicas)
+                least = Math.Min(least, Closeness([.. places.Where((_, i) => (choice >> i & 1) == 1)]));
         return least;
     }
 
@@ -55,7 +73,8 @@ public class SitesTests
             var chance = new Prng(seed);
             string[] places = Places(chance, (int)chance.Between(1, 8));
             var (root, sites) = Cluster(places);
-            int replicas = (int)chance.Between(1, places.Length + 1), least = LeastCloseness(places, replicas);
+            int replicas = (int)chance.Between(1, places.Length + 1),
+                least = LeastCloseness(places, replicas);
             var plan = Placement.Of(Wanted((int)chance.Between(1, 9), replicas), root, _ => true, [], 1, sites);
             Assert.All(plan.Partitions, p => Assert.True(Closeness(p) == least, $"cluster {seed}: {string.Join(' ', places)}: {p}"));
         }
@@ -65,8 +84,9 @@ public class SitesTests
     [Fact]
     public void Members_without_labels_count_as_one_zone()
     {
-        var root = new ClusterConfiguration(Enumerable.Range(1,
-            4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, $"h{i}:1")));
+        var root = new ClusterConfiguration(
+            Enumerable.Range(1, 4).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, $"h{i}:1"))
+        );
         var sites = new Sites(id => id.Value > 2 ? [] : [new Label("zone", id.Value == 1 ? "a" : "b")]);
         var plan = Placement.Of(Wanted(4, 3), root, _ => true, [], 1, sites);
         Assert.Equal(["123", "123", "124", "124"], plan.Partitions.Select(p => string.Concat(p.Members.Select(m => m.Id.Value))).Order());
@@ -111,11 +131,16 @@ public class SitesTests
         var wanted = Wanted(5, 2, "zone=b,c");
         var plan = Placement.Of(wanted, root, _ => true, [], 1, sites);
         Assert.All(plan.Partitions, p => Assert.All(p.Members, m => Assert.Contains(m.Id.Value, new byte[] { 2, 4, 6 })));
-        Assert.Contains("need 4 members with the label zone=b,c, and 3",
-            Placement.Of(Wanted(5, 4, "zone=c,b"), root, _ => true, [], 1, sites)
-            .Missing, StringComparison.Ordinal);
-        Assert.Contains("are: start member 4", Placement.Of(Wanted(5, 3, "zone=b,c"), root, id => id.Value != 4, [], 1, sites).Missing,
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "need 4 members with the label zone=b,c, and 3",
+            Placement.Of(Wanted(5, 4, "zone=c,b"), root, _ => true, [], 1, sites).Missing,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "are: start member 4",
+            Placement.Of(Wanted(5, 3, "zone=b,c"), root, id => id.Value != 4, [], 1, sites).Missing,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Member 4 goes; only member 6 has the labels, too. Then that one goes as well.</summary>
@@ -129,8 +154,11 @@ public class SitesTests
         Assert.Equal(6, new MovePlanner([group], members).Next()!.Target!.Id.Value);
         group = group with { Drained = [4, 6] };
         Assert.Null(new MovePlanner([group], members).Next());
-        Assert.Contains("2 replicas need 2 other members with the label zone=b,c, and there are 1",
-            new MovePlanner([group], members).TroubleOf(group), StringComparison.Ordinal);
+        Assert.Contains(
+            "2 replicas need 2 other members with the label zone=b,c, and there are 1",
+            new MovePlanner([group], members).TroubleOf(group),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Member 1 had them when the group was made.</summary>

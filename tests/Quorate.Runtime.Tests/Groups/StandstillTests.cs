@@ -6,12 +6,27 @@ namespace Quorate.Runtime.Tests.Groups;
 /// <summary>What an operator reads of partitions most of whose members are away.</summary>
 public class StandstillTests
 {
-    private static GroupRow Group(string protocol, params byte[][] partitions) => new()
-    {
-        Name = "orders", State = GroupState.Listed, Protocol = protocol, PartitionCount = partitions.Length, Replicas = 0, Epoch = 1,
-        Partitions = [.. partitions.Select((members, i) => new GroupPartition(i + 7,
-            new ClusterConfiguration(members.Select(id => new ConfiguredMember(new ReplicaId(id), id, true, $"h{id}:1"))), members))],
-    };
+    private static GroupRow Group(string protocol, params byte[][] partitions) =>
+        new()
+        {
+            Name = "orders",
+            State = GroupState.Listed,
+            Protocol = protocol,
+            PartitionCount = partitions.Length,
+            Replicas = 0,
+            Epoch = 1,
+            Partitions =
+            [
+                .. partitions.Select(
+                    (members, i) =>
+                        new GroupPartition(
+                            i + 7,
+                            new ClusterConfiguration(members.Select(id => new ConfiguredMember(new ReplicaId(id), id, true, $"h{id}:1"))),
+                            members
+                        )
+                ),
+            ],
+        };
 
     private static string Of(GroupRow group, byte[] away, (byte Member, int Partition)? closed = null) =>
         StalledPartitions.Of(group, id => away.Contains(id.Value), (id, partition) => closed == (id.Value, partition));

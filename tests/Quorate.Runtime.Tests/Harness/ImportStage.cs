@@ -29,7 +29,8 @@ internal sealed class ImportStage
 
     public ImportStage Start(params int[] ids)
     {
-        foreach (int id in ids) this[id].Start();
+        foreach (int id in ids)
+            this[id].Start();
         return this;
     }
 
@@ -77,22 +78,42 @@ internal sealed class ImportingMember(ImportStage stage, byte id) : IResident, I
     {
         var (self, agreement) = (new ReplicaId(id), new AgreementOptions { MaxEntryBytes = EntryBytes });
         (_door, Machine) = (stage.Street.Open($"m{id}:1", this), new());
-        Member = new Member(new MemberOptions
-        {
-            Self = self, Members = [.. Enumerable.Range(1, stage.Members.Length).Select(static m => (new ReplicaId((byte)m), $"m{m}:1"))],
-            PeerAddress = $"m{id}:1", FormWithQuorum = stage.WithQuorum, CheckInvariants = true, Import = Convert(),
-            Storage = new StorageOptions { DataDirectory = "/data", Self = self, SegmentBytes = 512 * 1024, MaxEntryBytes = EntryBytes },
-            Protocol = GroupProtocol.Find(stage.Protocol, agreement)!, Quorums = QuorumChoice.Parse(stage.Quorums, [1, 2, 3], out _)!,
-            Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
-        }, Disk, _door, this, this, this);
+        Member = new Member(
+            new MemberOptions
+            {
+                Self = self,
+                Members = [.. Enumerable.Range(1, stage.Members.Length).Select(static m => (new ReplicaId((byte)m), $"m{m}:1"))],
+                PeerAddress = $"m{id}:1",
+                FormWithQuorum = stage.WithQuorum,
+                CheckInvariants = true,
+                Import = Convert(),
+                Storage = new StorageOptions
+                {
+                    DataDirectory = "/data",
+                    Self = self,
+                    SegmentBytes = 512 * 1024,
+                    MaxEntryBytes = EntryBytes,
+                },
+                Protocol = GroupProtocol.Find(stage.Protocol, agreement)!,
+                Quorums = QuorumChoice.Parse(stage.Quorums, [1, 2, 3], out _)!,
+                Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
+            },
+            Disk,
+            _door,
+            this,
+            this,
+            this
+        );
         Member.Start(stage.Street.Now);
     }
 
     public void Kill()
     {
         _door!.Die();
-        if (LosesPower) Disk.Crash();
-        else Disk.Kill();
+        if (LosesPower)
+            Disk.Crash();
+        else
+            Disk.Kill();
     }
 
     public void BeginTurn(Instant now)
@@ -102,21 +123,27 @@ internal sealed class ImportingMember(ImportStage stage, byte id) : IResident, I
     }
 
     public void Pump(Instant now) => Member.Poll(now);
+
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
+
     public IStateMachine CreateMachine() => Machine;
+
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();
 
     public void Fill(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_chance.Next();
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)_chance.Next();
     }
 
     private ImportedState? Convert()
     {
         var identity = IdentityFile.Inspect(Disk, "/data", StorageLevel.Disk);
-        if (Files is null || identity is { Formed: true }) return null;
+        if (Files is null || identity is { Formed: true })
+            return null;
         ImportSeed.DeleteAll(Disk, "/data", identity is null ? null : BootstrapRecord.Decode(identity.BootstrapState.Span)?.Import);
-        if (Files.Text.Length == 0) return ImportedState.Empty;
+        if (Files.Text.Length == 0)
+            return ImportedState.Empty;
         var machine = new ListMachine { Written = { Files.Text } };
         var sessions = SessionTable.Import([(ImportStage.Session, 7, ImportStage.TimeoutMillis)], 0);
         ulong digest = ImportSeed.Write(Disk, "/data", sessions, (machine.Digest, 1), slice =>

@@ -23,10 +23,19 @@ internal sealed class KeyedStage
         for (byte id = 1; id <= members; id++)
         {
             disks.Add(new SimDisk(id));
-            named.Add(new ConfiguredMember(new ReplicaId(id), MemberStore.Prepare(disks[^1], KeyedMember.Options(id), new SimSeed(id)), true, $"m{id}:1", Key: _mint.New()));
+            named.Add(
+                new ConfiguredMember(
+                    new ReplicaId(id),
+                    MemberStore.Prepare(disks[^1], KeyedMember.Options(id), new SimSeed(id)),
+                    true,
+                    $"m{id}:1",
+                    Key: _mint.New()
+                )
+            );
         }
         Group = new KeyedGroup("pbft", named, rules: rules);
-        for (byte id = 1; id <= members; id++) Members.Add(new KeyedMember(this, named[id - 1], disks[id - 1]));
+        for (byte id = 1; id <= members; id++)
+            Members.Add(new KeyedMember(this, named[id - 1], disks[id - 1]));
         Street.Until(() => Members.TrueForAll(m => m.Member.Sessions.Serving));
     }
 
@@ -49,7 +58,8 @@ internal sealed class KeyedStage
     {
         var caller = Connect();
         var refused = caller.Do(DirectOperation.Open(30_000, 0));
-        if (!refused.HasSession) Assert.True(caller.Do(DirectOperation.Open(30_000, refused.Number)).HasSession);
+        if (!refused.HasSession)
+            Assert.True(caller.Do(DirectOperation.Open(30_000, refused.Number)).HasSession);
         return caller;
     }
 }
@@ -68,13 +78,34 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     {
         (_stage, _named, _disk) = (stage, named, disk);
         Door = stage.Street.Open(named.Address, this);
-        Member = new Member(new MemberOptions
-        {
-            Self = named.Id, Members = [.. stage.Group.Formed.Members.Select(m => (m.Id, m.Address))], PeerAddress = named.Address, CheckInvariants = true,
-            Group = stage.Group, Signatures = this, Links = this, Storage = Options(named.Id.Value),
-            Protocol = GroupProtocol.Find("pbft", new AgreementOptions { MaxEntryBytes = Resident.EntryBytes, CheckpointEvery = 8, Rules = stage.Group.Rules })!,
-            Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
-        }, disk, Door, new SimSeed(named.Id.Value), this, this);
+        Member = new Member(
+            new MemberOptions
+            {
+                Self = named.Id,
+                Members = [.. stage.Group.Formed.Members.Select(m => (m.Id, m.Address))],
+                PeerAddress = named.Address,
+                CheckInvariants = true,
+                Group = stage.Group,
+                Signatures = this,
+                Links = this,
+                Storage = Options(named.Id.Value),
+                Protocol = GroupProtocol.Find(
+                    "pbft",
+                    new AgreementOptions
+                    {
+                        MaxEntryBytes = Resident.EntryBytes,
+                        CheckpointEvery = 8,
+                        Rules = stage.Group.Rules,
+                    }
+                )!,
+                Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
+            },
+            disk,
+            Door,
+            new SimSeed(named.Id.Value),
+            this,
+            this
+        );
         Member.Start(stage.Street.Now);
     }
 
@@ -82,7 +113,14 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     public Member Member { get; }
 
     internal static StorageOptions Options(byte id) =>
-        new() { DataDirectory = "/data", Self = new ReplicaId(id), SegmentBytes = 8 * 1024 * 1024, MaxEntryBytes = Resident.EntryBytes, Prepared = true };
+        new()
+        {
+            DataDirectory = "/data",
+            Self = new ReplicaId(id),
+            SegmentBytes = 8 * 1024 * 1024,
+            MaxEntryBytes = Resident.EntryBytes,
+            Prepared = true,
+        };
 
     /// <summary>A client's bytes arrive when this member turns next.</summary>
     internal void Arrive(Action came) => _came.Enqueue(came);
@@ -91,18 +129,24 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     {
         _disk.RunDue(now.Micros);
         Member.BeginTurn(now);
-        for (int left = _came.Count; left > 0; left--) _came.Dequeue()();
+        for (int left = _came.Count; left > 0; left--)
+            _came.Dequeue()();
     }
 
     public void Pump(Instant now) => Member.Poll(now);
+
     public void Log(LogEvent kind, int level, string text) { }
+
     public IStateMachine CreateMachine() => new DataTree(new TreeOptions { IsByzantine = true });
+
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new Resident.Faceless();
 
     // ---- Signatures
 
     public Signer Own => new(_named.Id, _named.Directory);
+
     public void AddKey(Signer signer, PublicKey key) => _known.TryAdd(signer.Directory, key);
+
     public void Submit(SignatureWork work) => _works.Enqueue(work);
 
     /// <summary>A burst has so much to verify that nothing comes back.</summary>
@@ -114,12 +158,15 @@ internal sealed class KeyedMember : IResident, IEventLog, IFrontendFactory, ISig
     public bool TryComplete(out SignatureWork work)
     {
         work = null!;
-        if (!SignaturesWait && _works.TryDequeue(out work!)) work.Run(this);
+        if (!SignaturesWait && _works.TryDequeue(out work!))
+            work.Run(this);
         return work is not null;
     }
 
     public ReadOnlyMemory<byte> Sign(in Quorate.Protocols.Pbft.Digest signed) => _stage.Mint.Sign(_named.Key, signed);
+
     public bool Verify(in SignatureClaim claim) => _known.TryGetValue(claim.By.Directory, out var key) && _stage.Mint.Holds(key, claim);
+
     public bool Verify(in SignatureClaim claim, in PublicKey key) => _stage.Mint.Holds(key, claim);
 
     // ---- Links: whoever shows a number is believed
@@ -150,7 +197,12 @@ internal sealed class DirectCaller : IResident
     {
         _stage = stage;
         Key = stage.Mint.New();
-        _client = new PbftClient(Key, new Electorate(0, 0, stage.Group.Latest), 1, new PbftClientOptions { FastReads = stage.Group.Rules.FastReads });
+        _client = new PbftClient(
+            Key,
+            new Electorate(0, 0, stage.Group.Latest),
+            1,
+            new PbftClientOptions { FastReads = stage.Group.Rules.FastReads }
+        );
         _lines = [.. stage.Members.Select(m => new Line(m, Key))];
     }
 
@@ -184,22 +236,24 @@ internal sealed class DirectCaller : IResident
         return Do(DirectOperation.Of(DirectKind.Write, w.Written));
     }
 
-    public DirectAnswer Read(string path, long millis = 20_000) => Do(DirectOperation.Of(DirectKind.Read, Encoding.UTF8.GetBytes(path)), reads: true, millis);
+    public DirectAnswer Read(string path, long millis = 20_000) =>
+        Do(DirectOperation.Of(DirectKind.Read, Encoding.UTF8.GetBytes(path)), reads: true, millis);
 
-    public void BeginTurn(Instant now)
-    {
-    }
+    public void BeginTurn(Instant now) { }
 
     public void Pump(Instant now)
     {
         foreach (var line in _lines)
-            foreach (var reply in line.Replies())
-                if (Loses?.Invoke(line.To, reply) != true) _client.Receive(now, line.To.Own, reply, _outbox);
+        foreach (var reply in line.Replies())
+            if (Loses?.Invoke(line.To, reply) != true)
+                _client.Receive(now, line.To.Own, reply, _outbox);
         _client.Wake(now, _outbox);
         foreach (ref readonly var v in _outbox.Actions)
         {
-            if (v.Kind == OutboxActionKind.Answer) _answer = DirectAnswer.Read(v.Result.Span.ToArray());
-            if (v.Kind != OutboxActionKind.Send) continue;
+            if (v.Kind == OutboxActionKind.Answer)
+                _answer = DirectAnswer.Read(v.Result.Span.ToArray());
+            if (v.Kind != OutboxActionKind.Send)
+                continue;
             var to = v.To;
             var message = v.Message is ClientRequest r ? Said = new ClientRequest(Sign(r.Envelope), r.InFull) : v.Message!;
             Array.Find(_lines, l => l.To.Own.Id == to)!.Say(message);
@@ -216,7 +270,8 @@ internal sealed class Line : Connection
 {
     private static readonly PbftCodec s_codec = new();
     private readonly ClientLink _link = new();
-    private readonly ByteWriter _out = new(), _unread = new();
+    private readonly ByteWriter _out = new(),
+        _unread = new();
     private readonly PayloadChunks _chunks = new();
     private readonly PublicKey _key;
     private readonly List<ProtocolMessage> _waiting = [];
@@ -233,12 +288,12 @@ internal sealed class Line : Connection
     public KeyedMember To { get; }
     public override bool Reading { get; set; } = true;
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override void Again() => To.Arrive(Take);
+
     public override void Close() => Owner = null;
+
     public override void Abort() => Owner = null;
 
     public void Say(ProtocolMessage message, bool send = true)
@@ -251,7 +306,8 @@ internal sealed class Line : Connection
         int start = ClientLink.Begin(_out);
         s_codec.Encode(message, _out);
         _link.End(_out, start);
-        if (send) Send();
+        if (send)
+            Send();
     }
 
     /// <summary>What came from the member since the last time.</summary>
@@ -261,12 +317,16 @@ internal sealed class Line : Connection
         int at = 0;
         for (int took; (took = _link.Read(Output.Written[at..], out var body)) > 0; at += took)
         {
-            if (_link.IsEstablished) replies.Add((Reply)s_codec.Decode(body, _chunks, default)!);
-            else Assert.True(_link.VerifyProof(KeyedMember.SecretOf(_key.Number, To.Own.Directory), body));
+            if (_link.IsEstablished)
+                replies.Add((Reply)s_codec.Decode(body, _chunks, default)!);
+            else
+                Assert.True(_link.VerifyProof(KeyedMember.SecretOf(_key.Number, To.Own.Directory), body));
         }
         Output.Consume(at);
-        if (!_link.IsEstablished || _waiting.Count == 0) return replies;
-        foreach (var message in _waiting.ToArray()) Say(message);
+        if (!_link.IsEstablished || _waiting.Count == 0)
+            return replies;
+        foreach (var message in _waiting.ToArray())
+            Say(message);
         _waiting.Clear();
         return replies;
     }

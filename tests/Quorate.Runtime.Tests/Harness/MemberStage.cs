@@ -22,12 +22,15 @@ internal sealed class MemberStage
 
     /// <summary>How long a member may serve after it sent what a proof echoes: under half the shortest session time-out.</summary>
     public long ServeMicros { get; init; } = Limits.ServeWithoutLeaderMicros;
-    public GroupProtocol Protocol { get; init; } = GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes });
+    public GroupProtocol Protocol { get; init; } =
+        GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes });
 
     /// <summary>Seeds the next one's directory and passwords.</summary>
     public int Starts { get; set; } = 1;
 
-    public Resident Leader => Residents.Find(r => r.Door.Alive && r.Member.Formed && r.Member.Sessions.Leading) ?? throw new InvalidOperationException("nobody leads");
+    public Resident Leader =>
+        Residents.Find(r => r.Door.Alive && r.Member.Formed && r.Member.Sessions.Leading)
+        ?? throw new InvalidOperationException("nobody leads");
     public bool HasLeader => Residents.Exists(r => r.Door.Alive && !r.Door.Stopped && r.Member.Formed && r.Member.Sessions.Leading);
 
     /// <summary>Starts a member with an empty directory, whatever it was before.</summary>
@@ -41,7 +44,8 @@ internal sealed class MemberStage
 
     public void StartAll(params byte[] ids)
     {
-        foreach (byte id in ids) Start(id);
+        foreach (byte id in ids)
+            Start(id);
     }
 
     public SessionClient Welcome(Resident at)
@@ -52,9 +56,11 @@ internal sealed class MemberStage
         return client;
     }
 
-    public string? Change(Membership.MembershipChange change, byte id) => Ask((membership, answer) => membership.Change(change, new ReplicaId(id), $"m{id}:1", answer));
+    public string? Change(Membership.MembershipChange change, byte id) =>
+        Ask((membership, answer) => membership.Change(change, new ReplicaId(id), $"m{id}:1", answer));
 
-    public string? SetVoters(params byte[] ids) => Ask((membership, answer) => membership.SetVoters([.. ids.Select(id => new ReplicaId(id))], answer));
+    public string? SetVoters(params byte[] ids) =>
+        Ask((membership, answer) => membership.SetVoters([.. ids.Select(id => new ReplicaId(id))], answer));
 
     private string? Ask(Action<Membership.Membership, Action<string?>> question)
     {
@@ -76,21 +82,37 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
         Id = id;
         _chance = new Prng((ulong)(stage.Starts++ * 7919 + id));
         Door = stage.Street.Open($"m{id}:1", this);
-        Member = new Member(new MemberOptions
-        {
-            Self = new ReplicaId(id),
-            Members = [.. members.Select(m => (new ReplicaId(m.Id), m.Address))],
-            PeerAddress = $"m{id}:1",
-            FormWithQuorum = stage.WithQuorum,
-            CheckInvariants = true,
-            Storage = new StorageOptions { DataDirectory = "nowhere", Self = new ReplicaId(id), Level = StorageLevel.Memory, SegmentBytes = stage.SegmentBytes, MaxEntryBytes = EntryBytes },
-            Protocol = stage.Protocol,
-            Agreement = new AgreementOptions { ServeWithoutLeaderMicros = stage.ServeMicros },
-            Sessions = new SessionOptions
+        Member = new Member(
+            new MemberOptions
             {
-                MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes, ServeWithoutLeaderMicros = stage.ServeMicros,
+                Self = new ReplicaId(id),
+                Members = [.. members.Select(m => (new ReplicaId(m.Id), m.Address))],
+                PeerAddress = $"m{id}:1",
+                FormWithQuorum = stage.WithQuorum,
+                CheckInvariants = true,
+                Storage = new StorageOptions
+                {
+                    DataDirectory = "nowhere",
+                    Self = new ReplicaId(id),
+                    Level = StorageLevel.Memory,
+                    SegmentBytes = stage.SegmentBytes,
+                    MaxEntryBytes = EntryBytes,
+                },
+                Protocol = stage.Protocol,
+                Agreement = new AgreementOptions { ServeWithoutLeaderMicros = stage.ServeMicros },
+                Sessions = new SessionOptions
+                {
+                    MaxEntryBytes = EntryBytes,
+                    StreamWindowBytes = EntryBytes,
+                    ServeWithoutLeaderMicros = stage.ServeMicros,
+                },
             },
-        }, new Simulation.SimDisk((ulong)stage.Starts), Door, this, this, this);
+            new Simulation.SimDisk((ulong)stage.Starts),
+            Door,
+            this,
+            this,
+            this
+        );
         Member.Start(stage.Street.Now);
     }
 
@@ -107,15 +129,19 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
     public long Wake { get; private set; }
 
     public void BeginTurn(Instant now) => Member.BeginTurn(now);
+
     public void Pump(Instant now) => Wake = Member.Poll(now);
+
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_chance.Next();
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)_chance.Next();
     }
 
     public IStateMachine CreateMachine() => Machine;
+
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member) => new Faceless(this);
 
     private void Ask()
@@ -128,10 +154,15 @@ internal sealed class Resident : IResident, IEventLog, IRandomSource, IFrontendF
     internal sealed class Faceless(Resident? resident = null) : IFrontend
     {
         public long NextWake => Instant.Never;
+
         public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) { }
+
         public IConnectionOwner? Accept(Connection connection) => null;
+
         public void DisconnectAll(string reason) { }
+
         public void Poll(Instant now) => resident?.Ask();
+
         public void WindowOpened() { }
     }
 }

@@ -32,9 +32,13 @@ internal sealed class SessionClient : SessionConnection
     }
 
     public void Write(string text) => _sessions.Write(this, System.Text.Encoding.UTF8.GetBytes(text));
+
     public void Close() => _sessions.CloseSession(this);
+
     public void Touch() => _sessions.Touch(this);
+
     public long Ping() => _sessions.Ping(this);
+
     public void Leave() => _sessions.Gone(this);
 
     public override void OnHandshake(in AttachResult result)
@@ -45,9 +49,13 @@ internal sealed class SessionClient : SessionConnection
     }
 
     public override void BeforeApply() => Heard.Add("before");
+
     public override void OnApplied(long zxid, ReadOnlySpan<byte> result) =>
         Heard.Add("applied " + System.Text.Encoding.UTF8.GetString(result));
+
     public override void OnSynced(long token) => Heard.Add("synced");
+
     public override void OnKept(long token) => Heard.Add("kept " + token);
+
     public override void Disconnect(string reason) => HungUp = reason;
 }

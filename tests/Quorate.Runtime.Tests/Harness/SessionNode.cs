@@ -55,11 +55,34 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
         get
         {
             bool leads = _stage.Leader == this && Follows;
-            if (Follows) (_term, _leader) = (_stage.Term, _stage.Leader?.Id ?? default);
-            else if (leads) _leader = default;
-            if (_stage.Orders) return new ReplicaStatus(Role.Peer, _term, _leader, Follows ? _stage.MayPropose : 0, MayServeUntil ?? Instant.Never, _stage.Last, 0, _stage.LastConfiguration, OrdersRequests: true, MayBeHeldBack: _stage.MayBeHeldBack);
+            if (Follows)
+                (_term, _leader) = (_stage.Term, _stage.Leader?.Id ?? default);
+            else if (leads)
+                _leader = default;
+            if (_stage.Orders)
+                return new ReplicaStatus(
+                    Role.Peer,
+                    _term,
+                    _leader,
+                    Follows ? _stage.MayPropose : 0,
+                    MayServeUntil ?? Instant.Never,
+                    _stage.Last,
+                    0,
+                    _stage.LastConfiguration,
+                    OrdersRequests: true,
+                    MayBeHeldBack: _stage.MayBeHeldBack
+                );
             long serve = MayServeUntil ?? (Follows && _stage.Leader is not null ? _stage.Street.Micros + 600_000 : 0);
-            return new ReplicaStatus(leads ? Role.Leader : Role.Follower, _term, _leader, leads ? _stage.MayPropose : 0, serve, _stage.Last, _stage.Last, _stage.LastConfiguration);
+            return new ReplicaStatus(
+                leads ? Role.Leader : Role.Follower,
+                _term,
+                _leader,
+                leads ? _stage.MayPropose : 0,
+                serve,
+                _stage.Last,
+                _stage.Last,
+                _stage.LastConfiguration
+            );
         }
     }
 
@@ -82,7 +105,8 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)
     {
         var frame = (SessionFrame)body[0];
-        if (Loses?.Invoke(frame) == true) return true;
+        if (Loses?.Invoke(frame) == true)
+            return true;
         Received[frame] = Received.GetValueOrDefault(frame) + 1;
         Sessions.OnStatus(Standing);
         return Sessions.OnFrame(from, body);
@@ -97,19 +121,28 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
         Assert.True(Sessions.Table.ReadFrom(table.Written));
         Machine.Written.Clear();
         Machine.Written.AddRange(other.Machine.Written);
-        Sessions.EndInstall(new SnapshotIdentity(other.Sessions.AppliedIndex, other.Sessions.AppliedTerm, 0), new ConfigurationAt(other.Sessions.ConfigurationIndex, other.Sessions.Configuration));
+        Sessions.EndInstall(
+            new SnapshotIdentity(other.Sessions.AppliedIndex, other.Sessions.AppliedTerm, 0),
+            new ConfigurationAt(other.Sessions.ConfigurationIndex, other.Sessions.Configuration)
+        );
     }
 
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) => Sessions.OnLink(peer);
+
     public void OnLinkDown(ReplicaId peer) => Sessions.OnLink(peer);
+
     public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
+
     public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) { }
+
     public void OnBulkEnd(Sender from, bool whole) { }
+
     public void Log(LogEvent kind, int level, string text) => Notes.Add(text);
 
     public void Fill(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)(++_chance * 37 + Id.Value);
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)(++_chance * 37 + Id.Value);
     }
 
     private void Act()
@@ -118,15 +151,18 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
         Sessions.ProposeRequests();
         foreach (var p in Sessions.Proposals)
         {
-            if (p.Kind == ProposalKind.Read) _reads.Add((p.Id, _stage.Street.Micros + _stage.RoundMicros));
+            if (p.Kind == ProposalKind.Read)
+                _reads.Add((p.Id, _stage.Street.Micros + _stage.RoundMicros));
             else
-                for (int times = _stage.Arrives?.Invoke() ?? 1; times > 0; times--) _stage.Append(EntryKind.Command, p.Payload.Span.ToArray());
+                for (int times = _stage.Arrives?.Invoke() ?? 1; times > 0; times--)
+                    _stage.Append(EntryKind.Command, p.Payload.Span.ToArray());
         }
         Sessions.Proposals.Clear();
         Apply();
         foreach (var read in _reads.ToArray())
         {
-            if (read.At > _stage.Street.Micros || !Follows) continue;
+            if (read.At > _stage.Street.Micros || !Follows)
+                continue;
             _reads.Remove(read);
             Sessions.OnReadAnswer(read.Proposal, AnswerKind.ReadAt, _stage.Last);
         }
@@ -135,8 +171,10 @@ internal sealed class SessionNode : IResident, IMeshHandler, IEventLog, IRandomS
     private void Apply()
     {
         long to = Follows ? Math.Min(HeldAt, _stage.Last) : Sessions.AppliedIndex;
-        if (Sessions.AppliedIndex >= to) return;
-        while (Sessions.AppliedIndex < to) Sessions.Apply(_stage.Entry(Sessions.AppliedIndex + 1));
+        if (Sessions.AppliedIndex >= to)
+            return;
+        while (Sessions.AppliedIndex < to)
+            Sessions.Apply(_stage.Entry(Sessions.AppliedIndex + 1));
         Sessions.EndApply();
     }
 }

@@ -12,10 +12,14 @@ internal sealed class SessionStage
 
     public SessionStage(int members = 3, Func<byte, SessionOptions>? options = null, QuorumKind quorums = QuorumKind.Majority)
     {
-        Configuration = new ClusterConfiguration(Enumerable.Range(1, members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 100 + (ulong)i, true, $"m{i}:1")), rule: new QuorumRule(quorums));
+        Configuration = new ClusterConfiguration(
+            Enumerable.Range(1, members).Select(i => new ConfiguredMember(new ReplicaId((byte)i), 100 + (ulong)i, true, $"m{i}:1")),
+            rule: new QuorumRule(quorums)
+        );
         for (byte i = 1; i <= members; i++)
             Nodes.Add(new SessionNode(this, i, 1, (options?.Invoke(i) ?? new SessionOptions()) with { CheckInvariants = true }));
-        foreach (var node in Nodes) node.DialAll();
+        foreach (var node in Nodes)
+            node.DialAll();
         Street.Until(() => Nodes.TrueForAll(n => Nodes.TrueForAll(o => o == n || n.Mesh.IsUp(o.Id))));
     }
 
@@ -62,7 +66,9 @@ internal sealed class SessionStage
         Leader = leader;
         Append(EntryKind.TermOpened, loss == HistoryLoss.None ? [1] : [1, .. BitConverter.GetBytes(Term), (byte)loss]);
         Street.Until(() => leader.Sessions.Leading);
-        Street.Until(() => Nodes.TrueForAll(n => n.HeldAt < long.MaxValue || !n.Follows || n.Sessions.Serving || !Configuration.Names(n.Id, n.Directory)));
+        Street.Until(() =>
+            Nodes.TrueForAll(n => n.HeldAt < long.MaxValue || !n.Follows || n.Sessions.Serving || !Configuration.Names(n.Id, n.Directory))
+        );
     }
 
     public long Append(EntryKind kind, byte[] payload)
@@ -80,11 +86,18 @@ internal sealed class SessionStage
     public EntryView Entry(long index)
     {
         var (term, kind, payload) = _log[(int)index - 1];
-        return new EntryView { Index = index, Term = term, Kind = kind, Payload = payload };
+        return new EntryView
+        {
+            Index = index,
+            Term = term,
+            Kind = kind,
+            Payload = payload,
+        };
     }
 
     /// <summary>The entry's command, or Stale for what is none.</summary>
-    public CommandKind KindAt(long index) => _log[(int)index - 1].Kind == EntryKind.Command ? Command.Read(_log[(int)index - 1].Payload).Kind : 0;
+    public CommandKind KindAt(long index) =>
+        _log[(int)index - 1].Kind == EntryKind.Command ? Command.Read(_log[(int)index - 1].Payload).Kind : 0;
 
     public int Count(CommandKind kind) => Enumerable.Range(1, Last).Count(i => KindAt(i) == kind);
 

@@ -42,19 +42,22 @@ internal sealed class Street
     public void Cut(Door a, Door b)
     {
         foreach (var wire in a.Wires.Concat(b.Wires).ToArray())
-            if (wire.Other is { } other && (wire.Door == a || wire.Door == b) && (other.Door == a || other.Door == b)) wire.Break();
+            if (wire.Other is { } other && (wire.Door == a || wire.Door == b) && (other.Door == a || other.Door == b))
+                wire.Break();
     }
 
     public void Run(long millis)
     {
-        for (long i = 0; i < millis; i++) Step();
+        for (long i = 0; i < millis; i++)
+            Step();
     }
 
     public void Until(Func<bool> done, long millis = 20_000)
     {
         for (long i = 0; i < millis; i++)
         {
-            if (done()) return;
+            if (done())
+                return;
             Step();
         }
         Assert.True(done(), "it never came to that");
@@ -72,12 +75,14 @@ internal sealed class Street
         Micros += 1000;
         foreach (var door in _doors.ToArray())
         {
-            if (!door.Alive || door.Stopped) continue;
+            if (!door.Alive || door.Stopped)
+                continue;
             door.Resident?.BeginTurn(Now);
             door.Receive();
             door.Resident?.Pump(Now);
         }
-        foreach (var door in _doors) door.Send();
+        foreach (var door in _doors)
+            door.Send();
     }
 }
 
@@ -104,7 +109,12 @@ internal sealed class Door(Street street, string address) : INetwork
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        var wire = new Wire(this) { Number = ++_numbers, RemoteAddress = address, Owner = owner };
+        var wire = new Wire(this)
+        {
+            Number = ++_numbers,
+            RemoteAddress = address,
+            Owner = owner,
+        };
         Wires.Add(wire);
         _dialling.Add((address, wire));
         return wire;
@@ -120,36 +130,45 @@ internal sealed class Door(Street street, string address) : INetwork
     public void Die()
     {
         Alive = false;
-        foreach (var wire in Wires.ToArray()) wire.Break();
+        foreach (var wire in Wires.ToArray())
+            wire.Break();
     }
 
     internal void Dirty(Wire wire)
     {
-        if (!_dirty.Contains(wire)) _dirty.Add(wire);
+        if (!_dirty.Contains(wire))
+            _dirty.Add(wire);
     }
 
     internal void Arrive(Action action) => _arrived.Enqueue(action);
 
     internal void Receive()
     {
-        for (int left = _arrived.Count; left > 0; left--) _arrived.Dequeue()();
+        for (int left = _arrived.Count; left > 0; left--)
+            _arrived.Dequeue()();
     }
 
     internal void Send()
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         foreach (var (to, wire) in _dialling.ToArray())
         {
             var other = street.Listening(to);
-            if (other is not null && street.IsHeld(this, other)) continue;
+            if (other is not null && street.IsHeld(this, other))
+                continue;
             _dialling.Remove((to, wire));
-            if (!wire.IsOpen) continue;
-            if (other is null) Arrive(() => wire.Tell("refused"));
-            else Join(wire, other);
+            if (!wire.IsOpen)
+                continue;
+            if (other is null)
+                Arrive(() => wire.Tell("refused"));
+            else
+                Join(wire, other);
         }
         foreach (var wire in _dirty.ToArray())
         {
-            if (wire.Other is { } other && street.IsHeld(this, other.Door)) continue;
+            if (wire.Other is { } other && street.IsHeld(this, other.Door))
+                continue;
             _dirty.Remove(wire);
             wire.Send();
         }
@@ -157,16 +176,26 @@ internal sealed class Door(Street street, string address) : INetwork
 
     private void Join(Wire mine, Door other)
     {
-        var theirs = new Wire(other) { Number = ++other._numbers, RemoteAddress = Address, Certificate = Certificate };
+        var theirs = new Wire(other)
+        {
+            Number = ++other._numbers,
+            RemoteAddress = Address,
+            Certificate = Certificate,
+        };
         other.Wires.Add(theirs);
         mine.Other = theirs;
         theirs.Other = mine;
         other.Arrive(() =>
         {
             theirs.Owner = other.Accept!(theirs);
-            if (theirs.Owner is null) theirs.Abort();
+            if (theirs.Owner is null)
+                theirs.Abort();
         });
-        Arrive(() => { if (mine.IsOpen) mine.Owner?.OnConnected(mine); });
+        Arrive(() =>
+        {
+            if (mine.IsOpen)
+                mine.Owner?.OnConnected(mine);
+        });
     }
 }
 
@@ -180,7 +209,9 @@ internal sealed class Wire(Door door) : Connection
     public Wire? Other { get; set; }
     public bool IsOpen { get; private set; } = true;
     public override bool Reading { get; set; } = true;
+
     public override void Flush() => Door.Dirty(this);
+
     public override void Again() => Door.Arrive(() => Take([]));
 
     public override void Close()
@@ -192,7 +223,8 @@ internal sealed class Wire(Door door) : Connection
 
     public override void Abort()
     {
-        if (!IsOpen) return;
+        if (!IsOpen)
+            return;
         Owner = null;
         End();
     }
@@ -200,14 +232,17 @@ internal sealed class Wire(Door door) : Connection
     /// <summary>The network resets it: both ends are told.</summary>
     public void Break()
     {
-        if (!IsOpen) return;
+        if (!IsOpen)
+            return;
         Door.Arrive(() => Tell("reset"));
-        if (Other is { } other) other.Door.Arrive(() => other.Tell("reset"));
+        if (Other is { } other)
+            other.Door.Arrive(() => other.Tell("reset"));
     }
 
     internal void Tell(string reason)
     {
-        if (!IsOpen) return;
+        if (!IsOpen)
+            return;
         var owner = Owner;
         Owner = null;
         IsOpen = false;
@@ -217,28 +252,33 @@ internal sealed class Wire(Door door) : Connection
 
     internal void Send()
     {
-        if (!IsOpen || Other is not { } other) return;
+        if (!IsOpen || Other is not { } other)
+            return;
         if (Output.Length > 0)
         {
             byte[] bytes = Output.Written.ToArray();
             Output.Clear();
             other.Door.Arrive(() => other.Take(bytes));
         }
-        if (_closing) End();
+        if (_closing)
+            End();
     }
 
     internal void Take(byte[] bytes)
     {
-        if (!IsOpen || Owner is null) return;
+        if (!IsOpen || Owner is null)
+            return;
         _unread.Bytes(bytes);
         int consumed = Owner.OnBytes(this, _unread.Written);
-        if (IsOpen) _unread.Consume(consumed);
+        if (IsOpen)
+            _unread.Consume(consumed);
     }
 
     private void End()
     {
         IsOpen = false;
         Door.Wires.Remove(this);
-        if (Other is { } other) other.Door.Arrive(() => other.Tell("closed"));
+        if (Other is { } other)
+            other.Door.Arrive(() => other.Tell("closed"));
     }
 }

@@ -5,7 +5,8 @@ namespace Quorate.Runtime.Tests.Messages;
 /// <summary>The memory that messages of many clients take at one member.</summary>
 public sealed class MessageMemoryTests
 {
-    private const int Budget = 8 * 1024 * 1024, Fitting = Budget / MessageLimits.MaxBytes;
+    private const int Budget = 8 * 1024 * 1024,
+        Fitting = Budget / MessageLimits.MaxBytes;
     private static readonly string s_large = new('x', MessageLimits.MaxBytes);
 
     [Fact]
@@ -24,7 +25,8 @@ public sealed class MessageMemoryTests
         {
             var asker = new Talker(all, 1);
             long question = asker.Ask("t", text);
-            if (asker.IsPassedOn(question)) return false;
+            if (asker.IsPassedOn(question))
+                return false;
             answerer.Take("t", TopicRole.Answerer);
             return asker.EndOf(question) is null;
         }

@@ -10,13 +10,16 @@ public class MessengerTests
     public void All_subscribers_hear_in_order_what_one_publishes_and_members_without_any_nothing()
     {
         var all = new Messengers(3);
-        Talker speaker = new(all, 1), one = new(all, 1), two = new(all, 2);
+        Talker speaker = new(all, 1),
+            one = new(all, 1),
+            two = new(all, 2);
         speaker.Publish("news", "nobody hears this");
         all.Run();
         Assert.Empty(all.Told);
         Assert.True(one.Listen("news") && two.Listen("news"));
         long last = 0;
-        for (int i = 0; i < 5; i++) last = speaker.Publish("news", $"{i}");
+        for (int i = 0; i < 5; i++)
+            last = speaker.Publish("news", $"{i}");
         Assert.False(speaker.IsPassedOn(last)); // it leaves behind what protocols have to say
         all.Run();
         Assert.True(speaker.IsPassedOn(last));
@@ -30,7 +33,8 @@ public class MessengerTests
     public void Published_and_sent_messages_of_one_client_stay_in_order(int member)
     {
         var all = new Messengers(3);
-        Talker speaker = new(all, 1), listener = new(all, member);
+        Talker speaker = new(all, 1),
+            listener = new(all, member);
         Assert.True(listener.Listen("news"));
         long[] calls = [.. Enumerable.Range(0, 6).Select(i => i % 3 == 0 ? speaker.Publish("news", $"{i}") : speaker.Send("news", $"{i}"))];
         all.Run();
@@ -60,12 +64,16 @@ public class MessengerTests
         var all = new Messengers(3);
         var speaker = new Talker(all, 1);
         Talker[] listeners = [new(all, 1, 1001), new(all, 2, 1002), new(all, 2, 1003), new(all, 3, 1004)];
-        foreach (var listener in listeners) Assert.True(listener.Listen("jobs"));
+        foreach (var listener in listeners)
+            Assert.True(listener.Listen("jobs"));
         long[] sent = [.. Enumerable.Range(0, 8).Select(i => speaker.Send("jobs", $"{i}"))];
-        long known = speaker.Send("jobs", "for 1003", 1003), there = speaker.Send("jobs", "for 3", 3);
-        long stranger = speaker.Send("jobs", "for 9999", 9999), nobody = speaker.Send("other", "x");
+        long known = speaker.Send("jobs", "for 1003", 1003),
+            there = speaker.Send("jobs", "for 3", 3);
+        long stranger = speaker.Send("jobs", "for 9999", 9999),
+            nobody = speaker.Send("other", "x");
         all.Run();
-        foreach (var listener in listeners) listener.Take("jobs");
+        foreach (var listener in listeners)
+            listener.Take("jobs");
         Assert.All(sent.Append(known).Append(there), s => Assert.Equal(MessageOutcome.Taken, speaker.EndOf(s)!.Value.End));
         Assert.Equal(MessageOutcome.Nobody, speaker.EndOf(stranger)!.Value.End);
         Assert.Equal(MessageOutcome.Nobody, speaker.EndOf(nobody)!.Value.End);
@@ -77,12 +85,15 @@ public class MessengerTests
     public void Whoever_reads_slowly_loses_the_oldest_and_hears_how_many_and_nobody_else_does()
     {
         var all = new Messengers(2);
-        Talker speaker = new(all, 1), slow = new(all, 2), quick = new(all, 2);
+        Talker speaker = new(all, 1),
+            slow = new(all, 2),
+            quick = new(all, 2);
         Assert.True(slow.Listen("news") && quick.Listen("news"));
         for (int i = 0; i < Listener.MaxMessages + 10; i++)
         {
             speaker.Publish("news", $"{i}");
-            if (i % 1000 != 0) continue;
+            if (i % 1000 != 0)
+                continue;
             all.Run();
             quick.Take("news");
         }
@@ -100,9 +111,12 @@ public class MessengerTests
     public void A_question_is_answered_by_another_one_when_nobody_has_seen_it_and_ends_at_once_when_somebody_had()
     {
         var all = new Messengers(3);
-        Talker asker = new(all, 1), one = new(all, 2), two = new(all, 3);
+        Talker asker = new(all, 1),
+            one = new(all, 2),
+            two = new(all, 3);
         Assert.True(one.Listen("sum", TopicRole.Answerer));
-        long seen = asker.Ask("sum", "1+1"), unseen = asker.Ask("sum", "2+2");
+        long seen = asker.Ask("sum", "1+1"),
+            unseen = asker.Ask("sum", "2+2");
         all.Run();
         one.Take("sum", TopicRole.Answerer, most: 1);
         Assert.Equal(["1+1"], one.Heard);
@@ -124,9 +138,11 @@ public class MessengerTests
     public void A_question_ends_with_its_time_and_with_the_member_that_had_it()
     {
         var all = new Messengers(2);
-        Talker asker = new(all, 1), far = new(all, 2);
+        Talker asker = new(all, 1),
+            far = new(all, 2);
         Assert.True(far.Listen("sum", TopicRole.Answerer));
-        long late = asker.Ask("sum", "1+1", millis: 100), gone = asker.Ask("sum", "2+2");
+        long late = asker.Ask("sum", "1+1", millis: 100),
+            gone = asker.Ask("sum", "2+2");
         all.Run();
         all.Pass(99);
         Assert.Null(asker.EndOf(late));
@@ -145,7 +161,9 @@ public class MessengerTests
     public void Publishers_wait_for_a_member_that_does_not_read_and_not_for_ever()
     {
         var all = new Messengers(3);
-        Talker speaker = new(all, 1), near = new(all, 2), stuck = new(all, 3);
+        Talker speaker = new(all, 1),
+            near = new(all, 2),
+            stuck = new(all, 3);
         Assert.True(near.Listen("news") && stuck.Listen("news"));
         all.Full.Add(3);
         long first = speaker.Publish("news", "1");
@@ -168,7 +186,8 @@ public class MessengerTests
     public void Whoever_begins_to_listen_waits_until_the_others_know_it_and_not_for_ever()
     {
         var all = new Messengers(2);
-        Talker one = new(all, 1), two = new(all, 1);
+        Talker one = new(all, 1),
+            two = new(all, 1);
         Assert.True(one.Listen("news"));
         all.Deaf.Add(2);
         Assert.False(two.Listen("news"));
@@ -184,7 +203,8 @@ public class MessengerTests
         var all = new Messengers(1);
         all.Deaf.Add(2);
         all.Link(1, 2, knowsMessages: false);
-        Talker speaker = new(all, 1), one = new(all, 1);
+        Talker speaker = new(all, 1),
+            one = new(all, 1);
         Assert.True(one.Listen("news"));
         speaker.Publish("news", "1");
         all.Run();

@@ -14,11 +14,16 @@ internal sealed class Messengers
 
     public Messengers(int count)
     {
-        _all = [.. Enumerable.Range(1, count).Select(i =>
-            new Messenger(Now, new Routes(this, i), new ReplicaId((byte)i), life: 1, checks: true))];
+        _all =
+        [
+            .. Enumerable
+                .Range(1, count)
+                .Select(i => new Messenger(Now, new Routes(this, i), new ReplicaId((byte)i), life: 1, checks: true)),
+        ];
         for (int a = 1; a <= count; a++)
-            for (int b = 1; b <= count; b++)
-                if (a != b) Link(a, b);
+        for (int b = 1; b <= count; b++)
+            if (a != b)
+                Link(a, b);
         Run();
     }
 
@@ -52,7 +57,8 @@ internal sealed class Messengers
     {
         _down.Add(member);
         for (int other = 1; other <= _all.Length; other++)
-            if (other != member) this[other].OnLinkDown(new ReplicaId((byte)member));
+            if (other != member)
+                this[other].OnLinkDown(new ReplicaId((byte)member));
     }
 
     public void Pass(long millis)
@@ -66,15 +72,19 @@ internal sealed class Messengers
     {
         for (int turn = 0; turn < 100; turn++)
         {
-            foreach (var messenger in _all) messenger.BeginTurn(Now);
+            foreach (var messenger in _all)
+                messenger.BeginTurn(Now);
             for (int left = _sent.Count; left > 0; left--)
             {
                 var (from, to, frame) = _sent.Dequeue();
-                if (_down.Contains(to) || _down.Contains(from) || Deaf.Contains(to)) continue;
+                if (_down.Contains(to) || _down.Contains(from) || Deaf.Contains(to))
+                    continue;
                 Assert.True(this[to].OnFrame(new ReplicaId((byte)from), frame));
             }
-            foreach (var messenger in _all) messenger.Poll(Now);
-            if (_sent.Count == 0 && turn > 0) return;
+            foreach (var messenger in _all)
+                messenger.Poll(Now);
+            if (_sent.Count == 0 && turn > 0)
+                return;
         }
         Assert.Fail("it never comes to rest");
     }
@@ -113,12 +123,15 @@ internal sealed class Talker : IMessageConnection
     private readonly Dictionary<long, string> _answers = [];
     private readonly HashSet<long> _takes = [];
     private readonly ByteWriter _answer = new();
-    private long _question, _answered, _began;
+    private long _question,
+        _answered,
+        _began;
 
     public Talker(Messengers all, int member, ulong peer = 0)
     {
         (_all, _at, Peer, Client) = (all, all[member], peer, new MessageClient(this));
-        if (peer != 0) all.Places[peer] = member;
+        if (peer != 0)
+            all.Places[peer] = member;
     }
 
     public MessageClient Client { get; }
@@ -145,8 +158,10 @@ internal sealed class Talker : IMessageConnection
 
     public void End()
     {
-        if (_takes.Remove(_answered)) Note();
-        else _answers.Add(_answered, Encoding.UTF8.GetString(_answer.Written));
+        if (_takes.Remove(_answered))
+            Note();
+        else
+            _answers.Add(_answered, Encoding.UTF8.GetString(_answer.Written));
     }
 
     public long Publish(string topic, string text)
@@ -208,7 +223,8 @@ internal sealed class Talker : IMessageConnection
             ulong ticket = r.UInt64();
             Names.Add(MessageId.Read(ref r));
             Heard.Add((missed > 0 ? $"+{missed} " : "") + Encoding.UTF8.GetString(r.Sized()));
-            if (ticket != 0) Tickets.Add(ticket);
+            if (ticket != 0)
+                Tickets.Add(ticket);
         }
         Assert.True(r.Ok && r.AtEnd);
     }

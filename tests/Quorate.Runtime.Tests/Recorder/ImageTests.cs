@@ -13,7 +13,8 @@ public class ImageTests
         public readonly Queue<(int Number, string Text)> Waiting = new();
         public List<object?> Things = [];
         public UInt128 Wide;
-        public long? Perhaps, Not = 1;
+        public long? Perhaps,
+            Not = 1;
         public Func<int, int>? Call;
         public byte[] Bytes = [];
         public ReadOnlyMemory<byte> Slice;
@@ -27,7 +28,8 @@ public class ImageTests
         public int Add(int to) => to + By;
     }
 
-    private static T Copy<T>(T root, object named) where T : class
+    private static T Copy<T>(T root, object named)
+        where T : class
     {
         var pieces = new List<byte[]>();
         var writing = new ImageExternals();
@@ -43,7 +45,12 @@ public class ImageTests
         var reading = new ImageExternals();
         reading.Add("named", named);
         int at = 0;
-        var reader = new ImageReader(() => pieces[at++], reading, static (_, _, _) => throw new InvalidOperationException(), static _ => throw new InvalidOperationException());
+        var reader = new ImageReader(
+            () => pieces[at++],
+            reading,
+            static (_, _, _) => throw new InvalidOperationException(),
+            static _ => throw new InvalidOperationException()
+        );
         var copy = (T)reader.Ref()!;
         reader.End();
         Assert.Equal(pieces.Count, at);
@@ -55,11 +62,21 @@ public class ImageTests
     {
         var named = new object();
         var adder = new Adder { By = 3 };
-        var root = new Root { Wide = UInt128.MaxValue - 5, Perhaps = 7, Not = null, Call = adder.Add, Bytes = new byte[3_000_000], Named = named };
+        var root = new Root
+        {
+            Wide = UInt128.MaxValue - 5,
+            Perhaps = 7,
+            Not = null,
+            Call = adder.Add,
+            Bytes = new byte[3_000_000],
+            Named = named,
+        };
         root.Bytes[2_500_000] = 9;
         root.Slice = root.Bytes.AsMemory(2_500_000, 10);
-        for (long i = 0; i < 1000; i++) root.ByNumber.Add(i * 7919, "n" + i);
-        for (long i = 0; i < 1000; i += 3) root.ByNumber.Remove(i * 7919);
+        for (long i = 0; i < 1000; i++)
+            root.ByNumber.Add(i * 7919, "n" + i);
+        for (long i = 0; i < 1000; i += 3)
+            root.ByNumber.Remove(i * 7919);
         root.ByName.Add("self", root);
         root.ByName.Add("none", null);
         root.Waiting.Enqueue((1, "one"));
@@ -87,7 +104,8 @@ public class ImageTests
     public void The_session_table_comes_back_with_its_digest()
     {
         var table = new SessionTable();
-        for (int i = 0; i < 100; i++) table.Add(1, 1000 + i, (UInt128)i << 70, new Attachment(1, 2, i));
+        for (int i = 0; i < 100; i++)
+            table.Add(1, 1000 + i, (UInt128)i << 70, new Attachment(1, 2, i));
         table.Advance(3, new StreamPosition(4, 5, 6));
         var copy = Copy(table, new object());
         Assert.Equal(table.Digest, copy.Digest);
@@ -97,7 +115,15 @@ public class ImageTests
     [Fact]
     public void What_stands_outside_of_the_doors_is_refused_by_its_name()
     {
-        var refused = Assert.Throws<ImageException>(() => Copy(new Root { Named = new System.Net.Sockets.Socket(System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp) }, new object()));
+        var refused = Assert.Throws<ImageException>(() =>
+            Copy(
+                new Root
+                {
+                    Named = new System.Net.Sockets.Socket(System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp),
+                },
+                new object()
+            )
+        );
         Assert.Contains("System.Net.Sockets.Socket", refused.Message, StringComparison.Ordinal);
     }
 }

@@ -13,8 +13,10 @@ public class PasswordMaskTests
         w.Int32Big(0);
         foreach (object part in parts)
         {
-            if (part is int number) w.Int32Big(number);
-            else if (part is long large) w.Int64Big(large);
+            if (part is int number)
+                w.Int32Big(number);
+            else if (part is long large)
+                w.Int64Big(large);
             else
             {
                 byte[] bytes = part as byte[] ?? Encoding.UTF8.GetBytes((string)part);
@@ -48,7 +50,9 @@ public class PasswordMaskTests
     [Fact]
     public void A_password_is_blotted_out_wherever_the_stream_is_cut()
     {
-        byte[] before = [.. Handshake(), .. Get("/a")], auth = Auth("user:PASSWORD"), after = [.. Get("/b"), .. Frame(7, 102, "SASL-TOKEN"), .. Get("/c")];
+        byte[] before = [.. Handshake(), .. Get("/a")],
+            auth = Auth("user:PASSWORD"),
+            after = [.. Get("/b"), .. Frame(7, 102, "SASL-TOKEN"), .. Get("/c")];
         byte[] stream = [.. before, .. auth, .. after];
         for (int cut = 0; cut <= stream.Length; cut++)
         {

@@ -15,7 +15,14 @@ public class KeyedFormationTests
     private int _doors;
 
     private static StorageOptions Options(byte id) =>
-        new() { DataDirectory = "/data", Self = new ReplicaId(id), SegmentBytes = 8 * 1024 * 1024, MaxEntryBytes = Resident.EntryBytes, Prepared = true };
+        new()
+        {
+            DataDirectory = "/data",
+            Self = new ReplicaId(id),
+            SegmentBytes = 8 * 1024 * 1024,
+            MaxEntryBytes = Resident.EntryBytes,
+            Prepared = true,
+        };
 
     /// <summary>What `keys new` does, four times.</summary>
     private KeyedGroup Prepare(string protocol = "raft")
@@ -24,7 +31,15 @@ public class KeyedFormationTests
         for (byte id = 1; id <= 4; id++)
         {
             _disks.Add(new SimDisk(id));
-            members.Add(new ConfiguredMember(new ReplicaId(id), MemberStore.Prepare(_disks[^1], Options(id), new SimSeed((ulong)_disks.Count)), true, $"m{id}:1", Key: _mint.New()));
+            members.Add(
+                new ConfiguredMember(
+                    new ReplicaId(id),
+                    MemberStore.Prepare(_disks[^1], Options(id), new SimSeed((ulong)_disks.Count)),
+                    true,
+                    $"m{id}:1",
+                    Key: _mint.New()
+                )
+            );
         }
         return new KeyedGroup(protocol, members);
     }
@@ -32,12 +47,22 @@ public class KeyedFormationTests
     private Member Start(KeyedGroup group, byte id, SimDisk disk)
     {
         var resident = new Nobody();
-        var member = new Member(new MemberOptions
-        {
-            Self = new ReplicaId(id), Members = [.. group.Formed.Members.Select(m => (m.Id, m.Address))], Group = group, Storage = Options(id),
-            Protocol = GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes }),
-            Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
-        }, disk, _street.Open($"door{_doors++}:1", resident), new SimSeed(id), resident, resident);
+        var member = new Member(
+            new MemberOptions
+            {
+                Self = new ReplicaId(id),
+                Members = [.. group.Formed.Members.Select(m => (m.Id, m.Address))],
+                Group = group,
+                Storage = Options(id),
+                Protocol = GroupProtocol.Raft(new Protocols.Raft.RaftOptions { MaxEntryBytes = Resident.EntryBytes }),
+                Sessions = new Sessions.SessionOptions { MaxEntryBytes = Resident.EntryBytes, StreamWindowBytes = Resident.EntryBytes },
+            },
+            disk,
+            _street.Open($"door{_doors++}:1", resident),
+            new SimSeed(id),
+            resident,
+            resident
+        );
         member.Start(_street.Now);
         return member;
     }
@@ -45,9 +70,13 @@ public class KeyedFormationTests
     private sealed class Nobody : IResident, IEventLog, IFrontendFactory
     {
         public void BeginTurn(Instant now) { }
+
         public void Pump(Instant now) { }
+
         public void Log(LogEvent kind, int level, string text) { }
+
         public IStateMachine CreateMachine() => new ListMachine();
+
         public Frontends.IFrontend CreateFrontend(IStateMachine machine, Frontends.ISessions sessions, Member member) =>
             new Resident.Faceless();
     }
@@ -77,8 +106,15 @@ public class KeyedFormationTests
         Start(group, 1, _disks[0]).Dispose();
         _disks[0].Kill();
         var other = Prepare();
-        Assert.Contains("a different cluster",
-            Assert.Throws<StorageRefusal>(() => Start(other, 1, _disks[0])).Message, StringComparison.Ordinal);
-        Assert.Contains("does not name this data directory", Assert.Throws<StorageRefusal>(() => Start(other, 2, _disks[1])).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "a different cluster",
+            Assert.Throws<StorageRefusal>(() => Start(other, 1, _disks[0])).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "does not name this data directory",
+            Assert.Throws<StorageRefusal>(() => Start(other, 2, _disks[1])).Message,
+            StringComparison.Ordinal
+        );
     }
 }

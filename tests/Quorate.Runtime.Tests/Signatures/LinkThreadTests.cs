@@ -22,18 +22,24 @@ public sealed class LinkThreadTests : IDisposable
 
     public void Dispose()
     {
-        foreach (var door in _doors) door.Dispose();
+        foreach (var door in _doors)
+            door.Dispose();
         _rung.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
-    private KeyedGroup GroupOf(string protocol) => new(protocol, _keys.Select((key, i) => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)(i + 11), true, $"m{i}:1", Key: key.Public)));
+    private KeyedGroup GroupOf(string protocol) =>
+        new(
+            protocol,
+            _keys.Select((key, i) => new ConfiguredMember(new ReplicaId((byte)(i + 1)), (ulong)(i + 11), true, $"m{i}:1", Key: key.Public))
+        );
 
     private LinkThread Open(int place, KeyedGroup group)
     {
         var self = new Signer(new ReplicaId((byte)(place + 1)), (ulong)(place + 11));
         var signatures = new SignatureThreads(_keys[place], self, () => { }, threads: 1);
-        foreach (var m in group.Formed.Members) signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
+        foreach (var m in group.Formed.Members)
+            signatures.AddKey(new Signer(m.Id, m.Directory), m.Key);
         var links = new LinkThread(signatures, _keys[place], self, group, () => _rung.Release());
         _doors.AddRange([links, signatures]);
         Assert.InRange(links.Card.Length, 1, LinkLimits.MaxCardBytes);
@@ -44,14 +50,17 @@ public sealed class LinkThreadTests : IDisposable
     {
         door.BeginVerify(new CardQuery(new ReplicaId(id), directory, card));
         CardQuery answered;
-        while (!door.TryComplete(out answered)) Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
+        while (!door.TryComplete(out answered))
+            Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
         return answered.Secret;
     }
 
     [Fact]
     public void Two_members_share_what_a_third_does_not_know()
     {
-        LinkThread one = Open(0, _group), two = Open(1, _group), three = Open(2, _group);
+        LinkThread one = Open(0, _group),
+            two = Open(1, _group),
+            three = Open(2, _group);
         byte[] secret = Ask(one, 2, 12, two.Card.ToArray())!;
         Assert.Equal(32, secret.Length);
         Assert.Equal(secret, Ask(two, 1, 11, one.Card.ToArray()));
@@ -63,14 +72,17 @@ public sealed class LinkThreadTests : IDisposable
     [Fact]
     public void A_card_counts_for_its_owner_in_its_group_alone()
     {
-        LinkThread one = Open(0, _group), two = Open(1, _group), elsewhere = Open(1, GroupOf("other"));
+        LinkThread one = Open(0, _group),
+            two = Open(1, _group),
+            elsewhere = Open(1, GroupOf("other"));
         byte[] card = two.Card.ToArray();
         Assert.NotNull(Ask(one, 2, 12, card));
         Assert.Null(Ask(one, 3, 13, card));
         Assert.Null(Ask(one, 2, 13, card));
         Assert.Null(Ask(one, 9, 99, card));
         Assert.Null(Ask(one, 2, 12, elsewhere.Card.ToArray()));
-        foreach (int length in new[] { 0, 10, 64, 65, 127 }) Assert.Null(Ask(one, 2, 12, card[..length]));
+        foreach (int length in new[] { 0, 10, 64, 65, 127 })
+            Assert.Null(Ask(one, 2, 12, card[..length]));
         for (int at = 0; at < card.Length; at += 9)
         {
             byte[] bent = [.. card];

@@ -8,10 +8,12 @@ namespace Quorate.Runtime.Tests.Signatures;
 /// <summary>The real door of signatures.</summary>
 public sealed class SignatureThreadsTests : IDisposable
 {
-    private static readonly Signer s_one = new(new ReplicaId(1), 11), s_two = new(new ReplicaId(2), 12);
+    private static readonly Signer s_one = new(new ReplicaId(1), 11),
+        s_two = new(new ReplicaId(2), 12);
     private readonly string _directory = Path.Join(Path.GetTempPath(), "quorate-keys-" + Path.GetRandomFileName());
     private readonly SemaphoreSlim _rung = new(0);
-    private readonly MemberKey _key, _other;
+    private readonly MemberKey _key,
+        _other;
     private readonly SignatureThreads _door;
 
     public SignatureThreadsTests()
@@ -45,7 +47,8 @@ public sealed class SignatureThreadsTests : IDisposable
     private SignatureWork Take(SignatureThreads? door = null)
     {
         SignatureWork work;
-        while (!(door ?? _door).TryComplete(out work)) Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
+        while (!(door ?? _door).TryComplete(out work))
+            Assert.True(_rung.Wait(TimeSpan.FromSeconds(30)), "no bell");
         return work;
     }
 
@@ -58,7 +61,8 @@ public sealed class SignatureThreadsTests : IDisposable
         Assert.Equal(64, signature.Length);
         Assert.True(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("a"), signature))));
         Assert.True(Ask(keys => keys.Verify(new SignatureClaim(new Signer(default, 11), Said("a"), signature)))); // an envelope names the directory alone
-        foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) }) Assert.False(Ask(keys => keys.Verify(new SignatureClaim(by, Said("a"), signature))));
+        foreach (var by in new[] { s_two, new Signer(s_two.Id, 11), new Signer(s_one.Id, 12) })
+            Assert.False(Ask(keys => keys.Verify(new SignatureClaim(by, Said("a"), signature))));
         Assert.False(Ask(keys => keys.Verify(new SignatureClaim(s_one, Said("b"), signature))));
         byte[] bent = signature.ToArray();
         bent[40] ^= 1;
@@ -89,10 +93,13 @@ public sealed class SignatureThreadsTests : IDisposable
     {
         using var first = new ManualResetEventSlim();
         var works = new List<SignatureWork> { new Work(_ => first.Wait(TimeSpan.FromSeconds(30))) };
-        for (int i = 0; i < 200; i++) works.Add(new Work(keys => keys.Sign(Said("x"))));
+        for (int i = 0; i < 200; i++)
+            works.Add(new Work(keys => keys.Sign(Said("x"))));
         works.Add(new Work(_ => first.Set())); // by another thread, while the first one still waits
-        foreach (var w in works) _door.Submit(w);
-        foreach (var w in works) Assert.Same(w, Take());
+        foreach (var w in works)
+            _door.Submit(w);
+        foreach (var w in works)
+            Assert.Same(w, Take());
         Assert.False(_door.TryComplete(out _));
     }
 
@@ -127,10 +134,23 @@ public sealed class SignatureThreadsTests : IDisposable
         Directory.CreateDirectory(data);
         using var rsa = System.Security.Cryptography.RSA.Create(2048);
         using var curve = System.Security.Cryptography.ECDsa.Create(System.Security.Cryptography.ECCurve.NamedCurves.nistP384);
-        foreach (string text in new[] { "", "nonsense", rsa.ExportPkcs8PrivateKeyPem(), curve.ExportPkcs8PrivateKeyPem(), curve.ExportSubjectPublicKeyInfoPem() })
+        foreach (
+            string text in new[]
+            {
+                "",
+                "nonsense",
+                rsa.ExportPkcs8PrivateKeyPem(),
+                curve.ExportPkcs8PrivateKeyPem(),
+                curve.ExportSubjectPublicKeyInfoPem(),
+            }
+        )
         {
             File.WriteAllText(MemberKey.PathIn(data), text);
-            Assert.Contains("does not contain a P-256", Assert.Throws<StorageRefusal>(() => MemberKey.Read(data)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "does not contain a P-256",
+                Assert.Throws<StorageRefusal>(() => MemberKey.Read(data)).Message,
+                StringComparison.Ordinal
+            );
         }
     }
 }

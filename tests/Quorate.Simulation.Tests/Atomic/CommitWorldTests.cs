@@ -14,7 +14,8 @@ public class CommitWorldTests(ITestOutputHelper output)
     public void The_same_seed_is_the_same_world(string protocol)
     {
         var options = Options(protocol);
-        for (ulong seed = 1; seed <= 3; seed++) Assert.Equal(SimRun.Run(seed, options), SimRun.Run(seed, options with { Line = _ => { } }));
+        for (ulong seed = 1; seed <= 3; seed++)
+            Assert.Equal(SimRun.Run(seed, options), SimRun.Run(seed, options with { Line = _ => { } }));
     }
 
     /// <summary>Two-phase commit under every fault; three-phase commit where processes die, and nothing else is wrong.</summary>
@@ -22,12 +23,15 @@ public class CommitWorldTests(ITestOutputHelper output)
     public void Everybody_decides_the_same(string protocol)
     {
         ulong seeds = Amounts.Of(35, 3_000);
-        long operations = 0, faults = 0;
+        long operations = 0,
+            faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)
         {
             var outcome = SimRun.Run(seed, Options(protocol));
-            Assert.True(outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol {protocol} --seed {seed}\n{outcome.Detail}");
+            Assert.True(
+                outcome.Broken is null,
+                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol {protocol} --seed {seed}\n{outcome.Detail}"
+            );
             operations += outcome.Operations;
             faults += outcome.Faults;
         }
@@ -46,7 +50,8 @@ public class CommitWorldTests(ITestOutputHelper output)
     public void Three_phase_commit_breaks_in_a_network_that_can_be_cut()
     {
         for (ulong seed = 0; seed < 200; seed++)
-            if (SimRun.Run(seed, Options("3pc-cut")).Broken is "Agreement") return;
+            if (SimRun.Run(seed, Options("3pc-cut")).Broken is "Agreement")
+                return;
         Assert.Fail("200 seeds with cuts, pauses and lost messages, and everybody always agreed");
     }
 
@@ -58,12 +63,14 @@ public class CommitWorldTests(ITestOutputHelper output)
         int runs = 0;
         for (int i = 0; i < page.Length; i++)
         {
-            if (Regex.Match(page[i], "^    ./quorate sim --protocol (.*) --seed (.*) \\| grep") is not { Success: true } command) continue;
+            if (Regex.Match(page[i], "^    ./quorate sim --protocol (.*) --seed (.*) \\| grep") is not { Success: true } command)
+                continue;
             var printed = new HashSet<string>();
             var options = Options(command.Groups[1].Value) with { Line = line => printed.Add(line) };
             var outcome = SimRun.Run(ulong.Parse(command.Groups[2].Value, CultureInfo.InvariantCulture), options);
             printed.Add($"seed {outcome.Seed}: {outcome.Broken} was violated: {outcome.Detail.Split(": ", 2)[^1]}");
-            for (i += 2; page[i].StartsWith("    ", StringComparison.Ordinal); i++) Assert.Contains(page[i][4..], printed);
+            for (i += 2; page[i].StartsWith("    ", StringComparison.Ordinal); i++)
+                Assert.Contains(page[i][4..], printed);
             runs++;
         }
         Assert.Equal(3, runs);

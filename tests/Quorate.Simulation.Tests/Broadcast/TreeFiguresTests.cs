@@ -17,10 +17,18 @@ public class TreeFiguresTests(ITestOutputHelper output)
     public void A_message_costs_little_more_than_its_way_to_each(int members, int cuts, int mostFrames, int mostBytes)
     {
         var prng = new Prng(1);
-        var plan = new TreePlan(ref prng) { Members = members, DelayMicros = 1_000, Capacity = 1_000, Options = new(), PayloadBytes = 100 };
+        var plan = new TreePlan(ref prng)
+        {
+            Members = members,
+            DelayMicros = 1_000,
+            Capacity = 1_000,
+            Options = new(),
+            PayloadBytes = 100,
+        };
         var world = new TreeWorld(1, new SimOptions { World = WorldKind.Tree }, plan);
         world.Form();
-        if (cuts > 0) world.CutPair(1, 2);
+        if (cuts > 0)
+            world.CutPair(1, 2);
         world.RunFor(3 * Second);
         world.PublishAll(2);
         world.RunFor(Second);
@@ -30,10 +38,13 @@ public class TreeFiguresTests(ITestOutputHelper output)
         world.PublishAll(Times);
         world.RunFor(Second);
         double messages = Times * members;
-        double framesEach = (world.Frames - frames) / messages, bytesEach = (world.Bytes - bytes) / messages;
+        double framesEach = (world.Frames - frames) / messages,
+            bytesEach = (world.Bytes - bytes) / messages;
         double payloadsEach = (world.Payloads - payloads) / messages;
-        output.WriteLine($"{members} members, {cuts} pairs cut: {framesEach:0.0} frames, {payloadsEach:0.0} of them with the payload, " +
-            $"{bytesEach:0} bytes a message; {world.Oracle.LongestMillis:0.0} ms until the last one had it");
+        output.WriteLine(
+            $"{members} members, {cuts} pairs cut: {framesEach:0.0} frames, {payloadsEach:0.0} of them with the payload, "
+                + $"{bytesEach:0} bytes a message; {world.Oracle.LongestMillis:0.0} ms until the last one had it"
+        );
         Assert.InRange(framesEach, members - 1, mostFrames);
         Assert.InRange(bytesEach, 0, mostBytes);
     }

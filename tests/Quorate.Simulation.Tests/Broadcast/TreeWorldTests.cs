@@ -29,7 +29,9 @@ public class TreeWorldTests
     [Fact]
     public void Links_are_full_and_messages_are_asked_for_and_come_twice()
     {
-        long refused = 0, grafts = 0, prunes = 0;
+        long refused = 0,
+            grafts = 0,
+            prunes = 0;
         for (ulong seed = 1; seed <= 15; seed++)
         {
             var world = new TreeWorld(seed, s_options);

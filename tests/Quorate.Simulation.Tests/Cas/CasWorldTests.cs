@@ -16,7 +16,10 @@ internal static class CasHunt
         for (ulong seed = from; seed < to; seed++)
         {
             var outcome = SimRun.Run(seed, Options);
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol caspaxos --seeds {seed} --fault-seconds 2 --trace\n{outcome.Detail}");
+            Assert.True(
+                outcome.Broken is null,
+                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol caspaxos --seeds {seed} --fault-seconds 2 --trace\n{outcome.Detail}"
+            );
         }
     }
 }
@@ -38,33 +41,87 @@ public class CasWorldTests
     [Fact]
     public void Registers_are_fought_over_collected_and_lost()
     {
-        int conflicts = 0, collected = 0, erased = 0, unknown = 0, aside = 0, joined = 0, rescans = 0, changed = 0, done = 0, refused = 0;
+        int conflicts = 0,
+            collected = 0,
+            erased = 0,
+            unknown = 0,
+            aside = 0,
+            joined = 0,
+            rescans = 0,
+            changed = 0,
+            done = 0,
+            refused = 0;
         for (ulong seed = 1; seed <= 60; seed++)
-            _ = SimRun.Run(seed, CasHunt.Options with
-            {
-                Line = line =>
+            _ = SimRun.Run(
+                seed,
+                CasHunt.Options with
                 {
-                    if (line.Contains("<- n", StringComparison.Ordinal) && line.Contains("Conflict", StringComparison.Ordinal)) conflicts++;
-                    else if (line.Contains("collected a deleted register", StringComparison.Ordinal)) collected++;
-                    else if (line.Contains("Collect k", StringComparison.Ordinal) && line.Contains("Erase", StringComparison.Ordinal)) erased++;
-                    else if (line.Contains(": Unknown", StringComparison.Ordinal)) unknown++;
-                    else if (line.Contains("stands aside", StringComparison.Ordinal)) aside++;
-                    else if (line.Contains("catches up before it votes", StringComparison.Ordinal)) joined++;
-                    else if (line.Contains("Rescan of", StringComparison.Ordinal)) rescans++;
-                    else if (line.Contains("answers the operator: Done", StringComparison.Ordinal)) changed++;
-                    else if (line.Contains(": Value Refused", StringComparison.Ordinal)) refused++;
-                    else if (line.Contains(": Value Done", StringComparison.Ordinal)) done++;
-                },
-            });
-        Assert.True(conflicts > 100 && collected > 10 && erased > 20 && unknown > 5 && aside > 10 && joined > 10 && rescans > 100 && changed > 10 && refused > 50 && done > 1_000, $"conflicts {conflicts}, collected {collected}, erased {erased}, unknown {unknown}, aside {aside}, joined {joined}, rescans {rescans}, changed {changed}, refused {refused}, done {done}: too tame");
+                    Line = line =>
+                    {
+                        if (line.Contains("<- n", StringComparison.Ordinal) && line.Contains("Conflict", StringComparison.Ordinal))
+                            conflicts++;
+                        else if (line.Contains("collected a deleted register", StringComparison.Ordinal))
+                            collected++;
+                        else if (line.Contains("Collect k", StringComparison.Ordinal) && line.Contains("Erase", StringComparison.Ordinal))
+                            erased++;
+                        else if (line.Contains(": Unknown", StringComparison.Ordinal))
+                            unknown++;
+                        else if (line.Contains("stands aside", StringComparison.Ordinal))
+                            aside++;
+                        else if (line.Contains("catches up before it votes", StringComparison.Ordinal))
+                            joined++;
+                        else if (line.Contains("Rescan of", StringComparison.Ordinal))
+                            rescans++;
+                        else if (line.Contains("answers the operator: Done", StringComparison.Ordinal))
+                            changed++;
+                        else if (line.Contains(": Value Refused", StringComparison.Ordinal))
+                            refused++;
+                        else if (line.Contains(": Value Done", StringComparison.Ordinal))
+                            done++;
+                    },
+                }
+            );
+        Assert.True(
+            conflicts > 100
+                && collected > 10
+                && erased > 20
+                && unknown > 5
+                && aside > 10
+                && joined > 10
+                && rescans > 100
+                && changed > 10
+                && refused > 50
+                && done > 1_000,
+            $"conflicts {conflicts}, collected {collected}, erased {erased}, unknown {unknown}, aside {aside}, joined {joined}, rescans {rescans}, changed {changed}, refused {refused}, done {done}: too tame"
+        );
     }
 
     // The model that judges the worlds can say no.
     [Fact]
     public void A_version_that_was_never_given_is_no_order()
     {
-        Operation Did(int kind, long input, long expected, long output, long version, long called, long returned) => new() { Client = (int)called, Key = 0, Kind = kind, Input = input, Input2 = expected, Called = called, Returned = returned, Output = output, Output2 = version };
-        List<Operation> good = [Did(1, 7, -1, 1, 257, 1, 2), Did(0, 0, 0, RegisterVersionModel.Saw(7), 257, 3, 4), Did(1, 8, 257, 1, 513, 5, 6), Did(2, 0, 257, RegisterVersionModel.Saw(8), 513, 7, 8), Did(2, 0, 513, 1, 769, 9, 10), Did(0, 0, 0, RegisterVersionModel.Saw(0), 0, 11, 12)];
+        Operation Did(int kind, long input, long expected, long output, long version, long called, long returned) =>
+            new()
+            {
+                Client = (int)called,
+                Key = 0,
+                Kind = kind,
+                Input = input,
+                Input2 = expected,
+                Called = called,
+                Returned = returned,
+                Output = output,
+                Output2 = version,
+            };
+        List<Operation> good =
+        [
+            Did(1, 7, -1, 1, 257, 1, 2),
+            Did(0, 0, 0, RegisterVersionModel.Saw(7), 257, 3, 4),
+            Did(1, 8, 257, 1, 513, 5, 6),
+            Did(2, 0, 257, RegisterVersionModel.Saw(8), 513, 7, 8),
+            Did(2, 0, 513, 1, 769, 9, 10),
+            Did(0, 0, 0, RegisterVersionModel.Saw(0), 0, 11, 12),
+        ];
         Assert.Equal(LinearizabilityResult.Linearizable, Linearizability.Check(new RegisterVersionModel(), good, out _));
         good[1].Output2 = 513;
         Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new RegisterVersionModel(), good, out _));

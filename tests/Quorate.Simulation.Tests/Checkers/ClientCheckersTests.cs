@@ -40,8 +40,8 @@ public class ClientCheckersTests
         var nodes = new EphemeralChecker();
         nodes.Made("/l", session: 7, order: 10);
         nodes.Proved(7, called: 30);
-        nodes.SawNone("/l", client: 2, called: 5, returned: 12);   // it may have looked before it was made
-        nodes.SawNone("/l", client: 2, called: 28, returned: 31);  // or after its session's end
+        nodes.SawNone("/l", client: 2, called: 5, returned: 12); // it may have looked before it was made
+        nodes.SawNone("/l", client: 2, called: 28, returned: 31); // or after its session's end
         nodes.Check();
         nodes.SawNone("/l", client: 2, called: 11, returned: 29);
         Breaks("EphemeralLives", nodes.Check);
@@ -112,7 +112,8 @@ public class ClientCheckersTests
     [Fact]
     public void Members_show_the_same_tree()
     {
-        static SortedDictionary<string, string> Tree(params string[] nodes) => new(nodes.ToDictionary(n => n[..2], n => n), StringComparer.Ordinal);
+        static SortedDictionary<string, string> Tree(params string[] nodes) =>
+            new(nodes.ToDictionary(n => n[..2], n => n), StringComparer.Ordinal);
         var trees = new TreeChecker();
         trees.Saw(1, Tree("/a 1", "/b 2"));
         trees.Saw(2, Tree("/a 1", "/b 2"));
@@ -125,7 +126,8 @@ public class ClientCheckersTests
     public void A_write_asked_for_again_takes_effect_once_and_may_come_late()
     {
         var once = new OnceChecker();
-        foreach (long number in (long[])[1, 2]) once.Asked(number, client: 1);
+        foreach (long number in (long[])[1, 2])
+            once.Asked(number, client: 1);
         once.AskedAgain(1);
         once.Acknowledged(1, order: 3);
         once.Check([(1, 11), (2, 10)], asked: 9);
@@ -135,11 +137,39 @@ public class ClientCheckersTests
     [Fact]
     public void A_node_is_made_where_there_is_none_and_deleted_where_there_is_one()
     {
-        static Operation Op(int kind, long output, long at) => new() { Client = 1, Key = 0, Kind = kind, Called = at, Returned = at + 1, Output = output };
-        Assert.Equal(LinearizabilityResult.Linearizable, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 0, 3), Op(PresenceModel.Look, 1, 5), Op(PresenceModel.Delete, 1, 7), Op(PresenceModel.Look, 0, 9)], out _));
-        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Look, 0, 3)], out _));
+        static Operation Op(int kind, long output, long at) =>
+            new()
+            {
+                Client = 1,
+                Key = 0,
+                Kind = kind,
+                Called = at,
+                Returned = at + 1,
+                Output = output,
+            };
+        Assert.Equal(
+            LinearizabilityResult.Linearizable,
+            Linearizability.Check(
+                new PresenceModel(),
+                [
+                    Op(PresenceModel.Create, 1, 1),
+                    Op(PresenceModel.Create, 0, 3),
+                    Op(PresenceModel.Look, 1, 5),
+                    Op(PresenceModel.Delete, 1, 7),
+                    Op(PresenceModel.Look, 0, 9),
+                ],
+                out _
+            )
+        );
+        Assert.Equal(
+            LinearizabilityResult.Broken,
+            Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Look, 0, 3)], out _)
+        );
         Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Delete, 1, 1)], out _));
-        Assert.Equal(LinearizabilityResult.Broken, Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 1, 3)], out _));
+        Assert.Equal(
+            LinearizabilityResult.Broken,
+            Linearizability.Check(new PresenceModel(), [Op(PresenceModel.Create, 1, 1), Op(PresenceModel.Create, 1, 3)], out _)
+        );
     }
 
     private static WireStat Changed(long mzxid) => default(WireStat) with { Mzxid = mzxid };
@@ -148,7 +178,8 @@ public class ClientCheckersTests
     public void A_write_takes_effect_once()
     {
         var once = new OnceChecker();
-        foreach (long number in (long[])[1, 2, 3]) once.Asked(number, client: 1);
+        foreach (long number in (long[])[1, 2, 3])
+            once.Asked(number, client: 1);
         once.Acknowledged(1, order: 5);
         once.Refused(3);
         once.Check([(1, 10), (2, 11)], asked: 9);

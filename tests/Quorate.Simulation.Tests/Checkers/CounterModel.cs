@@ -13,7 +13,8 @@ internal sealed class CounterModel : ISequentialModel
     public bool Step((long A, long B) state, Operation operation, out (long A, long B) next)
     {
         next = state;
-        if (operation.Kind == VersionedModel.Write) next = (state.A + 1, 0);
+        if (operation.Kind == VersionedModel.Write)
+            next = (state.A + 1, 0);
         return operation.Unknown || operation.Output2 == next.A;
     }
 

@@ -12,7 +12,8 @@ public class EntrySearchTests
     public void Concurrent_reads_do_not_multiply_the_search(long lastRead, bool isLinearizable)
     {
         List<Operation> history = [Write(1, 1, 500), Write(2, 2, 501), Read(lastRead, 600, 601)];
-        for (int i = 0; i < Concurrent; i++) history.Add(Read(2, 10 + i, 400 + i));
+        for (int i = 0; i < Concurrent; i++)
+            history.Add(Read(2, 10 + i, 400 + i));
         AssertResult(isLinearizable, history);
     }
 
@@ -20,7 +21,8 @@ public class EntrySearchTests
     public void Unanswered_removals_whose_condition_fails_do_not_multiply_the_search(long lastRead, bool isLinearizable)
     {
         List<Operation> history = [Write(1, 1, 2), Read(lastRead, 600, 601)];
-        for (int i = 0; i < Concurrent; i++) history.Add(Write(0, 10 + i, long.MaxValue, expected: 7));
+        for (int i = 0; i < Concurrent; i++)
+            history.Add(Write(0, 10 + i, long.MaxValue, expected: 7));
         AssertResult(isLinearizable, history);
     }
 
@@ -39,15 +41,33 @@ public class EntrySearchTests
         Assert.Equal(fits ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken, result);
     }
 
-    private static void AssertResult(bool isLinearizable, List<Operation> history) => Assert.Equal(
-        isLinearizable ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken,
-        Linearizability.Check(new EntryModel(), history, out _, budget: 100_000));
+    private static void AssertResult(bool isLinearizable, List<Operation> history) =>
+        Assert.Equal(
+            isLinearizable ? LinearizabilityResult.Linearizable : LinearizabilityResult.Broken,
+            Linearizability.Check(new EntryModel(), history, out _, budget: 100_000)
+        );
 
     private static Operation Read(long value, long called, long returned) =>
-        new() { Client = 1, Key = 0, Kind = EntryModel.Read, Output = value, Called = called, Returned = returned };
+        new()
+        {
+            Client = 1,
+            Key = 0,
+            Kind = EntryModel.Read,
+            Output = value,
+            Called = called,
+            Returned = returned,
+        };
 
-    private static Operation Write(long value, long called, long returned, long expected = EntryModel.Whatever) => new()
-    {
-        Client = 1, Key = 0, Kind = EntryModel.Write, Input = value, Input2 = expected, Output = 1, Called = called, Returned = returned,
-    };
+    private static Operation Write(long value, long called, long returned, long expected = EntryModel.Whatever) =>
+        new()
+        {
+            Client = 1,
+            Key = 0,
+            Kind = EntryModel.Write,
+            Input = value,
+            Input2 = expected,
+            Output = 1,
+            Called = called,
+            Returned = returned,
+        };
 }

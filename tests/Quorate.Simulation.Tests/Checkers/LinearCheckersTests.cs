@@ -8,14 +8,52 @@ public class LinearCheckersTests
     private const int Histories = 6_000;
 
     private static Operation Read(long called, long returned, long value, long version) =>
-        new() { Client = 1, Key = 1, Kind = VersionedModel.Read, Called = called, Returned = returned, Output = value, Output2 = version };
+        new()
+        {
+            Client = 1,
+            Key = 1,
+            Kind = VersionedModel.Read,
+            Called = called,
+            Returned = returned,
+            Output = value,
+            Output2 = version,
+        };
 
     private static Operation Write(long called, long returned, long value, long version, long expected = -1, bool done = true) =>
-        new() { Client = 2, Key = 1, Kind = VersionedModel.Write, Input = value, Input2 = expected, Called = called, Returned = returned, Output = done ? 1 : 0, Output2 = version };
+        new()
+        {
+            Client = 2,
+            Key = 1,
+            Kind = VersionedModel.Write,
+            Input = value,
+            Input2 = expected,
+            Called = called,
+            Returned = returned,
+            Output = done ? 1 : 0,
+            Output2 = version,
+        };
 
-    private static Operation Put(long called, long returned, long value) => new() { Client = 1, Key = 1, Kind = QueueModel.Put, Input = value, Called = called, Returned = returned };
+    private static Operation Put(long called, long returned, long value) =>
+        new()
+        {
+            Client = 1,
+            Key = 1,
+            Kind = QueueModel.Put,
+            Input = value,
+            Called = called,
+            Returned = returned,
+        };
 
-    private static Operation Take(long called, long returned, long value) => new() { Client = 2, Key = 1, Kind = QueueModel.Take, Output = value, Called = called, Returned = returned };
+    private static Operation Take(long called, long returned, long value) =>
+        new()
+        {
+            Client = 2,
+            Key = 1,
+            Kind = QueueModel.Take,
+            Output = value,
+            Called = called,
+            Returned = returned,
+        };
 
     private static bool Holds(params Operation[] history) =>
         VersionedRegisters.Check([.. history], out _) == LinearizabilityResult.Linearizable;
@@ -25,7 +63,9 @@ public class LinearCheckersTests
     [Fact]
     public void True_registers_pass()
     {
-        Assert.True(Holds(Write(1, 2, 7, 1), Write(3, 6, 8, 2, expected: 1), Write(4, 5, 9, 1, expected: 0, done: false), Read(7, 8, 8, 2)));
+        Assert.True(
+            Holds(Write(1, 2, 7, 1), Write(3, 6, 8, 2, expected: 1), Write(4, 5, 9, 1, expected: 0, done: false), Read(7, 8, 8, 2))
+        );
         Assert.True(Holds(Write(1, long.MaxValue, 7, 0), Read(2, 3, 0, 0), Read(4, 5, 7, 1)));
         Assert.True(Holds(Write(1, long.MaxValue, 7, 0), Write(2, 3, 8, 2)));
     }
@@ -46,7 +86,8 @@ public class LinearCheckersTests
     public void Must_fail_value_from_nowhere() => Assert.False(Holds(Write(1, 2, 7, 1), Read(3, 4, 8, 1)));
 
     [Fact]
-    public void Must_fail_version_that_only_a_later_write_can_have_made() => Assert.False(Holds(Write(1, 2, 7, 2), Write(3, long.MaxValue, 8, 0)));
+    public void Must_fail_version_that_only_a_later_write_can_have_made() =>
+        Assert.False(Holds(Write(1, 2, 7, 2), Write(3, long.MaxValue, 8, 0)));
 
     [Fact]
     public void Must_fail_condition_that_did_not_hold() => Assert.False(Holds(Write(1, 2, 7, 1), Write(3, 4, 8, 2, expected: 0)));
@@ -58,8 +99,22 @@ public class LinearCheckersTests
     [Fact]
     public void Must_fail_refusal_without_a_version_that_had_to_fit()
     {
-        Assert.Equal(LinearizabilityResult.Broken, VersionedRegisters.Check([Write(1, 2, 7, 1), Write(3, 4, 8, 0, expected: 1, done: false), Write(5, 6, 9, 2)], out _, refusalsShowVersion: false));
-        Assert.Equal(LinearizabilityResult.Linearizable, VersionedRegisters.Check([Write(1, 2, 7, 1), Write(3, 6, 8, 0, expected: 1, done: false), Write(5, 7, 9, 2)], out _, refusalsShowVersion: false));
+        Assert.Equal(
+            LinearizabilityResult.Broken,
+            VersionedRegisters.Check(
+                [Write(1, 2, 7, 1), Write(3, 4, 8, 0, expected: 1, done: false), Write(5, 6, 9, 2)],
+                out _,
+                refusalsShowVersion: false
+            )
+        );
+        Assert.Equal(
+            LinearizabilityResult.Linearizable,
+            VersionedRegisters.Check(
+                [Write(1, 2, 7, 1), Write(3, 6, 8, 0, expected: 1, done: false), Write(5, 7, 9, 2)],
+                out _,
+                refusalsShowVersion: false
+            )
+        );
     }
 
     [Fact]
@@ -70,10 +125,10 @@ public class LinearCheckersTests
     public void Must_fail_queues()
     {
         Assert.Equal(LinearizabilityResult.Linearizable, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 1), Take(7, 8, 2), Take(9, 10, 0)));
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 2)));                               // from nowhere
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1)));                               // from the future
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1)));                // twice
-        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1)));  // against the order
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 2))); // from nowhere
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Take(1, 2, 1), Put(3, 4, 1))); // from the future
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Take(3, 4, 1), Take(5, 6, 1))); // twice
+        Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2), Take(7, 8, 1))); // against the order
         // over one that was lost
         Assert.Equal(LinearizabilityResult.Broken, Queue(Put(1, 2, 1), Put(3, 4, 2), Take(5, 6, 2)));
         // empty, and it is not
@@ -89,43 +144,59 @@ public class LinearCheckersTests
     [Theory]
     [InlineData(7), InlineData(8)]
     public void Registers_whose_refusals_show_nothing_agree_with_the_search(ulong seed) =>
-        Agree(seed, Registers, new VersionedModel(), h => VersionedRegisters.Check(h, out _, refusalsShowVersion: false) == LinearizabilityResult.Linearizable);
+        Agree(seed, Registers, new VersionedModel(), h =>
+            VersionedRegisters.Check(h, out _, refusalsShowVersion: false) == LinearizabilityResult.Linearizable
+        );
 
     [Theory]
     [InlineData(3), InlineData(4)]
-    public void Counters_agree_with_the_search(ulong seed) => Agree(seed, Counter, new CounterModel(), VersionedRegisters.IsLinearizableCounter);
+    public void Counters_agree_with_the_search(ulong seed) =>
+        Agree(seed, Counter, new CounterModel(), VersionedRegisters.IsLinearizableCounter);
 
     [Theory]
     [InlineData(5), InlineData(6)]
-    public void Queues_agree_with_the_search(ulong seed) => Agree(seed, Queues, new QueueModel(), h => LinearQueues.Check(h) == LinearizabilityResult.Linearizable);
+    public void Queues_agree_with_the_search(ulong seed) =>
+        Agree(seed, Queues, new QueueModel(), h => LinearQueues.Check(h) == LinearizabilityResult.Linearizable);
 
     private delegate List<Operation> Making(ref Prng prng);
 
     private static void Agree(ulong seed, Making make, ISequentialModel model, Func<List<Operation>, bool> linear)
     {
         var prng = new Prng(seed);
-        int sound = 0, broken = 0;
+        int sound = 0,
+            broken = 0;
         for (int i = 0; i < Histories; i++)
         {
             var history = make(ref prng);
-            if (prng.Chance(0.6)) Tamper(history, ref prng);
+            if (prng.Chance(0.6))
+                Tamper(history, ref prng);
             var expected = Linearizability.Check(model, history, out _);
             Assert.NotEqual(LinearizabilityResult.Undecided, expected);
-            Assert.True(linear([.. history]) == (expected == LinearizabilityResult.Linearizable), $"seed {seed}, history {i}: the search says {expected}\n{string.Join('\n', history)}");
-            if (expected == LinearizabilityResult.Linearizable) sound++;
-            else broken++;
+            Assert.True(
+                linear([.. history]) == (expected == LinearizabilityResult.Linearizable),
+                $"seed {seed}, history {i}: the search says {expected}\n{string.Join('\n', history)}"
+            );
+            if (expected == LinearizabilityResult.Linearizable)
+                sound++;
+            else
+                broken++;
         }
-        Assert.True(sound > Histories / 10 && broken > Histories / 10, $"{sound} sound and {broken} broken histories: too much of one kind");
+        Assert.True(
+            sound > Histories / 10 && broken > Histories / 10,
+            $"{sound} sound and {broken} broken histories: too much of one kind"
+        );
     }
 
     // One answer, or one moment, is another than it was.
     private static void Tamper(List<Operation> history, ref Prng prng)
     {
-        if (history.Count == 0) return;
+        if (history.Count == 0)
+            return;
         int at = (int)prng.Below(history.Count);
         var o = history[at];
         long by = prng.Chance(0.5) ? 1 : -1;
-        if (o.Unknown) return;
+        if (o.Unknown)
+            return;
         switch (prng.Below(3))
         {
             case 0:
@@ -136,34 +207,55 @@ public class LinearCheckersTests
                 break;
             default:
                 long earlier = Math.Min(o.Called - 1, prng.Below(20_000)); // it was over, or not yet begun, then
-                history[at] = new Operation { Client = o.Client, Key = o.Key, Kind = o.Kind, Input = o.Input, Input2 = o.Input2, Called = earlier * 64 + 50 + at, Returned = earlier * 64 + 51 + at, Output = o.Output, Output2 = o.Output2 };
+                history[at] = new Operation
+                {
+                    Client = o.Client,
+                    Key = o.Key,
+                    Kind = o.Kind,
+                    Input = o.Input,
+                    Input2 = o.Input2,
+                    Called = earlier * 64 + 50 + at,
+                    Returned = earlier * 64 + 51 + at,
+                    Output = o.Output,
+                    Output2 = o.Output2,
+                };
                 break;
         }
     }
 
     // Operations take effect at points in order, each inside of its interval; some have no answer, and some of those never took effect.
-    private static List<Operation> Make(ref Prng prng, int count, Func<int, (int Kind, long Input, long Input2)> ask, Func<(int Kind, long Input, long Input2), (long, long)> effect, double unknown)
+    private static List<Operation> Make(
+        ref Prng prng,
+        int count,
+        Func<int, (int Kind, long Input, long Input2)> ask,
+        Func<(int Kind, long Input, long Input2), (long, long)> effect,
+        double unknown
+    )
     {
         var history = new List<Operation>();
         for (int i = 0; i < count; i++)
         {
             long point = (i + 1) * 100;
-            long called = Math.Max(1, point - prng.Below(260)), returned = point + 1 + prng.Below(260);
+            long called = Math.Max(1, point - prng.Below(260)),
+                returned = point + 1 + prng.Below(260);
             var (kind, input, input2) = ask(i);
-            bool silent = prng.Chance(unknown), happens = !silent || prng.Chance(0.5);
+            bool silent = prng.Chance(unknown),
+                happens = !silent || prng.Chance(0.5);
             var (output, output2) = happens ? effect((kind, input, input2)) : (0, 0);
-            history.Add(new Operation
-            {
-                Client = i,
-                Key = 1,
-                Kind = kind,
-                Input = input,
-                Input2 = input2,
-                Called = called * 64 + i,
-                Returned = silent ? long.MaxValue : returned * 64 + 32 + i,
-                Output = silent ? 0 : output,
-                Output2 = silent ? 0 : output2,
-            });
+            history.Add(
+                new Operation
+                {
+                    Client = i,
+                    Key = 1,
+                    Kind = kind,
+                    Input = input,
+                    Input2 = input2,
+                    Called = called * 64 + i,
+                    Returned = silent ? long.MaxValue : returned * 64 + 32 + i,
+                    Output = silent ? 0 : output,
+                    Output2 = silent ? 0 : output2,
+                }
+            );
         }
         return history;
     }
@@ -172,28 +264,44 @@ public class LinearCheckersTests
     {
         (long Value, long Version) state = default;
         var own = new Prng(prng.Next());
-        return Make(ref prng, 2 + (int)prng.Below(9), i =>
-        {
-            if (own.Chance(0.4)) return (VersionedModel.Read, 0, 0);
-            return (VersionedModel.Write, 10 + i, own.Chance(0.6) ? -1 : Math.Max(0, state.Version - own.Below(2)));
-        }, o =>
-        {
-            if (o.Kind == VersionedModel.Read) return state;
-            if (o.Input2 >= 0 && o.Input2 != state.Version) return (0, state.Version);
-            state = (o.Input, state.Version + 1);
-            return (1, state.Version);
-        }, unknown: 0.2);
+        return Make(
+            ref prng,
+            2 + (int)prng.Below(9),
+            i =>
+            {
+                if (own.Chance(0.4))
+                    return (VersionedModel.Read, 0, 0);
+                return (VersionedModel.Write, 10 + i, own.Chance(0.6) ? -1 : Math.Max(0, state.Version - own.Below(2)));
+            },
+            o =>
+            {
+                if (o.Kind == VersionedModel.Read)
+                    return state;
+                if (o.Input2 >= 0 && o.Input2 != state.Version)
+                    return (0, state.Version);
+                state = (o.Input, state.Version + 1);
+                return (1, state.Version);
+            },
+            unknown: 0.2
+        );
     }
 
     private static List<Operation> Counter(ref Prng prng)
     {
         long count = 0;
         var own = new Prng(prng.Next());
-        return Make(ref prng, 2 + (int)prng.Below(9), _ => (own.Chance(0.4) ? VersionedModel.Read : VersionedModel.Write, 0, -1), o =>
-        {
-            if (o.Kind == VersionedModel.Read) return (0, count);
-            return (1, ++count);
-        }, unknown: 0.2);
+        return Make(
+            ref prng,
+            2 + (int)prng.Below(9),
+            _ => (own.Chance(0.4) ? VersionedModel.Read : VersionedModel.Write, 0, -1),
+            o =>
+            {
+                if (o.Kind == VersionedModel.Read)
+                    return (0, count);
+                return (1, ++count);
+            },
+            unknown: 0.2
+        );
     }
 
     private static List<Operation> Queues(ref Prng prng)
@@ -201,12 +309,19 @@ public class LinearCheckersTests
         var queue = new Queue<long>();
         var own = new Prng(prng.Next());
         int puts = 0;
-        var history = Make(ref prng, 2 + (int)prng.Below(9), _ => own.Chance(0.5) ? (QueueModel.Put, ++puts, 0) : (QueueModel.Take, 0, 0), o =>
-        {
-            if (o.Kind == QueueModel.Take) return (queue.TryDequeue(out long value) ? value : 0, 0);
-            queue.Enqueue(o.Input);
-            return (0, 0);
-        }, unknown: 0.1);
+        var history = Make(
+            ref prng,
+            2 + (int)prng.Below(9),
+            _ => own.Chance(0.5) ? (QueueModel.Put, ++puts, 0) : (QueueModel.Take, 0, 0),
+            o =>
+            {
+                if (o.Kind == QueueModel.Take)
+                    return (queue.TryDequeue(out long value) ? value : 0, 0);
+                queue.Enqueue(o.Input);
+                return (0, 0);
+            },
+            unknown: 0.1
+        );
         history.RemoveAll(o => o.Kind == QueueModel.Take && o.Unknown); // undecided without a search: what it took is put back by nobody
         return history;
     }

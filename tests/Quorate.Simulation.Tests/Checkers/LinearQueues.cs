@@ -16,8 +16,10 @@ internal static class LinearQueues
     /// <summary>One queue's history, in any order.</summary>
     public static LinearizabilityResult Check(List<Operation> history)
     {
-        if (history.Exists(o => o.Kind == QueueModel.Take && o.Unknown)) return LinearizabilityResult.Undecided;
-        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives) ? LinearizabilityResult.Linearizable
+        if (history.Exists(o => o.Kind == QueueModel.Take && o.Unknown))
+            return LinearizabilityResult.Undecided;
+        return Lives(history) is { } lives && TakenInOrder(lives) && EmptyMayBe(history, lives)
+            ? LinearizabilityResult.Linearizable
             : LinearizabilityResult.Broken;
     }
 
@@ -26,17 +28,21 @@ internal static class LinearQueues
     {
         var puts = new SortedDictionary<long, Operation>();
         foreach (var o in history)
-            if (o.Kind == QueueModel.Put) puts.Add(o.Input, o);
+            if (o.Kind == QueueModel.Put)
+                puts.Add(o.Input, o);
         var lives = new List<ValueTimes>();
         foreach (var o in history)
         {
-            if (o.Kind != QueueModel.Take || o.Output == 0) continue;
-            if (!puts.Remove(o.Output, out var put) || o.Returned < put.Called) return null;
+            if (o.Kind != QueueModel.Take || o.Output == 0)
+                continue;
+            if (!puts.Remove(o.Output, out var put) || o.Returned < put.Called)
+                return null;
             lives.Add(new ValueTimes(put.Called, put.Returned, o.Called, o.Returned));
         }
         foreach (var put in puts.Values)
             // one without an answer that nobody took may never have been put
-            if (!put.Unknown) lives.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue));
+            if (!put.Unknown)
+                lives.Add(new ValueTimes(put.Called, put.Returned, long.MaxValue, long.MaxValue));
         return lives;
     }
 
@@ -52,7 +58,8 @@ internal static class LinearQueues
         {
             while (before < byEnd.Count && byEnd[before].PutReturned < b.PutCalled)
                 latestTake = Math.Max(latestTake, byEnd[before++].TakeCalled);
-            if (b.TakeReturned < latestTake) return false;
+            if (b.TakeReturned < latestTake)
+                return false;
         }
         return true;
     }
@@ -65,22 +72,29 @@ internal static class LinearQueues
         lives.Sort(static (x, y) => x.PutReturned.CompareTo(y.PutReturned));
         foreach (var valueTimes in lives)
         {
-            if (valueTimes.TakeCalled <= valueTimes.PutReturned) continue;
+            if (valueTimes.TakeCalled <= valueTimes.PutReturned)
+                continue;
             if (full.Count > 0 && valueTimes.PutReturned < full[^1].To)
                 full[^1] = (full[^1].From, Math.Max(full[^1].To, valueTimes.TakeCalled));
-            else full.Add((valueTimes.PutReturned, valueTimes.TakeCalled));
+            else
+                full.Add((valueTimes.PutReturned, valueTimes.TakeCalled));
         }
         foreach (var o in history)
         {
-            if (o.Kind != QueueModel.Take || o.Output != 0) continue;
-            int low = 0, high = full.Count;
+            if (o.Kind != QueueModel.Take || o.Output != 0)
+                continue;
+            int low = 0,
+                high = full.Count;
             while (low < high)
             {
                 int middle = (low + high) / 2;
-                if (full[middle].From < o.Called) low = middle + 1;
-                else high = middle;
+                if (full[middle].From < o.Called)
+                    low = middle + 1;
+                else
+                    high = middle;
             }
-            if (low > 0 && full[low - 1].To > o.Returned) return false;
+            if (low > 0 && full[low - 1].To > o.Returned)
+                return false;
         }
         return true;
     }

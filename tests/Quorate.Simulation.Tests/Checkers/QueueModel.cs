@@ -8,7 +8,8 @@ namespace Quorate.Simulation.Tests.Checkers;
 internal sealed class QueueModel : ISequentialModel
 {
     /// <summary>Take: Output the value, 0 from an empty queue. Put: Input the value.</summary>
-    public const int Take = 0, Put = 1;
+    public const int Take = 0,
+        Put = 1;
 
     public (long A, long B) Initial => default;
 
@@ -21,15 +22,18 @@ internal sealed class QueueModel : ISequentialModel
             next = (state.A | operation.Input << (int)(4 * state.B), state.B + 1);
             return true;
         }
-        if (state.B > 0) next = (state.A >> 4, state.B - 1);
+        if (state.B > 0)
+            next = (state.A >> 4, state.B - 1);
         return operation.Unknown || operation.Output == (state.A & 15);
     }
 
     public bool MayLeaveOut(Operation unknown, List<Operation> history)
     {
-        if (unknown.Kind == Take) return true;
+        if (unknown.Kind == Take)
+            return true;
         foreach (var o in history)
-            if (o.Kind == Take && !o.Unknown && o.Output == unknown.Input) return false;
+            if (o.Kind == Take && !o.Unknown && o.Output == unknown.Input)
+                return false;
         return true;
     }
 }

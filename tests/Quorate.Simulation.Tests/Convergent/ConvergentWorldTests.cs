@@ -11,8 +11,10 @@ public class ConvergentWorldTests
         for (ulong seed = 1; seed <= Amounts.Of(60, 20_000); seed++)
         {
             var outcome = SimRun.Run(seed, s_options);
-            Assert.True(outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol gossip --seed {seed}\n{outcome.Detail}");
+            Assert.True(
+                outcome.Broken is null,
+                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol gossip --seed {seed}\n{outcome.Detail}"
+            );
         }
     }
 

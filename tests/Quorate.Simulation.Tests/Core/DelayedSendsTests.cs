@@ -25,7 +25,8 @@ public class DelayedSendsTests
 
         public void Fill(Span<byte> bytes)
         {
-            foreach (ref byte b in bytes) b = ++_next;
+            foreach (ref byte b in bytes)
+                b = ++_next;
         }
     }
 
@@ -38,11 +39,12 @@ public class DelayedSendsTests
         Assert.Equal(EntryRead.Later, log.Read(1, out _));
         _disk.Stall(DiskQueue.Reads, _now + 1_000_000);
         for (int i = 0; i < 10; i++)
-            foreach (byte to in new byte[] { 2, 3 }) sends.Add(new ReplicaId(to), Range(1 + (i * 10), 10));
+            foreach (byte to in new byte[] { 2, 3 })
+                sends.Add(new ReplicaId(to), Range(1 + (i * 10), 10));
         Assert.True(sends.HoldsUp(new ReplicaId(2), Range(150, 5)));
-        Assert.False(sends.HoldsUp(new ReplicaId(2), Range(150, 0)));   // a beat
+        Assert.False(sends.HoldsUp(new ReplicaId(2), Range(150, 0))); // a beat
         Assert.False(sends.HoldsUp(new ReplicaId(2), new TimeoutNow(1)));
-        Assert.False(sends.HoldsUp(new ReplicaId(4), Range(150, 5)));   // another peer
+        Assert.False(sends.HoldsUp(new ReplicaId(4), Range(150, 5))); // another peer
         Assert.Equal([(2, true), (3, true)], Heard(sends).Order());
 
         Assert.False(sends.TryTake(out _, out _, out _));
@@ -65,7 +67,8 @@ public class DelayedSendsTests
             }
             Pump(store, 500);
         }
-        foreach (int to in new[] { 2, 3 }) Assert.Equal(Enumerable.Range(0, 10).Select(i => 1L + (i * 10)), taken.Where(t => t.To == to).Select(t => t.First));
+        foreach (int to in new[] { 2, 3 })
+            Assert.Equal(Enumerable.Range(0, 10).Select(i => 1L + (i * 10)), taken.Where(t => t.To == to).Select(t => t.First));
         Assert.Equal([(2, false), (3, false)], Heard(sends).Order());
         Assert.Empty(Heard(sends));
     }
@@ -75,7 +78,8 @@ public class DelayedSendsTests
     {
         var store = Opened();
         var sends = new DelayedSends(store.Journal.Partition(0));
-        foreach (byte to in new byte[] { 2, 3, 2, 3 }) sends.Add(new ReplicaId(to), Range(1, 10));
+        foreach (byte to in new byte[] { 2, 3, 2, 3 })
+            sends.Add(new ReplicaId(to), Range(1, 10));
         Assert.False(sends.TryTake(out _, out _, out _));
         sends.Drop(new ReplicaId(2));
         Assert.Equal([(3, true)], Heard(sends)); // of n2 nothing was said yet, and nothing is to be said any more
@@ -104,14 +108,15 @@ public class DelayedSendsTests
         bool isBusy = true;
         var sends = new DelayedSends(store.Journal.Partition(0)) { IsBusy = to => isBusy && to == busy };
         Assert.True(sends.HoldsUp(busy, Range(1, 10)));
-        Assert.False(sends.HoldsUp(busy, Range(1, 0)));                 // a heartbeat
-        Assert.False(sends.HoldsUp(new ReplicaId(3), Range(1, 10)));    // another peer
-        for (int i = 0; i < 3; i++) sends.Add(busy, Range(1 + (i * 10), 10), reads: false);
+        Assert.False(sends.HoldsUp(busy, Range(1, 0))); // a heartbeat
+        Assert.False(sends.HoldsUp(new ReplicaId(3), Range(1, 10))); // another peer
+        for (int i = 0; i < 3; i++)
+            sends.Add(busy, Range(1 + (i * 10), 10), reads: false);
         Assert.Equal([(2, true)], Heard(sends));
         Assert.False(sends.TryTake(out _, out _, out _));
 
         isBusy = false;
-        Assert.True(sends.HoldsUp(busy, Range(150, 5)));                // behind those that wait
+        Assert.True(sends.HoldsUp(busy, Range(150, 5))); // behind those that wait
         _disk.Trace = _said.Add;
         for (int i = 0; i < 3; i++)
         {
@@ -131,7 +136,8 @@ public class DelayedSendsTests
     {
         var store = Opened();
         var sends = new DelayedSends(store.Journal.Partition(0));
-        for (int i = 0; i < 3; i++) sends.Add(new ReplicaId(2), Range(1 + (i * 10), 10), reads: false);
+        for (int i = 0; i < 3; i++)
+            sends.Add(new ReplicaId(2), Range(1 + (i * 10), 10), reads: false);
         var taken = new List<long>();
         for (int i = 0; i < 1_000 && sends.Any; i++)
         {
@@ -148,15 +154,30 @@ public class DelayedSendsTests
     private static List<(int To, bool Waits)> Heard(DelayedSends sends)
     {
         var heard = new List<(int, bool)>();
-        while (sends.NextNotification() is { } news) heard.Add((news.To.Value, news.Waits));
+        while (sends.NextNotification() is { } news)
+            heard.Add((news.To.Value, news.Waits));
         return heard;
     }
 
-    private static Append Range(long first, int count) => new() { Term = 1, PrevIndex = first - 1, PrevTerm = 1, Last = first + count - 1, Commit = 0, Round = 1, ProvenMicros = 0, ProvenRun = 1 };
+    private static Append Range(long first, int count) =>
+        new()
+        {
+            Term = 1,
+            PrevIndex = first - 1,
+            PrevTerm = 1,
+            Last = first + count - 1,
+            Commit = 0,
+            Round = 1,
+            ProvenMicros = 0,
+            ProvenRun = 1,
+        };
 
     private static readonly StorageOptions s_options = new()
     {
-        DataDirectory = "/data", Self = new ReplicaId(1), SegmentBytes = 256 * 1024, MaxEntryBytes = 4096,
+        DataDirectory = "/data",
+        Self = new ReplicaId(1),
+        SegmentBytes = 256 * 1024,
+        MaxEntryBytes = 4096,
     };
 
     private readonly Zeros _seed = new();
@@ -177,7 +198,8 @@ public class DelayedSendsTests
         for (int i = 1; i <= 200; i++)
         {
             box.PersistAppend(i, 1, [new Entry(EntryKind.Command, Payload.Of([(byte)i, 0, 0]))]);
-            foreach (ref readonly var v in box.Actions) store.Journal.Partition(0).Gather(v, box.EntriesOf(v));
+            foreach (ref readonly var v in box.Actions)
+                store.Journal.Partition(0).Gather(v, box.EntriesOf(v));
             box.Clear();
             Pump(store, 1_000);
         }

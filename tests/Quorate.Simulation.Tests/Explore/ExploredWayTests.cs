@@ -5,7 +5,14 @@ namespace Quorate.Simulation.Tests.Explore;
 /// <summary>A way in a file: what a search wrote is played against the core again.</summary>
 public class ExploredWayTests
 {
-    private static readonly ExploreBounds s_bounds = new() { Members = 2, Proposals = 1, Timeouts = 1, Doubles = 1, Crashes = 1 };
+    private static readonly ExploreBounds s_bounds = new()
+    {
+        Members = 2,
+        Proposals = 1,
+        Timeouts = 1,
+        Doubles = 1,
+        Crashes = 1,
+    };
 
     private static readonly string[] s_steps =
     [
@@ -31,7 +38,9 @@ public class ExploredWayTests
     [Fact]
     public void A_step_that_is_not_possible_is_named()
     {
-        var e = Assert.Throws<FormatException>(() => ExploredPath.Replay(ExploredPath.Write(s_bounds, [s_steps[0], "durable n2: term 1, vote n1"])));
+        var e = Assert.Throws<FormatException>(() =>
+            ExploredPath.Replay(ExploredPath.Write(s_bounds, [s_steps[0], "durable n2: term 1, vote n1"]))
+        );
         Assert.Contains("line 3", e.Message, StringComparison.Ordinal);
     }
 

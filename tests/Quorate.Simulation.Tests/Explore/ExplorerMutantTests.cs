@@ -8,32 +8,172 @@ namespace Quorate.Simulation.Tests.Explore;
 [Trait("Category", "Mutants")]
 public class ExplorerMutantTests(ITestOutputHelper output)
 {
-    private static ExploreBounds Backups => new() { Protocol = "primary-backup", Led = true, Members = 2, Timeouts = 0 };
+    private static ExploreBounds Backups =>
+        new()
+        {
+            Protocol = "primary-backup",
+            Led = true,
+            Members = 2,
+            Timeouts = 0,
+        };
 
-    public static TheoryData<Mutant, string, ExploreBounds> Planted => new()
-    {
-        { Mutant.CountSelfAtAppend, "QuorumDurable", new() { Proposals = 0, Timeouts = 1 } },
-        { Mutant.AckUngated, "AckDurable", new() { Proposals = 0, Timeouts = 1 } },
-        { Mutant.VoteForgottenInTerm, "VoteOncePerTerm", new() { Proposals = 0, Timeouts = 2 } },
-        { Mutant.StaleVoteCounted, "ElectionSafety", new() { Proposals = 0, Timeouts = 2 } },
-        { Mutant.VoteRequestUngated, "ClaimedLogDurable", new() { Proposals = 0, Timeouts = 2 } },
-        { Mutant.TruncateUnconditionally, "QuorumDurable", new() { Proposals = 1, Timeouts = 1 } },
-        { Mutant.StaleRejectionUsed, "MatchBelowNext", new() { Proposals = 1, Timeouts = 1 } },
-        { Mutant.ReadIndexBeforeOwnTerm, "ReadIndexFresh", new() { Members = 1, Proposals = 0, Crashes = 1, Timeouts = 2, Reads = 1 } },
-        { Mutant.ConfigurationBeforeOwnTerm, "ChangeAfterOwnTerm", new() { Members = 2, Proposals = 0, Timeouts = 1, Changes = 1 } },
-        { Mutant.ReceivedCountsAsHeld, "DurableAruNotAboveDurable", new() { Protocol = "totem", Members = 2, Proposals = 0, Timeouts = 1 } },
-        { Mutant.OneHolderDecides, "DecidedIsDurableAtMajority", new() { Protocol = "totem", Members = 2, Proposals = 0, Timeouts = 1 } },
-        { Mutant.WordUngated, "RingSeqGrowsAndIsDurable", new() { Protocol = "totem", Members = 2, Proposals = 0, Timeouts = 1 } },
-        { Mutant.ReadAnsweredLocally, "ReadIndexFresh", new() { Protocol = "totem", Led = true, Proposals = 1, Timeouts = 0, Reads = 1 } },
-        { Mutant.BackupAckUngated, "AckIsDurable", Backups with { Led = false, Proposals = 0, Timeouts = 1 } },
-        { Mutant.PrimaryCountsUnsynced, "InSyncHasCommitted", Backups },
-        { Mutant.CommitsOldTerm, "CommitsOwnTerm", Backups with { Timeouts = 1 } },
-        { Mutant.TermKeptOverRestart, "OnePrimaryPerTerm", Backups with { Crashes = 1 } },
-        { Mutant.PbftTakesSecondOrder, "OnePrePreparePerViewAndSlot", new() { Protocol = "pbft", Members = 4, Proposals = 0, Timeouts = 0 } },
-        { Mutant.PbftForgetsPrepared, "PKeepsHighestViewPerSlot", new() { Protocol = "pbft", Members = 4, Proposals = 0, Timeouts = 0 } },
-        { Mutant.PbftCommitsBeforeDisk, "CommitSentOnlyIfPreparedDurable", new() { Protocol = "pbft", Members = 4, Proposals = 0, Timeouts = 0, Crashes = 1 } },
-        { Mutant.PbftPreparesBeforeDisk, "PrepareSentOnlyIfPrePrepareDurable", new() { Protocol = "pbft", Members = 4, Proposals = 0, Timeouts = 0, Crashes = 1 } },
-    };
+    public static TheoryData<Mutant, string, ExploreBounds> Planted =>
+        new()
+        {
+            {
+                Mutant.CountSelfAtAppend,
+                "QuorumDurable",
+                new() { Proposals = 0, Timeouts = 1 }
+            },
+            {
+                Mutant.AckUngated,
+                "AckDurable",
+                new() { Proposals = 0, Timeouts = 1 }
+            },
+            {
+                Mutant.VoteForgottenInTerm,
+                "VoteOncePerTerm",
+                new() { Proposals = 0, Timeouts = 2 }
+            },
+            {
+                Mutant.StaleVoteCounted,
+                "ElectionSafety",
+                new() { Proposals = 0, Timeouts = 2 }
+            },
+            {
+                Mutant.VoteRequestUngated,
+                "ClaimedLogDurable",
+                new() { Proposals = 0, Timeouts = 2 }
+            },
+            {
+                Mutant.TruncateUnconditionally,
+                "QuorumDurable",
+                new() { Proposals = 1, Timeouts = 1 }
+            },
+            {
+                Mutant.StaleRejectionUsed,
+                "MatchBelowNext",
+                new() { Proposals = 1, Timeouts = 1 }
+            },
+            {
+                Mutant.ReadIndexBeforeOwnTerm,
+                "ReadIndexFresh",
+                new()
+                {
+                    Members = 1,
+                    Proposals = 0,
+                    Crashes = 1,
+                    Timeouts = 2,
+                    Reads = 1,
+                }
+            },
+            {
+                Mutant.ConfigurationBeforeOwnTerm,
+                "ChangeAfterOwnTerm",
+                new()
+                {
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Changes = 1,
+                }
+            },
+            {
+                Mutant.ReceivedCountsAsHeld,
+                "DurableAruNotAboveDurable",
+                new()
+                {
+                    Protocol = "totem",
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                }
+            },
+            {
+                Mutant.OneHolderDecides,
+                "DecidedIsDurableAtMajority",
+                new()
+                {
+                    Protocol = "totem",
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                }
+            },
+            {
+                Mutant.WordUngated,
+                "RingSeqGrowsAndIsDurable",
+                new()
+                {
+                    Protocol = "totem",
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                }
+            },
+            {
+                Mutant.ReadAnsweredLocally,
+                "ReadIndexFresh",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Reads = 1,
+                }
+            },
+            { Mutant.BackupAckUngated, "AckIsDurable", Backups with { Led = false, Proposals = 0, Timeouts = 1 } },
+            { Mutant.PrimaryCountsUnsynced, "InSyncHasCommitted", Backups },
+            { Mutant.CommitsOldTerm, "CommitsOwnTerm", Backups with { Timeouts = 1 } },
+            { Mutant.TermKeptOverRestart, "OnePrimaryPerTerm", Backups with { Crashes = 1 } },
+            {
+                Mutant.PbftTakesSecondOrder,
+                "OnePrePreparePerViewAndSlot",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Proposals = 0,
+                    Timeouts = 0,
+                }
+            },
+            {
+                Mutant.PbftForgetsPrepared,
+                "PKeepsHighestViewPerSlot",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Proposals = 0,
+                    Timeouts = 0,
+                }
+            },
+            {
+                Mutant.PbftCommitsBeforeDisk,
+                "CommitSentOnlyIfPreparedDurable",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Proposals = 0,
+                    Timeouts = 0,
+                    Crashes = 1,
+                }
+            },
+            {
+                Mutant.PbftPreparesBeforeDisk,
+                "PrepareSentOnlyIfPrePrepareDurable",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Proposals = 0,
+                    Timeouts = 0,
+                    Crashes = 1,
+                }
+            },
+        };
 
     [Theory]
     [MemberData(nameof(Planted))]
@@ -41,7 +181,8 @@ public class ExplorerMutantTests(ITestOutputHelper output)
     {
         bounds = bounds with { States = 400_000 };
         var found = new Explorer(bounds) { Mutant = mutant }.Run();
-        foreach (string line in found.Trace) output.WriteLine(line);
+        foreach (string line in found.Trace)
+            output.WriteLine(line);
         Assert.Equal(promise, found.Broken);
         Assert.Equal(found.Reached.Depth, found.Trace.Count);
 

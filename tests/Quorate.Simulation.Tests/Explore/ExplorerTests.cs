@@ -12,54 +12,400 @@ public class ExplorerTests
     [InlineData(1, 2, 2, 2)]
     public void Nothing_is_left_and_no_promise_breaks(int members, int proposals, int crashes, int timeouts)
     {
-        var found = new Explorer(new ExploreBounds { Members = members, Proposals = proposals, Crashes = crashes, Timeouts = timeouts }).Run();
+        var found = new Explorer(
+            new ExploreBounds
+            {
+                Members = members,
+                Proposals = proposals,
+                Crashes = crashes,
+                Timeouts = timeouts,
+            }
+        ).Run();
         Assert.Null(found.Detail);
         Assert.True(found.Whole);
     }
 
     /// <summary>Worlds that have one of everything, as wide as the time of a test allows.</summary>
-    public static TheoryData<string, ExploreBounds> Worlds => new()
-    {
-        { "doubled messages", new() { Proposals = 0, Timeouts = 1, Doubles = 1 } },
-        { "snapshots and crashes", new() { Led = true, Members = 2, Proposals = 1, Timeouts = 1, Snapshots = 1, Crashes = 1 } },
-        { "an installed snapshot", new() { Led = true, Proposals = 1, Timeouts = 0, Snapshots = 1, Crashes = 1, Beats = 1 } },
-        { "reads", new() { Led = true, Proposals = 1, Timeouts = 1, Reads = 1 } },
-        { "membership", new() { Led = true, Members = 2, Proposals = 0, Timeouts = 1, Changes = 2, Beats = 1 } },
-        { "transfers", new() { Led = true, Proposals = 1, Timeouts = 1, Transfers = 1 } },
-        { "Multi-Paxos", new() { Protocol = "multi-paxos", Members = 2, Proposals = 1, Timeouts = 2, Crashes = 1 } },
-        { "Multi-Paxos, snapshots", new() { Protocol = "multi-paxos", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Snapshots = 1, Crashes = 1 } },
-        { "Multi-Paxos, membership", new() { Protocol = "multi-paxos", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Changes = 2, Beats = 1 } },
-        { "Multi-Paxos, reads", new() { Protocol = "multi-paxos", Led = true, Proposals = 1, Timeouts = 1, Reads = 1 } },
-        { "registers", new() { Protocol = "caspaxos", Members = 2, Proposals = 1, Timeouts = 1, Reads = 1 } },
-        { "registers and crashes", new() { Protocol = "caspaxos", Proposals = 2, Timeouts = 1, Crashes = 1 } },
-        { "registers in a changing group", new() { Protocol = "caspaxos", Members = 2, Proposals = 1, Timeouts = 0, Changes = 1 } },
-        { "reset links", new() { Led = true, Proposals = 0, Timeouts = 1, Resets = 1 } },
-        { "ZAB", new() { Protocol = "zab", Members = 2, Proposals = 1, Timeouts = 2, Crashes = 1 } },
-        { "ZAB, reset links", new() { Protocol = "zab", Led = true, Proposals = 1, Timeouts = 1, Resets = 1 } },
-        { "ZAB, snapshots", new() { Protocol = "zab", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Snapshots = 1, Crashes = 1 } },
-        { "ZAB, membership", new() { Protocol = "zab", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Changes = 2, Beats = 1 } },
-        { "Totem, a ring of three that loses its token", new() { Protocol = "totem", Led = true, Proposals = 0, Timeouts = 1 } },
-        // This search adds only about 1,000 states per step, so it needs a high depth to reach the limit of the full tier.
-        { "Totem, a ring of two that loses its token", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Depth = 2_000 } },
-        { "Totem, the first ring", new() { Protocol = "totem", Members = 2, Proposals = 1, Timeouts = 2, Crashes = 1 } },
-        { "Totem, snapshots", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 1, Timeouts = 1, Snapshots = 1, Crashes = 1 } },
-        { "Totem, membership", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Changes = 2, Beats = 1 } },
-        { "Totem, reads", new() { Protocol = "totem", Led = true, Proposals = 1, Timeouts = 1, Reads = 1 } },
-        { "Totem, reset links", new() { Protocol = "totem", Led = true, Proposals = 1, Timeouts = 0, Resets = 1, Beats = 1 } },
-        { "PBFT, one of four lies in another one's view, and opens its own", new() { Protocol = "pbft", Members = 4, Led = true, Proposals = 1, Timeouts = 1 } },
-        { "PBFT, one of four lies and others crash", new() { Protocol = "pbft", Members = 4, Proposals = 0, Timeouts = 0, Crashes = 1 } },
-        { "PBFT, three that do not lie", new() { Protocol = "pbft", Proposals = 1, Timeouts = 1, Crashes = 1 } },
-        { "primary-backup, two primaries", new() { Protocol = "primary-backup", Led = true, Members = 2, Proposals = 1, Timeouts = 1 } },
-        { "primary-backup, a crash", new() { Protocol = "primary-backup", Led = true, Members = 2, Timeouts = 0, Crashes = 1 } },
-        { "two-phase commit", new() { Protocol = "2pc", Members = 2, Proposals = 1, Timeouts = 2, Crashes = 1 } },
-        { "primary-backup, reads", new() { Protocol = "primary-backup", Led = true, Members = 2, Proposals = 0, Timeouts = 1, Reads = 1 } },
-    };
+    public static TheoryData<string, ExploreBounds> Worlds =>
+        new()
+        {
+            {
+                "doubled messages",
+                new()
+                {
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Doubles = 1,
+                }
+            },
+            {
+                "snapshots and crashes",
+                new()
+                {
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Snapshots = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "an installed snapshot",
+                new()
+                {
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Snapshots = 1,
+                    Crashes = 1,
+                    Beats = 1,
+                }
+            },
+            {
+                "reads",
+                new()
+                {
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Reads = 1,
+                }
+            },
+            {
+                "membership",
+                new()
+                {
+                    Led = true,
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Changes = 2,
+                    Beats = 1,
+                }
+            },
+            {
+                "transfers",
+                new()
+                {
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Transfers = 1,
+                }
+            },
+            {
+                "Multi-Paxos",
+                new()
+                {
+                    Protocol = "multi-paxos",
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 2,
+                    Crashes = 1,
+                }
+            },
+            {
+                "Multi-Paxos, snapshots",
+                new()
+                {
+                    Protocol = "multi-paxos",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Snapshots = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "Multi-Paxos, membership",
+                new()
+                {
+                    Protocol = "multi-paxos",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Changes = 2,
+                    Beats = 1,
+                }
+            },
+            {
+                "Multi-Paxos, reads",
+                new()
+                {
+                    Protocol = "multi-paxos",
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Reads = 1,
+                }
+            },
+            {
+                "registers",
+                new()
+                {
+                    Protocol = "caspaxos",
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Reads = 1,
+                }
+            },
+            {
+                "registers and crashes",
+                new()
+                {
+                    Protocol = "caspaxos",
+                    Proposals = 2,
+                    Timeouts = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "registers in a changing group",
+                new()
+                {
+                    Protocol = "caspaxos",
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Changes = 1,
+                }
+            },
+            {
+                "reset links",
+                new()
+                {
+                    Led = true,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Resets = 1,
+                }
+            },
+            {
+                "ZAB",
+                new()
+                {
+                    Protocol = "zab",
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 2,
+                    Crashes = 1,
+                }
+            },
+            {
+                "ZAB, reset links",
+                new()
+                {
+                    Protocol = "zab",
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Resets = 1,
+                }
+            },
+            {
+                "ZAB, snapshots",
+                new()
+                {
+                    Protocol = "zab",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Snapshots = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "ZAB, membership",
+                new()
+                {
+                    Protocol = "zab",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Changes = 2,
+                    Beats = 1,
+                }
+            },
+            {
+                "Totem, a ring of three that loses its token",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Proposals = 0,
+                    Timeouts = 1,
+                }
+            },
+            // This search adds only about 1,000 states per step, so it needs a high depth to reach the limit of the full tier.
+            {
+                "Totem, a ring of two that loses its token",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Depth = 2_000,
+                }
+            },
+            {
+                "Totem, the first ring",
+                new()
+                {
+                    Protocol = "totem",
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 2,
+                    Crashes = 1,
+                }
+            },
+            {
+                "Totem, snapshots",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Snapshots = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "Totem, membership",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Changes = 2,
+                    Beats = 1,
+                }
+            },
+            {
+                "Totem, reads",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Reads = 1,
+                }
+            },
+            {
+                "Totem, reset links",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Resets = 1,
+                    Beats = 1,
+                }
+            },
+            {
+                "PBFT, one of four lies in another one's view, and opens its own",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Led = true,
+                    Proposals = 1,
+                    Timeouts = 1,
+                }
+            },
+            {
+                "PBFT, one of four lies and others crash",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Proposals = 0,
+                    Timeouts = 0,
+                    Crashes = 1,
+                }
+            },
+            {
+                "PBFT, three that do not lie",
+                new()
+                {
+                    Protocol = "pbft",
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "primary-backup, two primaries",
+                new()
+                {
+                    Protocol = "primary-backup",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                }
+            },
+            {
+                "primary-backup, a crash",
+                new()
+                {
+                    Protocol = "primary-backup",
+                    Led = true,
+                    Members = 2,
+                    Timeouts = 0,
+                    Crashes = 1,
+                }
+            },
+            {
+                "two-phase commit",
+                new()
+                {
+                    Protocol = "2pc",
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 2,
+                    Crashes = 1,
+                }
+            },
+            {
+                "primary-backup, reads",
+                new()
+                {
+                    Protocol = "primary-backup",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 0,
+                    Timeouts = 1,
+                    Reads = 1,
+                }
+            },
+        };
 
     /// <summary>The worlds that every tier searches completely. The others are searched breadth first up to the tier's limit.</summary>
     private static readonly string[] s_exhausted =
     [
-        "snapshots and crashes", "registers", "registers in a changing group", "ZAB, snapshots", "ZAB, reset links", "two-phase commit",
-        "primary-backup, reads", "primary-backup, a crash", "primary-backup, two primaries",
+        "snapshots and crashes",
+        "registers",
+        "registers in a changing group",
+        "ZAB, snapshots",
+        "ZAB, reset links",
+        "two-phase commit",
+        "primary-backup, reads",
+        "primary-backup, a crash",
+        "primary-backup, two primaries",
     ];
 
     [Theory]
@@ -69,15 +415,26 @@ public class ExplorerTests
         int limit = Amounts.Full ? 1_500_000 : 75_000;
         var found = new Explorer(bounds with { States = limit }).Run();
         Assert.True(found.Detail is null, $"{what}: {found.Detail}\n{string.Join('\n', found.Trace)}");
-        if (s_exhausted.Contains(what)) Assert.True(found.Whole, $"{what}: the search no longer ends within {limit} states");
-        else Assert.True(found.Reached.States >= (found.Whole ? 75_000 : limit), $"{what}: only {found.Reached.States} states");
+        if (s_exhausted.Contains(what))
+            Assert.True(found.Whole, $"{what}: the search no longer ends within {limit} states");
+        else
+            Assert.True(found.Reached.States >= (found.Whole ? 75_000 : limit), $"{what}: only {found.Reached.States} states");
     }
 
     /// <summary>Any timer may ring here, so silence is no death: what three-phase commit relies on (atomic-commit.md §4.4).</summary>
     [Fact]
     public void Three_phase_commit_breaks_when_somebody_is_only_slow()
     {
-        var found = new Explorer(new ExploreBounds { Protocol = "3pc", Members = 2, Proposals = 1, Timeouts = 3, States = 150_000 }).Run();
+        var found = new Explorer(
+            new ExploreBounds
+            {
+                Protocol = "3pc",
+                Members = 2,
+                Proposals = 1,
+                Timeouts = 3,
+                States = 150_000,
+            }
+        ).Run();
         Assert.StartsWith("Agreement", found.Detail, StringComparison.Ordinal);
     }
 
@@ -85,7 +442,13 @@ public class ExplorerTests
     [Fact]
     public void A_lying_primary_and_a_view_change_break_no_promise()
     {
-        var bounds = new ExploreBounds { Protocol = "pbft", Members = 4, Proposals = 1, Timeouts = 0 };
+        var bounds = new ExploreBounds
+        {
+            Protocol = "pbft",
+            Members = 4,
+            Proposals = 1,
+            Timeouts = 0,
+        };
         var found = new Explorer(bounds with { States = Amounts.Full ? 1_500_000 : 150_000 }).Run();
         Assert.True(found.Detail is null, $"{found.Detail}\n{string.Join('\n', found.Trace)}");
         Assert.Equal(Amounts.Full, found.Whole);
@@ -95,7 +458,13 @@ public class ExplorerTests
     [Fact]
     public void The_same_bounds_are_the_same_search()
     {
-        var bounds = new ExploreBounds { Proposals = 1, Crashes = 1, Timeouts = 2, Depth = 12 };
+        var bounds = new ExploreBounds
+        {
+            Proposals = 1,
+            Crashes = 1,
+            Timeouts = 2,
+            Depth = 12,
+        };
         var (one, other) = (new Explorer(bounds).Run(), new Explorer(bounds).Run());
         Assert.Equal(one.Reached, other.Reached);
         Assert.Equal(12, one.Reached.Depth);
@@ -123,7 +492,15 @@ public class ExplorerTests
     [Fact]
     public void A_world_may_begin_where_somebody_leads()
     {
-        var found = new Explorer(new ExploreBounds { Led = true, Proposals = 1, Timeouts = 0, Depth = 1 }).Run();
+        var found = new Explorer(
+            new ExploreBounds
+            {
+                Led = true,
+                Proposals = 1,
+                Timeouts = 0,
+                Depth = 1,
+            }
+        ).Run();
         Assert.Null(found.Detail);
         Assert.Equal(3, found.Reached.Steps);
         Assert.Equal(3, found.Reached.States);

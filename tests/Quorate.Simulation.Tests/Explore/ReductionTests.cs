@@ -12,20 +12,121 @@ public class ReductionTests
     public static IEnumerable<object[]> Worlds =>
         ((IEnumerable<object[]>)Every).Where(static w => Amounts.Full || ((ExploreBounds)w[1]).Protocol != "pbft");
 
-    private static TheoryData<string, ExploreBounds> Every => new()
-    {
-        { "elections", new() { Proposals = 0, Timeouts = 1 } },
-        { "crashes", new() { Members = 2, Proposals = 1, Crashes = 1, Timeouts = 1 } },
-        { "duels", new() { Members = 2, Proposals = 1, Timeouts = 2 } },
-        { "doubled messages", new() { Members = 2, Proposals = 1, Timeouts = 1, Doubles = 1 } },
-        { "snapshots", new() { Led = true, Members = 2, Proposals = 1, Timeouts = 0, Snapshots = 1, Crashes = 1 } },
-        { "reads", new() { Led = true, Members = 2, Proposals = 1, Timeouts = 0, Reads = 1, Beats = 1 } },
-        { "registers", new() { Protocol = "caspaxos", Members = 2, Proposals = 2, Timeouts = 0 } },
-        { "registers in a changing group", new() { Protocol = "caspaxos", Members = 1, Proposals = 1, Timeouts = 1, Changes = 1 } },
-        { "Totem, crashes", new() { Protocol = "totem", Led = true, Members = 2, Proposals = 1, Timeouts = 0, Crashes = 1 } },
-        { "PBFT, a lying primary and a view change", new() { Protocol = "pbft", Members = 4, Proposals = 0, Timeouts = 0 } },
-        { "membership", new() { Led = true, Members = 1, Proposals = 0, Timeouts = 0, Changes = 2 } },
-    };
+    private static TheoryData<string, ExploreBounds> Every =>
+        new()
+        {
+            {
+                "elections",
+                new() { Proposals = 0, Timeouts = 1 }
+            },
+            {
+                "crashes",
+                new()
+                {
+                    Members = 2,
+                    Proposals = 1,
+                    Crashes = 1,
+                    Timeouts = 1,
+                }
+            },
+            {
+                "duels",
+                new()
+                {
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 2,
+                }
+            },
+            {
+                "doubled messages",
+                new()
+                {
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Doubles = 1,
+                }
+            },
+            {
+                "snapshots",
+                new()
+                {
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Snapshots = 1,
+                    Crashes = 1,
+                }
+            },
+            {
+                "reads",
+                new()
+                {
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Reads = 1,
+                    Beats = 1,
+                }
+            },
+            {
+                "registers",
+                new()
+                {
+                    Protocol = "caspaxos",
+                    Members = 2,
+                    Proposals = 2,
+                    Timeouts = 0,
+                }
+            },
+            {
+                "registers in a changing group",
+                new()
+                {
+                    Protocol = "caspaxos",
+                    Members = 1,
+                    Proposals = 1,
+                    Timeouts = 1,
+                    Changes = 1,
+                }
+            },
+            {
+                "Totem, crashes",
+                new()
+                {
+                    Protocol = "totem",
+                    Led = true,
+                    Members = 2,
+                    Proposals = 1,
+                    Timeouts = 0,
+                    Crashes = 1,
+                }
+            },
+            {
+                "PBFT, a lying primary and a view change",
+                new()
+                {
+                    Protocol = "pbft",
+                    Members = 4,
+                    Proposals = 0,
+                    Timeouts = 0,
+                }
+            },
+            {
+                "membership",
+                new()
+                {
+                    Led = true,
+                    Members = 1,
+                    Proposals = 0,
+                    Timeouts = 0,
+                    Changes = 2,
+                }
+            },
+        };
 
     /// <summary>Every state is reached, at the same depth, by fewer steps.</summary>
     [Theory]

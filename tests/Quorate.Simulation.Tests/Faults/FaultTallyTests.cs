@@ -24,11 +24,15 @@ public class FaultTallyTests
     public void Each_fault_struck_while_something_went_on()
     {
         var tally = new FaultTally();
-        for (ulong seed = 1; seed <= 10; seed++) tally.Add(SimRun.Run(seed, CoreHunt.Options).FaultsByKind);
+        for (ulong seed = 1; seed <= 10; seed++)
+            tally.Add(SimRun.Run(seed, CoreHunt.Options).FaultsByKind);
         foreach (var kind in FaultTally.Kinds)
         {
             var phases = Enum.GetValues<FaultPhase>().Select(p => tally.Of(kind, p)).ToList();
-            Assert.True(phases.Sum() >= tally[kind] && phases.Max() <= tally[kind], $"{kind}: {tally[kind]} in phases {string.Join(", ", phases)}");
+            Assert.True(
+                phases.Sum() >= tally[kind] && phases.Max() <= tally[kind],
+                $"{kind}: {tally[kind]} in phases {string.Join(", ", phases)}"
+            );
         }
         Assert.All(Enum.GetValues<FaultPhase>(), p => Assert.Contains(FaultTally.Kinds, k => tally.Of(k, p) > 0));
     }

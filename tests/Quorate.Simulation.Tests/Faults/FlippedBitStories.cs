@@ -17,7 +17,8 @@ public class FlippedBitStories
     {
         var play = new StringBuilder(Plays.Three(settings: "snapshot=16KiB trailing=0"));
         play.Append("X create /fill\nrepeat 6 X set /fill *4KiB\nrun 1s\nsnapshot n3\nrun 500ms\n");
-        for (int i = 1; i <= s_flips; i++) play.Append(Round("snapshot", i));
+        for (int i = 1; i <= s_flips; i++)
+            play.Append(Round("snapshot", i));
         Plays.Holds(play.ToString());
     }
 
@@ -25,7 +26,8 @@ public class FlippedBitStories
     public void A_bit_of_the_segments_of_one_of_three()
     {
         var play = new StringBuilder(Plays.Three());
-        for (int i = 1; i <= s_flips; i++) play.Append(Round("log", i));
+        for (int i = 1; i <= s_flips; i++)
+            play.Append(Round("log", i));
         Plays.Holds(play.ToString());
     }
 
@@ -38,11 +40,16 @@ public class FlippedBitStories
         {
             string begin = Plays.Lone() + Invariant($"X set /b b{i}\nrun 300ms\nkill n1\ndisk n1 flip any log {i}\nstart n1\n");
             string whole = Invariant($"until n1 serves\nexpect node /a data first\nexpect node /b data b{i}\nexpect node /c data third\n");
-            if (Scenario.Run(begin + "expect n1 up\n").Broken is null) Plays.Holds(begin, whole);
+            if (Scenario.Run(begin + "expect n1 up\n").Broken is null)
+                Plays.Holds(begin, whole);
             else
             {
                 refused++;
-                Plays.Holds(begin, "expect n1 said offset\nexpect n1 said Restore\nexpect n1 said .segment\ndisk n1 flip back\nstart n1\n", whole);
+                Plays.Holds(
+                    begin,
+                    "expect n1 said offset\nexpect n1 said Restore\nexpect n1 said .segment\ndisk n1 flip back\nstart n1\n",
+                    whole
+                );
             }
         }
         Assert.InRange(refused, s_flips / 20, s_flips - 1);
@@ -51,7 +58,9 @@ public class FlippedBitStories
     // What the member lacked came back; at times it leads, and what it serves is what was written.
     private static string Round(string where, int i) =>
         Invariant($"X set /b b{i}\nrun 300ms\n")
-        + Invariant($"kill n3\ndisk n3 flip any {where} {i}\nstart n3\nuntil n3 votes\nsettle\nexpect node /a data first at n3\nexpect node /b data b{i} at n3\nexpect node /c data third at n3\nexpect digests equal\n")
+        + Invariant(
+            $"kill n3\ndisk n3 flip any {where} {i}\nstart n3\nuntil n3 votes\nsettle\nexpect node /a data first at n3\nexpect node /b data b{i} at n3\nexpect node /c data third at n3\nexpect digests equal\n"
+        )
         + (i % 10 == 0 ? Invariant($"transfer n3\nX get /b\nexpect X told \"b{i}, version {i}\"\ntransfer n1\n") : "");
 
     private static string Invariant(FormattableString text) => FormattableString.Invariant(text);

@@ -14,7 +14,8 @@ internal static class Plays
 
     public static string Lone(int seed = 1) => $"cluster 1 seed={seed}\nclient X n1\n{Nodes}\n";
 
-    public static string Three(int seed = 1, string settings = "") => $"cluster 3 leader=n1 seed={seed} {settings}\nclient X n1 n2 n3\n{Nodes}\n";
+    public static string Three(int seed = 1, string settings = "") =>
+        $"cluster 3 leader=n1 seed={seed} {settings}\nclient X n1 n2 n3\n{Nodes}\n";
 
     /// <summary>Plays to its end; what came of it.</summary>
     public static string Holds(params string[] parts)

@@ -11,7 +11,9 @@ public class FenceSimulationTests
     [InlineData("totem", 401), InlineData("pbft", 501)]
     public void Rightful_holders_pass_and_stale_holders_are_refused(string protocol, ulong firstSeed)
     {
-        int passed = 0, refused = 0, neverIssued = 0;
+        int passed = 0,
+            refused = 0,
+            neverIssued = 0;
         for (ulong seed = firstSeed; seed < firstSeed + (Amounts.Full ? 30u : 2u); seed++)
         {
             var simulation = new FenceSimulation(protocol, seed);

@@ -21,7 +21,8 @@ public class RemoteLockTests
     [Fact]
     public void The_holder_passes_whichever_partition_is_ahead()
     {
-        for (int i = 0; i < 30; i++) Acquire(s_night).Release();
+        for (int i = 0; i < 30; i++)
+            Acquire(s_night).Release();
         var ahead = Acquire(s_night);
         var behind = Acquire(new SimLock(PrimitiveKind.Election, "", "night"));
         foreach (int partition in _cluster.Partitions)
@@ -114,7 +115,8 @@ public class RemoteLockTests
     [Theory, InlineData(0), InlineData(100)]
     public void A_name_without_its_group_has_the_same_mark_whichever_partition_is_ahead(int rootGrants)
     {
-        for (int i = 0; i < rootGrants; i++) Acquire(new SimLock(PrimitiveKind.Lock, "", "other"), thenRelease: true);
+        for (int i = 0; i < rootGrants; i++)
+            Acquire(new SimLock(PrimitiveKind.Lock, "", "other"), thenRelease: true);
         var bare = s_night with { Group = "" };
         foreach (int partition in _cluster.Partitions)
         {
@@ -150,7 +152,8 @@ public class RemoteLockTests
     public void A_made_up_bare_token_does_not_shut_out_the_holder_in_a_group()
     {
         var (bare, grant) = (s_night with { Group = "" }, Acquire(s_night));
-        for (int i = 0; i < 30; i++) Acquire(new SimLock(PrimitiveKind.Lock, "", "other"), thenRelease: true);
+        for (int i = 0; i < 30; i++)
+            Acquire(new SimLock(PrimitiveKind.Lock, "", "other"), thenRelease: true);
         foreach (int partition in _cluster.Partitions)
         {
             Send(partition, FenceUse.Mark, bare, grant.Token + 1);
@@ -166,7 +169,8 @@ public class RemoteLockTests
         var ofRoot = Acquire(bare);
         Assert.Equal(AnswerCode.Done, Send(home, FenceUse.Write, bare, ofRoot.Token));
         FenceClient.Grant ofGroup;
-        while ((ofGroup = Acquire(s_night)).Token <= ofRoot.Token) ofGroup.Release();
+        while ((ofGroup = Acquire(s_night)).Token <= ofRoot.Token)
+            ofGroup.Release();
         for (int i = 0; i < 2; i++)
         {
             Assert.Equal(AnswerCode.Done, Send(home, FenceUse.Write, bare, ofGroup.Token));
@@ -189,7 +193,8 @@ public class RemoteLockTests
     {
         var grant = _client.Acquire(wanted, _cluster.PartitionOf(wanted));
         _cluster.RunUntil(() => grant.IsHeld, $"{wanted} is granted");
-        if (thenRelease) grant.Release();
+        if (thenRelease)
+            grant.Release();
         return grant;
     }
 

@@ -14,17 +14,54 @@ public class FrozenCodecTests
 
         public EntryRead Read(long index, out EntryView entry)
         {
-            entry = new EntryView { Index = index, Term = index > 8 ? 4ul : 3ul, Kind = EntryKind.Command, Checksum = Crc32C.Of(s_bytes), Payload = s_bytes };
+            entry = new EntryView
+            {
+                Index = index,
+                Term = index > 8 ? 4ul : 3ul,
+                Kind = EntryKind.Command,
+                Checksum = Crc32C.Of(s_bytes),
+                Payload = s_bytes,
+            };
             return EntryRead.Here;
         }
     }
 
-    public static TheoryData<object> Messages => new(
-        new PreVote(5, 9, 4), new PreVoteReply(5, true), new RequestVote(5, 9, 4, true), new VoteReply(5, false),
-        new Append { Term = 5, PrevIndex = 7, PrevTerm = 3, Last = 10, Commit = 7, Round = 12, ProvenMicros = 345, ProvenRun = 6 },
-        new AppendReply { Term = 5, Ok = false, Match = 6, RejectedPrev = 7, HintIndex = 5, HintTerm = 3, Round = 12, Run = 6, SentMicros = 99 },
-        new InstallReply(5, 8, 6, 99, true), new TimeoutNow(5), new ReadIndex(6, 17), new ReadIndexReply(6, 17, 9, true),
-        new LossQuestion(5, 6, [new DamagedEntry(3, 4), new DamagedEntry(4, 9)]), new LossAnswer(5, 5, 6, [new DamagedEntry(3, 4)], [LossEvidence.Had]));
+    public static TheoryData<object> Messages =>
+        new(
+            new PreVote(5, 9, 4),
+            new PreVoteReply(5, true),
+            new RequestVote(5, 9, 4, true),
+            new VoteReply(5, false),
+            new Append
+            {
+                Term = 5,
+                PrevIndex = 7,
+                PrevTerm = 3,
+                Last = 10,
+                Commit = 7,
+                Round = 12,
+                ProvenMicros = 345,
+                ProvenRun = 6,
+            },
+            new AppendReply
+            {
+                Term = 5,
+                Ok = false,
+                Match = 6,
+                RejectedPrev = 7,
+                HintIndex = 5,
+                HintTerm = 3,
+                Round = 12,
+                Run = 6,
+                SentMicros = 99,
+            },
+            new InstallReply(5, 8, 6, 99, true),
+            new TimeoutNow(5),
+            new ReadIndex(6, 17),
+            new ReadIndexReply(6, 17, 9, true),
+            new LossQuestion(5, 6, [new DamagedEntry(3, 4), new DamagedEntry(4, 9)]),
+            new LossAnswer(5, 5, 6, [new DamagedEntry(3, 4)], [LossEvidence.Had])
+        );
 
     [Theory, MemberData(nameof(Messages))]
     public void Todays_bytes_are_those_of_v010_and_each_reads_the_others(object message)
@@ -47,7 +84,8 @@ public class FrozenCodecTests
     public void Members_of_v010_stand_beside_todays_and_are_upgraded_in_the_middle_of_everything()
     {
         var tally = new FaultTally();
-        for (ulong seed = 1; seed <= 40; seed++) tally.Add(SimRun.Run(seed, CoreHunt.Options).FaultsByKind);
+        for (ulong seed = 1; seed <= 40; seed++)
+            tally.Add(SimRun.Run(seed, CoreHunt.Options).FaultsByKind);
         Assert.True(tally[FaultKind.Upgrade] >= 5, $"{tally[FaultKind.Upgrade]} upgrades in 40 worlds: too tame");
     }
 }

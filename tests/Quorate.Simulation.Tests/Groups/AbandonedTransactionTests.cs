@@ -29,7 +29,8 @@ public class AbandonedTransactionTests
         for (int i = 0; i < count; i++)
         {
             Prepare(i, thenDecide: i % 2 == 0);
-            if (i % 25 == 24) AwaitAnswers(); // simulated members accept few requests at a time, and a refused client backs off
+            if (i % 25 == 24)
+                AwaitAnswers(); // simulated members accept few requests at a time, and a refused client backs off
         }
         AwaitAnswers();
         long prepared = _cluster.Schedule.NowMicros;
@@ -81,7 +82,8 @@ public class AbandonedTransactionTests
 
     private static void Store(PartitionStateMachine root, TransactionOperation operation, Action<ByteWriter> arguments)
     {
-        ByteWriter request = new(), entry = new();
+        ByteWriter request = new(),
+            entry = new();
         request.Int32(PrimitiveRequest.MarkerOf(RulesLevel.Initial));
         request.Int64((long)operation);
         request.Int64(0);
@@ -109,30 +111,46 @@ public class AbandonedTransactionTests
         var change = new ByteWriter();
         default(FenceMark).Write(change);
         change.Int32(1);
-        new DataChange { Action = DataAction.Set, Key = BitConverter.GetBytes(number), Value = "v"u8 }.Write(change);
-        foreach (int partition in _cluster.Partitions.Skip(1)) Send(partition, TransactionOperation.Prepare, w =>
+        new DataChange
         {
-            new TransactionId(_decider, number).Write(w);
-            w.Bool(false);
-            w.Int32(1);
-            new TransactionPart
-            {
-                Kind = PrimitiveKind.Map, Name = "m"u8, Operation = (byte)DataOperation.Change, Arguments = change.Written,
-            }.Write(w);
-        }, () =>
-        {
-            if (--left == 0 && thenDecide) Decide(number);
-        });
+            Action = DataAction.Set,
+            Key = BitConverter.GetBytes(number),
+            Value = "v"u8,
+        }.Write(change);
+        foreach (int partition in _cluster.Partitions.Skip(1))
+            Send(
+                partition,
+                TransactionOperation.Prepare,
+                w =>
+                {
+                    new TransactionId(_decider, number).Write(w);
+                    w.Bool(false);
+                    w.Int32(1);
+                    new TransactionPart
+                    {
+                        Kind = PrimitiveKind.Map,
+                        Name = "m"u8,
+                        Operation = (byte)DataOperation.Change,
+                        Arguments = change.Written,
+                    }.Write(w);
+                },
+                () =>
+                {
+                    if (--left == 0 && thenDecide)
+                        Decide(number);
+                }
+            );
     }
 
     private void Decide(int number) => Send(Root, TransactionOperation.Decide, w =>
-    {
-        new TransactionId(_decider, number).Write(w);
-        w.Bool(false);
-        w.Int32(_cluster.Partitions.Count - 1);
-        foreach (int partition in _cluster.Partitions.Skip(1)) w.Int32(partition);
-        w.Int32(0);
-    });
+        {
+            new TransactionId(_decider, number).Write(w);
+            w.Bool(false);
+            w.Int32(_cluster.Partitions.Count - 1);
+            foreach (int partition in _cluster.Partitions.Skip(1))
+                w.Int32(partition);
+            w.Int32(0);
+        });
 
     private void Send(int partition, TransactionOperation operation, Action<ByteWriter> arguments, Action? then = null)
     {

@@ -94,14 +94,18 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     {
         const long capacity = 6 * 1024 * 1024;
         var world = new NeighborWorld(3);
-        foreach (var member in world.Members) member.Disk.Capacity = capacity;
+        foreach (var member in world.Members)
+            member.Disk.Capacity = capacity;
         world.Form(4);
         int still = world.Clients[0].Partition;
-        foreach (var client in world.Clients) (client.ValueBytes, client.PauseMicros) = (12 * 1024, 4_000);
+        foreach (var client in world.Clients)
+            (client.ValueBytes, client.PauseMicros) = (12 * 1024, 4_000);
         world.Until(() => world.ClientOf(still).Written > 60, "there is a log");
         world.ClientOf(still).AtOnce = hasNoQuorum ? 1 : 0;
         var last = world.LeaderOf(still);
-        if (hasNoQuorum) foreach (var member in world.Members.Where(m => m != last)) world.Break(member, still);
+        if (hasNoQuorum)
+            foreach (var member in world.Members.Where(m => m != last))
+                world.Break(member, still);
         long from = last.Store!.Journal.BytesWritten;
         long wanted = (hasNoQuorum ? 10 : 4) * capacity;
         world.Until(() => last.Store.Journal.BytesWritten - from > wanted, "many times the disk is written");
@@ -116,11 +120,13 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
     {
         var world = new NeighborWorld(3);
         world.Form(4);
-        foreach (var client in world.Clients) (client.ValueBytes, client.PauseMicros) = (12 * 1024, 4_000);
+        foreach (var client in world.Clients)
+            (client.ValueBytes, client.PauseMicros) = (12 * 1024, 4_000);
         var full = world.LeaderOf(world.Clients[0].Partition);
         full.Disk.Capacity = full.Disk.UsedBytes;
         world.Until(() => full.Member.Sessions.LowSpace, "its disk is full");
-        foreach (var client in world.Clients) client.PauseMicros = 50_000;
+        foreach (var client in world.Clients)
+            client.PauseMicros = 50_000;
         world.Until(() => full.Member.Groups!.All.All(static p => p.Status.Role != Role.Leader), "others lead");
         world.OthersWrite(Writes);
         Assert.True(full.Alive && full.Member.Sessions.LowSpace);
@@ -136,10 +142,16 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         var last = world.MemberOf(client);
         (client.AtOnce, client.ValueBytes) = (2, 8 * 1024); // one more would be told that the member is busy, and its client rests
         var others = world.Members.Where(m => m != last).ToArray();
-        foreach (var member in others) world.Break(member, client.Partition);
-        world.Until(() => others.All(m => m.Member.Groups!.FindClosed(client.Partition) is not null)
-            && !last.Member.Groups!.Find(client.Partition)!.Sessions.WindowOpen, "its window is full");
-        foreach (var other in world.Clients) other.LongestMicros = 0;
+        foreach (var member in others)
+            world.Break(member, client.Partition);
+        world.Until(
+            () =>
+                others.All(m => m.Member.Groups!.FindClosed(client.Partition) is not null)
+                && !last.Member.Groups!.Find(client.Partition)!.Sessions.WindowOpen,
+            "its window is full"
+        );
+        foreach (var other in world.Clients)
+            other.LongestMicros = 0;
         world.OthersWrite(Writes, client.Partition);
         Assert.All(world.Clients.Skip(1), static c => Assert.InRange(c.LongestMicros, 1, NoticedMicros));
     }
@@ -152,7 +164,8 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         var slow = world.Clients[0];
         (slow.AtOnce, slow.ValueBytes, slow.Keys, slow.PauseMicros) = (500, 16 * 1024, 500, 0);
         world.Run(50_000);
-        foreach (var client in world.Clients) client.LongestMicros = 0;
+        foreach (var client in world.Clients)
+            client.LongestMicros = 0;
         world.OthersWrite(Writes, slow.Partition);
         output?.WriteLine($"{slow.LongestMicros} us there, {world.Clients.Skip(1).Max(static c => c.LongestMicros)} us elsewhere");
         Assert.All(world.Clients.Skip(1), c => Assert.InRange(c.LongestMicros, 1, NoticedMicros));
@@ -166,12 +179,14 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         world.Form(3, replicas: 1);
         int bad = world.Clients[0].Partition;
         var member = world.LeaderOf(bad);
-        foreach (var client in world.Clients) client.AtOnce = 0;
+        foreach (var client in world.Clients)
+            client.AtOnce = 0;
         world.Run(500_000); // a batch that is the last one could be a torn write
         member.Kill();
         NeighborWorld.Damage(member, bad);
         member.Start();
-        foreach (var client in world.Clients) client.AtOnce = 1;
+        foreach (var client in world.Clients)
+            client.AtOnce = 1;
         world.OthersWrite(Writes, bad);
         Assert.Equal(bad, Assert.Single(member.Member.Groups!.Closed).Number);
         Assert.True(member.Member.Sessions.Serving && !world.ClientOf(bad).IsServed);

@@ -6,11 +6,11 @@ public class ContentionTests
 {
     [Theory, InlineData("raft", 0), InlineData("zab", 101), InlineData("multi-paxos", 202), InlineData("primary-backup", 303)]
     public void Every_client_commits_and_no_reservation_stays(string protocol, ulong firstSeed) => SeedRange.Run(firstSeed, 1, 40, seed =>
-    {
-        var simulation = new ContentionSimulation(protocol, seed);
-        simulation.Run();
-        Assert.True(simulation.Waits > 0, $"seed {seed}: no transaction waited for a reservation");
-    });
+        {
+            var simulation = new ContentionSimulation(protocol, seed);
+            simulation.Run();
+            Assert.True(simulation.Waits > 0, $"seed {seed}: no transaction waited for a reservation");
+        });
 
     /// <summary>With this seed, a partition changes its leader just after the last reservation was made.</summary>
     [Fact]

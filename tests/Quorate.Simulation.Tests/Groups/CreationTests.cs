@@ -16,8 +16,10 @@ public class CreationTests
         var world = new NeighborWorld(3);
         world.Start();
         world.Operator.Create("shop", protocol, Partitions);
-        world.Until(() => world.Members.All(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving) == Partitions),
-            "all serve");
+        world.Until(
+            () => world.Members.All(static m => m.Member.Groups!.All.Count(static p => p.Sessions.Serving) == Partitions),
+            "all serve"
+        );
         Assert.InRange(world.Schedule.NowMicros, 0, 5_000_000);
         Assert.Equal(1, world.Group!.Partitions[0].Number);
     }

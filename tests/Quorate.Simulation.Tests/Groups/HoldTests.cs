@@ -13,7 +13,8 @@ public class HoldTests
     {
         var world = new NeighborWorld(3);
         world.Form(3);
-        foreach (var client in world.Clients) client.AtOnce = 0;
+        foreach (var client in world.Clients)
+            client.AtOnce = 0;
         world.Until(() => world.Members.All(static m => m.Member.Groups!.All.All(static p => p.Sessions.Serving)), "the first proofs come");
         for (int i = 0; i < 60; i++)
         {
@@ -40,12 +41,17 @@ public class HoldTests
         Assert.InRange(2 * ProofsInTwoSeconds(), withClient - 3, withClient + 3);
         Assert.Equal(term, follower.Status.Term);
 
-        int ProofsInTwoSeconds() => Enumerable.Range(0, 400).Select(_ =>
-        {
-            world.Run(5_000);
-            Assert.True(follower.Sessions is { Serving: true, IsSilent: false });
-            return follower.Status.MayServeUntilMicros;
-        }).Distinct().Count();
+        int ProofsInTwoSeconds() =>
+            Enumerable
+                .Range(0, 400)
+                .Select(_ =>
+                {
+                    world.Run(5_000);
+                    Assert.True(follower.Sessions is { Serving: true, IsSilent: false });
+                    return follower.Status.MayServeUntilMicros;
+                })
+                .Distinct()
+                .Count();
     }
 
     /// <summary>The ping of a client that slept, too, waits in the socket. Its lock has another owner (partitions.md §2).</summary>
@@ -55,8 +61,10 @@ public class HoldTests
         var world = new NeighborWorld(3);
         world.Form(3);
         var member = world.Members[1];
-        world.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions is { Serving: true, IsSilent: false }) == 3,
-            "the member serves in every partition");
+        world.Until(
+            () => member.Member.Groups!.All.Count(static p => p.Sessions is { Serving: true, IsSilent: false }) == 3,
+            "the member serves in every partition"
+        );
         var now = member.Now;
         member.Member.BeginTurn(new Instant(now.Micros + 1_000_000, now.WallMillis + 1_000));
         Assert.All(member.Member.Groups!.All, static p => Assert.True(p.Sessions is { Serving: false } or { IsSilent: true }));
@@ -70,12 +78,16 @@ public class HoldTests
         world.Form(2);
         var (lost, other) = (world.Clients[0], world.Clients[1]);
         var last = world.MemberOf(lost);
-        foreach (var member in world.Members.Where(m => m != last)) world.Break(member, lost.Partition);
-        world.Until(() =>
-        {
-            Assert.True(other.IsServed, "the other partition's client was hung up");
-            return !lost.IsServed;
-        }, "its client is hung up");
+        foreach (var member in world.Members.Where(m => m != last))
+            world.Break(member, lost.Partition);
+        world.Until(
+            () =>
+            {
+                Assert.True(other.IsServed, "the other partition's client was hung up");
+                return !lost.IsServed;
+            },
+            "its client is hung up"
+        );
         Assert.False(last.Member.Groups!.Find(lost.Partition)!.Sessions.Serving);
         world.OthersWrite(10, lost.Partition);
     }

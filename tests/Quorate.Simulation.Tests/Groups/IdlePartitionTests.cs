@@ -11,10 +11,12 @@ public sealed class IdlePartitionTests
     {
         var world = new NeighborWorld(3);
         world.Form(16);
-        foreach (var client in world.Clients) client.AtOnce = 0;
+        foreach (var client in world.Clients)
+            client.AtOnce = 0;
         world.Run(4_000_000);
         var (busy, groups) = (world.Clients[0], world.LeaderOf(world.Clients[0].Partition).Member.Groups!.Open);
-        long idle = VisitsInOneSecond(), written = busy.Written;
+        long idle = VisitsInOneSecond(),
+            written = busy.Written;
         (busy.AtOnce, busy.PauseMicros) = (1, 0);
         long added = VisitsInOneSecond() - idle;
         Assert.InRange(added / (busy.Written - written), 1, 15);
@@ -44,12 +46,16 @@ public sealed class IdlePartitionTests
         for (int i = 0; i < readers; i++)
             _ = new Neighbor(world.Fabric, [follower.ClientAddress], new SimClock(i, 0, 1_700_000_000_000), partition, $"reader{i}");
         world.Until(() => replica.Sessions.SessionCount == readers, "all readers have a session");
-        int proofs = Enumerable.Range(0, 400).Select(_ =>
-        {
-            world.Run(5_000);
-            Assert.True(replica.Sessions is { Serving: true, IsSilent: false });
-            return replica.Status.MayServeUntilMicros;
-        }).Distinct().Count();
+        int proofs = Enumerable
+            .Range(0, 400)
+            .Select(_ =>
+            {
+                world.Run(5_000);
+                Assert.True(replica.Sessions is { Serving: true, IsSilent: false });
+                return replica.Status.MayServeUntilMicros;
+            })
+            .Distinct()
+            .Count();
         Assert.InRange(proofs, proofsInTwoSeconds - 3, proofsInTwoSeconds + 3);
     }
 }

@@ -13,12 +13,17 @@ public class LargeClusterTests
     {
         var world = Grow(3, 11, protocol);
         var clients = world.Members.Select(m => Connect(world, 0, m)).ToList();
-        foreach (var client in clients) (client.ValueBytes, client.Keys, client.AtOnce) = (SimMember.MaxEntryBytes - 2048, 1, 2);
-        world.Until(() =>
-        {
-            Assert.All(world.Members, static m => Assert.InRange(m.Member.Sessions.WindowBytes, 0, SimMember.MaxEntryBytes));
-            return clients.TrueForAll(static c => c.Written >= 3);
-        }, "all clients have written", 500);
+        foreach (var client in clients)
+            (client.ValueBytes, client.Keys, client.AtOnce) = (SimMember.MaxEntryBytes - 2048, 1, 2);
+        world.Until(
+            () =>
+            {
+                Assert.All(world.Members, static m => Assert.InRange(m.Member.Sessions.WindowBytes, 0, SimMember.MaxEntryBytes));
+                return clients.TrueForAll(static c => c.Written >= 3);
+            },
+            "all clients have written",
+            500
+        );
     }
 
     [Fact, Trait("Tier", "Slow")]
@@ -58,7 +63,8 @@ public class LargeClusterTests
         var world = Grow(1, 7);
         var (number, replicas) = PartitionOfLearners(world);
         var (stale, witness) = (replicas[0], replicas[1]);
-        foreach (var member in world.Members.Where(m => m != witness)) member.Kill();
+        foreach (var member in world.Members.Where(m => m != witness))
+            member.Kill();
         var copy = stale.Disk.Copy(7);
         stale.Start();
         var client = Connect(world, number, witness);
@@ -67,21 +73,26 @@ public class LargeClusterTests
         stale.Kill();
         witness.Kill();
         stale.Disk = copy;
-        foreach (var member in new[] { world.Members[0], replicas[2], stale }) member.Start();
+        foreach (var member in new[] { world.Members[0], replicas[2], stale })
+            member.Start();
         world.Run(100_000);
         witness.Start();
-        world.Until(() =>
-        {
-            Assert.False(stale.Alive && stale.Member.Groups!.Find(number)!.Host!.Begun);
-            return !stale.Alive;
-        }, "the copy is discarded");
+        world.Until(
+            () =>
+            {
+                Assert.False(stale.Alive && stale.Member.Groups!.Find(number)!.Host!.Begun);
+                return !stale.Alive;
+            },
+            "the copy is discarded"
+        );
     }
 
     private static NeighborWorld Grow(int voters, int members, string protocol = "raft")
     {
         var world = new NeighborWorld(voters) { Protocol = protocol };
         world.Start();
-        while (world.Members.Count < members) world.AddLearner();
+        while (world.Members.Count < members)
+            world.AddLearner();
         world.Until(() => world.Members.All(static m => m.Member.Serving), "all members serve");
         Assert.All(world.Members.Skip(1), m => Assert.True(world.Members[0].Member.Facts.Has(m.Member.Options.Self, MemberFeatures.Typed)));
         return world;

@@ -26,13 +26,17 @@ public class LifeTests
         member.Disk = copy;
         member.Start();
         ulong former = member.Store!.Identity.Directory;
-        world.Until(() =>
-        {
-            if (!member.Alive) member.Start(); // it gave the copy up
-            bool isCopy = member.Store!.Identity.Directory == former;
-            Assert.False(isCopy && member.Member.Groups is { } groups && groups.All.Any(static p => p.Host is { Begun: true }));
-            return !isCopy && Serves(member, 2);
-        }, "it begins anew");
+        world.Until(
+            () =>
+            {
+                if (!member.Alive)
+                    member.Start(); // it gave the copy up
+                bool isCopy = member.Store!.Identity.Directory == former;
+                Assert.False(isCopy && member.Member.Groups is { } groups && groups.All.Any(static p => p.Host is { Begun: true }));
+                return !isCopy && Serves(member, 2);
+            },
+            "it begins anew"
+        );
         world.OthersWrite(10);
     }
 
@@ -63,7 +67,8 @@ public class LifeTests
     public void Members_without_replicas_write_down_that_there_are_groups()
     {
         var world = new NeighborWorld(4);
-        foreach (var member in world.Members) member.AnnouncesRules = false; // that level would raise every directory's format, too
+        foreach (var member in world.Members)
+            member.AnnouncesRules = false; // that level would raise every directory's format, too
         world.Form(1, replicas: 3);
         Assert.Single(world.Members, static m => m.Member.Groups!.All.Count == 0);
         Assert.All(world.Members, static m => Assert.True(m.Store!.Identity is { KnowsGroups: true, Rules: RulesLevel.Initial }));
@@ -89,7 +94,8 @@ public class LifeTests
             member.Kill();
             member.Disk.Crash();
         }
-        foreach (var member in world.Members) member.Start();
+        foreach (var member in world.Members)
+            member.Start();
         world.OthersWrite(10);
         Assert.Equal(3, world.Members.Count(m => m.Member.Groups!.Find(partition) is { Host.Begun: true }));
         Assert.Null(former.Member.Groups!.Find(partition));
@@ -103,15 +109,19 @@ public class LifeTests
         world.Form(1, GroupRow.PrimaryBackup);
         var client = world.Clients[0];
         (client.AtOnce, client.ValueBytes) = (2, valueBytes);
-        var backup = world.Members.First(m => m != world.LeaderOf(client.Partition) && m != world.MemberOf(client)
-            && !m.Member.Sessions.Leading);
+        var backup = world.Members.First(m =>
+            m != world.LeaderOf(client.Partition) && m != world.MemberOf(client) && !m.Member.Sessions.Leading
+        );
         backup.Kill();
         long written = client.Written;
-        world.Until(() =>
-        {
-            Assert.True(client.IsServed, "its client was hung up");
-            return client.Written > written + 100;
-        }, "it goes on");
+        world.Until(
+            () =>
+            {
+                Assert.True(client.IsServed, "its client was hung up");
+                return client.Written > written + 100;
+            },
+            "it goes on"
+        );
     }
 
     private static bool Serves(SimMember member, int partitions) =>

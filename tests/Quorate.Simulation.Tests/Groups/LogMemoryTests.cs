@@ -13,7 +13,8 @@ public class LogMemoryTests
     private static NeighborWorld WorldWith(long budget)
     {
         var world = new NeighborWorld(3) { SnapshotBytes = Never, TrailingBytes = Never };
-        foreach (var member in world.Members) member.Memory = new MemoryLimits(budget, MemoryLimits.Max);
+        foreach (var member in world.Members)
+            member.Memory = new MemoryLimits(budget, MemoryLimits.Max);
         return world;
     }
 
@@ -22,17 +23,24 @@ public class LogMemoryTests
     {
         var world = WorldWith(16 * MemoryLimits.Mebibyte);
         world.Form(3, protocol, storage: GroupRow.Memory);
-        foreach (var client in world.Clients) (client.ValueBytes, client.AtOnce, client.PauseMicros) = (8_000, 4, 100);
-        world.Until(() =>
-        {
-            Assert.All(world.Members, static m => Assert.Equal(0, m.Member.Groups!.ExcessLogBytes));
-            return world.Clients.Sum(static client => client.Written) > 3_000;
-        }, "three times the limit is written");
-        foreach (var client in world.Clients) client.PauseMicros = 20_000;
+        foreach (var client in world.Clients)
+            (client.ValueBytes, client.AtOnce, client.PauseMicros) = (8_000, 4, 100);
+        world.Until(
+            () =>
+            {
+                Assert.All(world.Members, static m => Assert.Equal(0, m.Member.Groups!.ExcessLogBytes));
+                return world.Clients.Sum(static client => client.Written) > 3_000;
+            },
+            "three times the limit is written"
+        );
+        foreach (var client in world.Clients)
+            client.PauseMicros = 20_000;
         world.Members[0].Kill();
         world.Members[0].Start();
-        world.Until(() => world.Members[0].Member.Groups is { All.Count: 3 } groups && groups.All.All(static p => p.Sessions.Serving),
-            "it has caught up");
+        world.Until(
+            () => world.Members[0].Member.Groups is { All.Count: 3 } groups && groups.All.All(static p => p.Sessions.Serving),
+            "it has caught up"
+        );
     }
 
     [Fact]

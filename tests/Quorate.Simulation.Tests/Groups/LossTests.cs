@@ -22,8 +22,10 @@ public class LossTests
         Assert.Equal(former.Number, world.Group!.Partitions[0].Number);
         world.Remove(gone);
         world.Until(() => world.Group is { Partitions: [{ State: GroupState.Listed } next] } && next.Number > former.Number, "it is there");
-        world.Until(() => world.Members.Count(static m => m.Alive && m.Member.Groups!.All is [{ Sessions.Serving: true }]) == 2,
-            "it serves");
+        world.Until(
+            () => world.Members.Count(static m => m.Alive && m.Member.Groups!.All is [{ Sessions.Serving: true }]) == 2,
+            "it serves"
+        );
     }
 
     /// <summary>

@@ -15,7 +15,8 @@ public class MemoryTests
         foreach (var member in world.Members)
             member.Memory = new MemoryLimits(chance.Between(1_500_000, 1_800_000) + (member == small ? 0 : 1_000_000), MemoryLimits.Max);
         world.Form(3, protocol);
-        foreach (var client in world.Clients) (client.Keys, client.ValueBytes) = (int.MaxValue, 8_000);
+        foreach (var client in world.Clients)
+            (client.Keys, client.ValueBytes) = (int.MaxValue, 8_000);
         AssertWritesStop();
         Assert.Equal(small, Assert.Single(world.Members, static m => m.Member.Memory.Level == MemoryLevel.Full));
         Assert.InRange(small.Member.Memory.Used, small.Memory.Data / 64 * 63, small.Memory.Data + 300_000); // a level ends 1/64 lower
@@ -26,9 +27,15 @@ public class MemoryTests
         AssertWritesStop();
         small.Start();
         var other = world.Members.First(m => m != small);
-        world.Until(() => small.Member.Groups is { All.Count: 3 } groups && groups.All.All(partition => partition.Sessions.Serving
-            && partition.Sessions.Machine.Digest == other.Member.Groups!.Find(partition.Number)!.Sessions.Machine.Digest),
-            "it has stored more than its budget");
+        world.Until(
+            () =>
+                small.Member.Groups is { All.Count: 3 } groups
+                && groups.All.All(partition =>
+                    partition.Sessions.Serving
+                    && partition.Sessions.Machine.Digest == other.Member.Groups!.Find(partition.Number)!.Sessions.Machine.Digest
+                ),
+            "it has stored more than its budget"
+        );
         Assert.True(small.Member.Memory.Used > small.Memory.Data + 300_000);
 
         long Written() => world.Clients.Sum(static client => client.Written);

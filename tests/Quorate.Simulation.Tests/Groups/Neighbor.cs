@@ -10,15 +10,25 @@ namespace Quorate.Simulation.Tests.Groups;
 /// <summary>A machine whose client writes a sequence of values to a map in one partition.</summary>
 internal sealed class Neighbor : SingleCoreClient
 {
-    private long _next, _restsUntil;
-    private int _open, _atOnce;
+    private long _next,
+        _restsUntil;
+    private int _open,
+        _atOnce;
     private bool _closes;
 
     public Neighbor(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition, string name = "client")
-        : base(fabric, clock, $"{name} of {partition}", new ClientSettings
-        {
-            Servers = servers, Name = "of " + partition, SessionTimeoutMillis = 4_000, Partition = partition,
-        })
+        : base(
+            fabric,
+            clock,
+            $"{name} of {partition}",
+            new ClientSettings
+            {
+                Servers = servers,
+                Name = "of " + partition,
+                SessionTimeoutMillis = 4_000,
+                Partition = partition,
+            }
+        )
     {
         Partition = partition;
         WakeSoon();
@@ -67,19 +77,22 @@ internal sealed class Neighbor : SingleCoreClient
 
     private void WriteNext()
     {
-        if (_closes && !Core.IsClosed) Core.Close();
+        if (_closes && !Core.IsClosed)
+            Core.Close();
         if (Micros < _restsUntil)
         {
             WakeAt(_restsUntil);
             return;
         }
-        for (; _open < AtOnce; _open++) Core.Commands.Submit(new Setting(this, _next++));
+        for (; _open < AtOnce; _open++)
+            Core.Commands.Submit(new Setting(this, _next++));
     }
 
     private void Over(long since, bool isDone)
     {
         _open--;
-        if (isDone) Written++;
+        if (isDone)
+            Written++;
         LongestMicros = Math.Max(LongestMicros, Micros - since);
         _restsUntil = Micros + PauseMicros;
         WakeAt(_restsUntil);
@@ -99,7 +112,12 @@ internal sealed class Neighbor : SingleCoreClient
             value.AsSpan().Fill((byte)number);
             default(FenceMark).Write(into);
             into.Int32(1);
-            new DataChange { Action = DataAction.Set, Key = BitConverter.GetBytes(number % owner.Keys), Value = value }.Write(into);
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Key = BitConverter.GetBytes(number % owner.Keys),
+                Value = value,
+            }.Write(into);
         }
 
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest) => owner.Over(_since, code == AnswerCode.Done);

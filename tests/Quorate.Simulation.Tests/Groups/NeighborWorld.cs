@@ -35,7 +35,8 @@ internal sealed class NeighborWorld : IMemberWorld
         _seeds = new Prng(seed);
         Fabric = new SimFabric(Schedule, seed, trace);
         _checker = new MemberChecker(trace, Digests);
-        for (int i = 1; i <= members; i++) _members.Add(new SimMember(this, i, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next()));
+        for (int i = 1; i <= members; i++)
+            _members.Add(new SimMember(this, i, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next()));
         _listed = _members.ConvertAll(m => (new ReplicaId((byte)m.Number), m.PeerAddress));
     }
 
@@ -58,8 +59,14 @@ internal sealed class NeighborWorld : IMemberWorld
     public List<string> Notes { get; } = [];
 
     /// <summary>The first group in the newest catalog of any running member.</summary>
-    public GroupRow? Group => _members.Where(static m => m is { Alive: true, Member.Groups: not null })
-        .Select(static m => m.Member.Groups!.Catalog).MaxBy(static c => c.Version) is { Groups: [var group, ..] } ? group : null;
+    public GroupRow? Group =>
+        _members
+            .Where(static m => m is { Alive: true, Member.Groups: not null })
+            .Select(static m => m.Member.Groups!.Catalog)
+            .MaxBy(static c => c.Version)
+            is { Groups: [var group, ..] }
+            ? group
+            : null;
 
     /// <summary>Gets the operator's client, which exists after <see cref="Start"/>.</summary>
     public GroupOperator Operator => _operator!;
@@ -71,7 +78,8 @@ internal sealed class NeighborWorld : IMemberWorld
     /// <summary>Starts all members and the operator's client.</summary>
     public void Start()
     {
-        foreach (var member in _members) member.Start();
+        foreach (var member in _members)
+            member.Start();
         _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
     }
 
@@ -82,7 +90,8 @@ internal sealed class NeighborWorld : IMemberWorld
         var servers = _members.ConvertAll(static m => m.ClientAddress);
         Operator.Create(Name, protocol, partitions, replicas, storage);
         Until(() => Group is { State: GroupState.Listed }, "the group is there");
-        foreach (var p in Group!.Partitions) _clients.Add(new Neighbor(Fabric, servers, NewClock(), p.Number) { AtOnce = 1 });
+        foreach (var p in Group!.Partitions)
+            _clients.Add(new Neighbor(Fabric, servers, NewClock(), p.Number) { AtOnce = 1 });
         Until(() => _clients.TrueForAll(static c => c.Written > 0), "every partition serves");
     }
 
@@ -104,15 +113,18 @@ internal sealed class NeighborWorld : IMemberWorld
     /// </summary>
     public void LoseCatalog()
     {
-        foreach (var client in _clients) client.AtOnce = 0;
+        foreach (var client in _clients)
+            client.AtOnce = 0;
         Run(500_000); // damage to the last batch would look like a torn write
-        foreach (var member in _members) member.Kill();
+        foreach (var member in _members)
+            member.Kill();
         _checker.Reset(); // new entries will reuse the lost indexes
         var damaged = _members.GetRange(0, _members.Count / 2 + 1);
         foreach (var member in damaged)
         {
-            string path = member.Disk.Paths.First(p => p.EndsWith(".segment", StringComparison.Ordinal)
-                && member.Disk.Peek(p).AsSpan().IndexOf("shop"u8) >= 0);
+            string path = member.Disk.Paths.First(p =>
+                p.EndsWith(".segment", StringComparison.Ordinal) && member.Disk.Peek(p).AsSpan().IndexOf("shop"u8) >= 0
+            );
             member.Disk.FlipBit(path, member.Disk.Peek(path).AsSpan().IndexOf("shop"u8));
             member.Start();
         }
@@ -124,11 +136,15 @@ internal sealed class NeighborWorld : IMemberWorld
             member.WakeAfter(1);
         }
         Until(() => damaged.Exists(static m => m.Member.Sessions.Leading), "the root goes on");
-        foreach (var member in _members.Except(damaged)) member.Start();
-        Until(() => _members.TrueForAll(static m => m.Member.Sessions.Serving && m.Member.Groups!.Catalog.Groups.Count == 0),
-            "all have forgotten the group");
+        foreach (var member in _members.Except(damaged))
+            member.Start();
+        Until(
+            () => _members.TrueForAll(static m => m.Member.Sessions.Serving && m.Member.Groups!.Catalog.Groups.Count == 0),
+            "all have forgotten the group"
+        );
         _operator = new GroupOperator(Fabric, _members.ConvertAll(static m => m.ClientAddress), NewClock());
-        foreach (var client in _clients) (client.AtOnce, client.PauseMicros) = (1, 50_000);
+        foreach (var client in _clients)
+            (client.AtOnce, client.PauseMicros) = (1, 50_000);
     }
 
     /// <summary>Removes a member from the cluster, and retries until that succeeds.</summary>
@@ -136,14 +152,18 @@ internal sealed class NeighborWorld : IMemberWorld
     {
         var id = new ReplicaId((byte)gone.Number);
         bool isDone = false;
-        Until(() =>
-        {
-            if (_members.Find(static m => m.Alive && m.Member.Sessions.Leading) is not { } leader) return false;
-            if (leader.Member.Groups!.Drains.DrainForRemoval(id) is null)
-                leader.Member.Membership.Change(MembershipChange.Remove, id, "", reason => isDone |= reason is null);
-            leader.WakeAfter(1);
-            return isDone;
-        }, $"n{gone.Number} is removed");
+        Until(
+            () =>
+            {
+                if (_members.Find(static m => m.Alive && m.Member.Sessions.Leading) is not { } leader)
+                    return false;
+                if (leader.Member.Groups!.Drains.DrainForRemoval(id) is null)
+                    leader.Member.Membership.Change(MembershipChange.Remove, id, "", reason => isDone |= reason is null);
+                leader.WakeAfter(1);
+                return isDone;
+            },
+            $"n{gone.Number} is removed"
+        );
     }
 
     /// <summary>Starts a new member, adds it to the cluster and gives it its vote.</summary>
@@ -183,15 +203,18 @@ internal sealed class NeighborWorld : IMemberWorld
 
     private static IEnumerable<long> Indexes(long first, long last)
     {
-        for (long i = first; i <= last; i++) yield return i;
+        for (long i = first; i <= last; i++)
+            yield return i;
     }
 
     /// <summary>Creates a group, and runs until it is listed or reports a problem.</summary>
     public GroupRow Make(string name)
     {
         _operator!.Create(name, "raft", 1);
-        Until(() => Group is { } group && group.Name == name && (group.State == GroupState.Listed || group.Trouble.Length > 0),
-            "it is made");
+        Until(
+            () => Group is { } group && group.Name == name && (group.State == GroupState.Listed || group.Trouble.Length > 0),
+            "it is made"
+        );
         return Group!;
     }
 
@@ -201,7 +224,8 @@ internal sealed class NeighborWorld : IMemberWorld
         foreach (string path in member.Disk.Paths.Where(static p => p.EndsWith(".segment", StringComparison.Ordinal)))
         {
             int at = member.Disk.Peek(path).AsSpan().LastIndexOf(Neighbor.NameOf(partition));
-            if (at < 0) continue;
+            if (at < 0)
+                continue;
             member.Disk.FlipBit(path, at);
             return;
         }
@@ -226,7 +250,8 @@ internal sealed class NeighborWorld : IMemberWorld
         long deadline = Schedule.NowMicros + Timeout;
         while (!isReached())
         {
-            if (Schedule.NowMicros >= deadline) throw new BreachException("Progress", $"timed out waiting until {what}; {Describe()}");
+            if (Schedule.NowMicros >= deadline)
+                throw new BreachException("Progress", $"timed out waiting until {what}; {Describe()}");
             Run(stepMicros);
         }
     }
@@ -243,24 +268,29 @@ internal sealed class NeighborWorld : IMemberWorld
 
     public DigestChecker DigestsOf(int partition)
     {
-        if (!_digests.TryGetValue(partition, out var digests)) _digests.Add(partition, digests = new DigestChecker());
+        if (!_digests.TryGetValue(partition, out var digests))
+            _digests.Add(partition, digests = new DigestChecker());
         return digests;
     }
 
     public void OnLogged(SimMember member, int level, string text)
     {
-        if (Fabric.Trace.Verbose) Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
-        if (level > 0) Notes.Add($"n{member.Number} {text}");
+        if (Fabric.Trace.Verbose)
+            Fabric.Trace.Line(Schedule.NowMicros, "n" + member.Number, text);
+        if (level > 0)
+            Notes.Add($"n{member.Number} {text}");
     }
 
     public void OnApplied(SimMember member, int partition, long index)
     {
-        if (_breaks.Contains((member.Number, partition))) throw new InvariantException(Planted, $"at index {index}");
+        if (_breaks.Contains((member.Number, partition)))
+            throw new InvariantException(Planted, $"at index {index}");
     }
 
     public void OnBroken(SimMember member, int partition, Exception broken)
     {
-        if (broken is not InvariantException { Name: Planted }) System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(broken);
+        if (broken is not InvariantException { Name: Planted })
+            System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(broken);
     }
 
     public void OnTurn(SimMember member) => _checker.After(member, Schedule.NowMicros);
@@ -269,10 +299,16 @@ internal sealed class NeighborWorld : IMemberWorld
 
     private SimClock NewClock() => new(_seeds.Below(1L << 40), 0, 1_700_000_000_000);
 
-    private string Describe() => string.Join("; ", _clients.Select(static c => $"{c.Partition}: {c.Written} written"))
-        + string.Concat(_members.Where(static m => m.Alive).Select(static m =>
-            $"; n{m.Number} {m.Disk.UsedBytes} bytes, {m.Store!.Journal.Segments}, " +
-            string.Join(", ", m.Member.Groups!.All.Select(Describe))));
+    private string Describe() =>
+        string.Join("; ", _clients.Select(static c => $"{c.Partition}: {c.Written} written"))
+        + string.Concat(
+            _members
+                .Where(static m => m.Alive)
+                .Select(static m =>
+                    $"; n{m.Number} {m.Disk.UsedBytes} bytes, {m.Store!.Journal.Segments}, "
+                    + string.Join(", ", m.Member.Groups!.All.Select(Describe))
+                )
+        );
 
     private static string Describe(Partition p) =>
         $"{p.Number} {p.Status.Role} t{p.Status.Term} applied {p.Sessions.AppliedIndex}{(p.Sessions.Serving ? ", serving" : "")}";

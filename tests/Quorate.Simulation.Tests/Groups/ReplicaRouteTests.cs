@@ -6,8 +6,10 @@ namespace Quorate.Simulation.Tests.Groups;
 public class ReplicaRouteTests
 {
     [Fact]
-    public void Clients_spread_evenly_over_the_replicas() => Assert.All(
-        Enumerable.Range(0, 3_000).GroupBy(static seed => Route((ulong)seed).Next(64)), static g => Assert.InRange(g.Count(), 900, 1_100));
+    public void Clients_spread_evenly_over_the_replicas() =>
+        Assert.All(Enumerable.Range(0, 3_000).GroupBy(static seed => Route((ulong)seed).Next(64)), static g =>
+            Assert.InRange(g.Count(), 900, 1_100)
+        );
 
     [Fact]
     public void During_an_election_a_session_retries_the_replicas_that_answer()
@@ -18,7 +20,8 @@ public class ReplicaRouteTests
         for (int i = 0; i < 12; i++)
         {
             tried.Add(route.Next(64));
-            if (tried[i] is "b:1" or "c:1") route.OnAnswered(tried[i]!);
+            if (tried[i] is "b:1" or "c:1")
+                route.OnAnswered(tried[i]!);
         }
         Assert.All(tried.Take(8), static server => Assert.True(server is "b:1" or "c:1"));
         Assert.Equal([null, "a:1", "b:1", "c:1"], tried.Skip(8).Order(StringComparer.Ordinal));

@@ -25,9 +25,17 @@ public class ResizeTests
         AwaitReplicas(world, 3);
         var applied = world.Members[0].Member.Groups!.All.Select(static p => (p.Number, p.Sessions.AppliedIndex)).ToList();
         world.Members[0].Kill();
-        world.Until(() => applied.TrueForAll(was => world.Members.Any(m => m.Alive
-            && m.Member.Groups!.Find(was.Number) is { Sessions: { Leading: true, Serving: true } now }
-            && now.AppliedIndex >= was.AppliedIndex)), "the added members lead");
+        world.Until(
+            () =>
+                applied.TrueForAll(was =>
+                    world.Members.Any(m =>
+                        m.Alive
+                        && m.Member.Groups!.Find(was.Number) is { Sessions: { Leading: true, Serving: true } now }
+                        && now.AppliedIndex >= was.AppliedIndex
+                    )
+                ),
+            "the added members lead"
+        );
     }
 
     [Fact]
@@ -56,7 +64,8 @@ public class ResizeTests
             member.Kill();
             member.Disk.Crash();
         }
-        foreach (var member in returned.Take(2)) member.Start();
+        foreach (var member in returned.Take(2))
+            member.Start();
         AssertServes(world);
     }
 
@@ -77,7 +86,8 @@ public class ResizeTests
         Assert.Null(world.Ask(MembershipChange.Keep, returning));
         world.Operator.SetReplicas(Shop, 4);
         world.Until(() => returning.Member.Groups!.All.Count == 1, "it takes the partition back", stepMicros: 20);
-        foreach (var other in world.Members.Except([returning, stale])) other.Kill();
+        foreach (var other in world.Members.Except([returning, stale]))
+            other.Kill();
         Assert.Equal(0, returning.Store!.Journal.Find(1)!.Map.Last);
         stale.Start();
         world.Run(3_000_000);
@@ -188,20 +198,32 @@ public class ResizeTests
         Assert.DoesNotContain(world.Members[0].Member.Groups!.Catalog.Groups, static g => g.Name == "depot");
     }
 
-    private static NeighborWorld Formed(int members, int partitions, string protocol = "raft", int replicas = 0,
-        string storage = GroupRow.Disk)
+    private static NeighborWorld Formed(
+        int members,
+        int partitions,
+        string protocol = "raft",
+        int replicas = 0,
+        string storage = GroupRow.Disk
+    )
     {
         var world = new NeighborWorld(members);
         world.Form(partitions, protocol, replicas, storage);
-        foreach (var client in world.Clients) client.PauseMicros = 50_000;
+        foreach (var client in world.Clients)
+            client.PauseMicros = 50_000;
         return world;
     }
 
     private static void AwaitReplicas(NeighborWorld world, int replicas)
     {
-        world.Until(() => world.Group!.Partitions.All(p => !p.IsMoving && p.Present.Members.Length == replicas
-            && world.Members.Count(m => m.Alive && m.Member.Groups!.Find(p.Number) is { Sessions.Serving: true }) == replicas),
-            $"every partition has {replicas} replicas that serve");
+        world.Until(
+            () =>
+                world.Group!.Partitions.All(p =>
+                    !p.IsMoving
+                    && p.Present.Members.Length == replicas
+                    && world.Members.Count(m => m.Alive && m.Member.Groups!.Find(p.Number) is { Sessions.Serving: true }) == replicas
+                ),
+            $"every partition has {replicas} replicas that serve"
+        );
         AssertServes(world);
     }
 

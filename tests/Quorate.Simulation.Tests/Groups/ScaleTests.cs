@@ -12,11 +12,20 @@ public class ScaleTests
     public void A_cluster_grows_rebalances_and_shrinks_under_faults()
     {
         Check(12, 24);
-        if (Amounts.Full) Check(50, 1_000);
+        if (Amounts.Full)
+            Check(50, 1_000);
 
         static void Check(int members, int partitions)
         {
-            var outcome = SimRun.Run(1, new SimOptions { World = WorldKind.Scale, Members = members, Partitions = partitions });
+            var outcome = SimRun.Run(
+                1,
+                new SimOptions
+                {
+                    World = WorldKind.Scale,
+                    Members = members,
+                    Partitions = partitions,
+                }
+            );
             Assert.True(outcome.Broken is null, outcome.Detail);
             Assert.True(outcome.Faults > 0 && outcome.Operations > 3 * partitions);
         }
@@ -76,7 +85,8 @@ public class ScaleTests
     public void The_largest_admitted_catalog_fits_its_limit_after_every_partition_has_moved()
     {
         var root = new ClusterConfiguration(
-            Enumerable.Range(1, 3).Select(static i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, $"{i}:1".PadLeft(100, 'h'))));
+            Enumerable.Range(1, 3).Select(static i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, $"{i}:1".PadLeft(100, 'h')))
+        );
         var moved = new GroupPartition(1, root, [1, 2, 3]) { PresentAt = 1, LastEpoch = 1 };
         var groups = new List<GroupRow>();
         for (int size = GroupRow.MaxPartitions; size > 0; size /= 2)
@@ -86,9 +96,15 @@ public class ScaleTests
         Assert.Contains("would exceed 2 MiB", CatalogSize.ValidateResize(groups[0], 4, groups, root), StringComparison.Ordinal);
         Assert.Null(CatalogSize.ValidateResize(groups[0], 2, [.. groups, Wanted(256)], root));
 
-        GroupRow Wanted(int partitions) => new()
-        {
-            Name = $"g{groups.Count}", State = GroupState.Wanted, Protocol = "raft", PartitionCount = partitions, Replicas = 0, Epoch = 1,
-        };
+        GroupRow Wanted(int partitions) =>
+            new()
+            {
+                Name = $"g{groups.Count}",
+                State = GroupState.Wanted,
+                Protocol = "raft",
+                PartitionCount = partitions,
+                Replicas = 0,
+                Epoch = 1,
+            };
     }
 }

@@ -17,12 +17,14 @@ public class SharingTests
     {
         var world = new NeighborWorld(3);
         world.Form(6, protocol);
-        foreach (var client in world.Clients) client.AtOnce = 0;
+        foreach (var client in world.Clients)
+            client.AtOnce = 0;
         world.Until(() => world.Members.All(static m => Leads(m) == 2), "all lead alike");
         var (killed, others) = (world.Members[0], world.Members.Skip(1).ToList());
         killed.Kill();
         world.Until(() => others.Sum(Leads) == 6, "all partitions have leaders");
-        if (!atOnce) world.Until(() => others.TrueForAll(static m => Leads(m) == 3), "they have shared them");
+        if (!atOnce)
+            world.Until(() => others.TrueForAll(static m => Leads(m) == 3), "they have shared them");
         Assert.Equal([3, 3], others.Select(Leads));
         int changes = world.Notes.Count(IsNewLeader);
         world.Run(5_000_000);
@@ -34,15 +36,24 @@ public class SharingTests
     [Fact]
     public void Entries_go_first_where_clients_wait()
     {
-        var world = new NeighborWorld(3) { SnapshotBytes = AllOfIt, TrailingBytes = AllOfIt, RecentBytes = AllOfIt };
+        var world = new NeighborWorld(3)
+        {
+            SnapshotBytes = AllOfIt,
+            TrailingBytes = AllOfIt,
+            RecentBytes = AllOfIt,
+        };
         var (away, leader, partitions) = LeaveBehind(world, Writes);
         var (idle, used) = (partitions[..^1], partitions[^1]);
-        foreach (int p in idle) world.ClientOf(p).Close();
+        foreach (int p in idle)
+            world.ClientOf(p).Close();
         world.Run(200_000);
         away.Start();
         // Idle partitions skip every other heartbeat. The pause lets the member answer the first heartbeats of all three together.
-        world.Until(() => away.Member.Groups!.All.All(static p => p.Host!.Begun) && away.Member.Mesh.IsUp(leader.Member.Options.Self),
-            "it is linked", stepMicros: 100);
+        world.Until(
+            () => away.Member.Groups!.All.All(static p => p.Host!.Begun) && away.Member.Mesh.IsUp(leader.Member.Options.Self),
+            "it is linked",
+            stepMicros: 100
+        );
         away.PausedUntil = world.Schedule.NowMicros + 100_000;
         long before = idle.Sum(p => Received(away, p));
         world.Until(() => Received(away, used) >= Applied(leader, used), "it has caught up there", stepMicros: 100);
@@ -62,7 +73,8 @@ public class SharingTests
             away.Start();
             world.Until(() => Sent(world, leader, away).Count == 1, "the first one is under way");
             world.Run(200_000);
-            foreach (int idle in partitions.Where((_, i) => i != used)) world.ClientOf(idle).Close();
+            foreach (int idle in partitions.Where((_, i) => i != used))
+                world.ClientOf(idle).Close();
             world.Until(() => Sent(world, leader, away).Count == 3, "all are sent");
             Assert.DoesNotContain($"partition {partitions[used]}:", Sent(world, leader, away)[2], StringComparison.Ordinal);
         }
@@ -92,27 +104,37 @@ public class SharingTests
     }
 
     /// <summary>What a member said of the snapshots that it began to send.</summary>
-    private static List<string> Sent(NeighborWorld world, SimMember from, SimMember to) => world.Notes.FindAll(n =>
-        n.StartsWith($"n{from.Number} group", StringComparison.Ordinal) && n.EndsWith($"bytes) to n{to.Number}", StringComparison.Ordinal));
+    private static List<string> Sent(NeighborWorld world, SimMember from, SimMember to) =>
+        world.Notes.FindAll(n =>
+            n.StartsWith($"n{from.Number} group", StringComparison.Ordinal)
+            && n.EndsWith($"bytes) to n{to.Number}", StringComparison.Ordinal)
+        );
 
     /// <summary>A member is down while the three partitions that another one leads write so much.</summary>
     private static (SimMember Away, SimMember Leader, int[] Partitions) LeaveBehind(NeighborWorld world, int writes)
     {
         world.Form(6);
-        foreach (var client in world.Clients) client.AtOnce = 0;
+        foreach (var client in world.Clients)
+            client.AtOnce = 0;
         world.Until(() => world.Members.All(static m => Leads(m) == 2), "all lead alike");
         var (away, leader) = (world.Members[2], world.Members[0]);
         away.Kill();
         world.Until(() => Leads(leader) == 3, "it leads three");
         var clients = world.Clients.Where(c => leader.Member.Groups!.Find(c.Partition)!.Sessions.Leading).ToList();
-        foreach (var c in clients) (c.AtOnce, c.ValueBytes, c.Keys, c.PauseMicros) = (2, 12 * 1024, writes, 0);
+        foreach (var c in clients)
+            (c.AtOnce, c.ValueBytes, c.Keys, c.PauseMicros) = (2, 12 * 1024, writes, 0);
         var from = clients.ConvertAll(static c => c.Written);
-        world.Until(() =>
-        {
-            // The partitions write at different rates. Each stops by itself, so that their backlogs are equal.
-            foreach (var done in clients.Where((c, i) => c.AtOnce > 0 && c.Written >= from[i] + writes)) done.AtOnce = 0;
-            return clients.TrueForAll(static c => c.AtOnce == 0);
-        }, "they have written", stepMicros: 500);
+        world.Until(
+            () =>
+            {
+                // The partitions write at different rates. Each stops by itself, so that their backlogs are equal.
+                foreach (var done in clients.Where((c, i) => c.AtOnce > 0 && c.Written >= from[i] + writes))
+                    done.AtOnce = 0;
+                return clients.TrueForAll(static c => c.AtOnce == 0);
+            },
+            "they have written",
+            stepMicros: 500
+        );
         world.Run(500_000);
         return (away, leader, [.. clients.Select(static c => c.Partition)]);
     }

@@ -32,16 +32,22 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     private Prng _prng;
     private Connection? _connection;
     private (SimMember Member, int Life) _server;
-    private long _lastKey, _nextAt;
-    private bool _isWelcome, _isWaiting, _isStopped;
+    private long _lastKey,
+        _nextAt;
+    private bool _isWelcome,
+        _isWaiting,
+        _isStopped;
 
-    public GossipLoad(NeighborWorld cluster, ulong seed) : base(cluster.Fabric, new SimClock(0, 0, 0))
+    public GossipLoad(NeighborWorld cluster, ulong seed)
+        : base(cluster.Fabric, new SimClock(0, 0, 0))
     {
         (_cluster, _prng) = (cluster, new Prng(seed ^ 0x60_551B));
         _loss = _prng.Between(2, 10) / 10.0;
         _limits = new GossipLimits
         {
-            PageBytes = 512 << (int)_prng.Below(4), ContextBytes = 64 << (int)_prng.Below(4), QueueBytes = 16_384,
+            PageBytes = 512 << (int)_prng.Below(4),
+            ContextBytes = 64 << (int)_prng.Below(4),
+            QueueBytes = 16_384,
         };
     }
 
@@ -62,14 +68,20 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     /// <summary>Forgets the entries that a member has acknowledged and not passed on. A kill may lose those.</summary>
     public void BeforeKill(SimMember member)
     {
-        if (_server.Member == member) Disconnect();
-        _acknowledged.RemoveAll(write => write.At == member && write.Life == member.Incarnation
-            && !_cluster.Members.Any(other => other != member && Has(other, write.Key)));
+        if (_server.Member == member)
+            Disconnect();
+        _acknowledged.RemoveAll(write =>
+            write.At == member
+            && write.Life == member.Incarnation
+            && !_cluster.Members.Any(other => other != member && Has(other, write.Key))
+        );
     }
 
     /// <summary>Determines whether only this member has an entry that another member acknowledged.</summary>
-    public bool HasLastCopy(SimMember member) => _acknowledged.Exists(write => write.At != member && Has(member, write.Key)
-        && !_cluster.Members.Any(other => other != member && Has(other, write.Key)));
+    public bool HasLastCopy(SimMember member) =>
+        _acknowledged.Exists(write =>
+            write.At != member && Has(member, write.Key) && !_cluster.Members.Any(other => other != member && Has(other, write.Key))
+        );
 
     public void OnStarted(SimMember member) => _startedAtKey[member] = _lastKey;
 
@@ -103,31 +115,39 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         var frame = TypedFrames.Next(bytes, out _);
-        if (frame.IsEmpty) return 0;
+        if (frame.IsEmpty)
+            return 0;
         bool isDone = (AnswerCode)frame[1 + sizeof(long)] == AnswerCode.Done;
-        if (isDone && _isWelcome) _acknowledged.Add((_lastKey, _server.Member, _server.Life));
-        if (!isDone || (_isWelcome && _lastKey % WritesPerConnection == 0)) Disconnect();
-        else (_isWelcome, _isWaiting) = (true, false);
+        if (isDone && _isWelcome)
+            _acknowledged.Add((_lastKey, _server.Member, _server.Life));
+        if (!isDone || (_isWelcome && _lastKey % WritesPerConnection == 0))
+            Disconnect();
+        else
+            (_isWelcome, _isWaiting) = (true, false);
         return bytes.Length;
     }
 
     public void OnClosed(Connection connection, string reason)
     {
-        if (connection == _connection) (_connection, _isWelcome, _isWaiting) = (null, false, false);
+        if (connection == _connection)
+            (_connection, _isWelcome, _isWaiting) = (null, false, false);
     }
 
     // This client needs no timeouts, because no fault of this simulation leaves a connection silent.
     protected override long Poll(Instant now)
     {
-        if (_isStopped || _isWaiting) return Instant.Never;
-        if (now.Micros < _nextAt) return _nextAt;
+        if (_isStopped || _isWaiting)
+            return Instant.Never;
+        if (now.Micros < _nextAt)
+            return _nextAt;
         (_nextAt, _isWaiting) = (now.Micros + PauseMicros, true);
         if (_connection is null)
         {
             var member = _cluster.Members[(int)_prng.Below(_cluster.Members.Count)];
             (_server, _connection) = ((member, member.Incarnation), Network.Connect(member.ClientAddress, this));
         }
-        else Write(++_lastKey);
+        else
+            Write(++_lastKey);
         return Instant.Never;
     }
 
@@ -143,14 +163,14 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
     }
 
     private void Write(long key) => Send(GossipFrame.Write, w =>
-    {
-        w.Byte((byte)PrimitiveKind.Map);
-        w.Sized(s_map);
-        w.Sized(MapChange.KeyOf(key));
-        w.Sized(new byte[200]);
-        w.Bool(false); // it replaces all values that the member has
-        w.Int32(0);
-    });
+        {
+            w.Byte((byte)PrimitiveKind.Map);
+            w.Sized(s_map);
+            w.Sized(MapChange.KeyOf(key));
+            w.Sized(new byte[200]);
+            w.Bool(false); // it replaces all values that the member has
+            w.Int32(0);
+        });
 
     private void Send(GossipFrame kind, Action<ByteWriter> fields)
     {
@@ -186,8 +206,10 @@ internal sealed class GossipLoad : ClientTurns, IConnectionOwner
 
         public void Send(byte peer, string group, uint epoch, ReadOnlySpan<byte> message)
         {
-            if ((GossipMessage)message[0] == GossipMessage.Changes && load._prng.Chance(load._loss)) load.DroppedChanges++;
-            else host.Send(peer, group, epoch, message);
+            if ((GossipMessage)message[0] == GossipMessage.Changes && load._prng.Chance(load._loss))
+                load.DroppedChanges++;
+            else
+                host.Send(peer, group, epoch, message);
         }
     }
 }

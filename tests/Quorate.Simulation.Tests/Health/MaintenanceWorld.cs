@@ -35,19 +35,28 @@ internal sealed class MaintenanceWorld
     private readonly GossipLoad? _gossip;
     private Prng _random;
 
-    public MaintenanceWorld(ulong seed, string protocol, string storage, Action<string>? line = null, bool hasGossip = false,
-        int maxMembers = 5)
+    public MaintenanceWorld(
+        ulong seed,
+        string protocol,
+        string storage,
+        Action<string>? line = null,
+        bool hasGossip = false,
+        int maxMembers = 5
+    )
     {
         _random = new Prng(seed);
         int members = Math.Min(_random.Chance(0.7) ? 3 : 5, maxMembers);
         Cluster = new NeighborWorld(members, seed, line) { SnapshotBytes = 16 * 1024, TrailingBytes = 4 * 1024 };
         _gossip = hasGossip ? new GossipLoad(Cluster, seed) : null;
-        foreach (var member in Cluster.Members) _gossip?.Configure(member);
+        foreach (var member in Cluster.Members)
+            _gossip?.Configure(member);
         Cluster.Form((int)_random.Between(1, 4), protocol, storage: storage);
-        foreach (var client in Cluster.Clients) (client.Keys, client.ValueBytes) = (int.MaxValue, 1_000);
+        foreach (var client in Cluster.Clients)
+            (client.Keys, client.ValueBytes) = (int.MaxValue, 1_000);
         _firstUniqueKey = [.. Cluster.Clients.Select(static c => c.Written + 1)];
         Cluster.OthersWrite(WritesBefore);
-        foreach (var client in Cluster.Clients) client.PauseMicros = 100_000;
+        foreach (var client in Cluster.Clients)
+            client.PauseMicros = 100_000;
         _gossip?.Start();
     }
 
@@ -64,7 +73,8 @@ internal sealed class MaintenanceWorld
 
     /// <summary>Determines whether a member sees all replicas of the root and of every group in order.</summary>
     public static bool IsHealthy(SimMember member) =>
-        IsReady(member) && member.Member.Health.Survey.OfRoot().Replicas.All(static r => r.Condition == ReplicaCondition.Current)
+        IsReady(member)
+        && member.Member.Health.Survey.OfRoot().Replicas.All(static r => r.Condition == ReplicaCondition.Current)
         && ClusterHealth.Of(member.Member).Groups.All(static g => g.Trouble.Length == 0);
 
     /// <summary>Adds a member without a vote. It is restarted like the others, and no gate may wait for its promotion.</summary>
@@ -87,13 +97,16 @@ internal sealed class MaintenanceWorld
         {
             var next = pending[(int)_random.Below(pending.Count)];
             pending.Remove(next);
-            if (last is not null) Await(gate, last, next);
+            if (last is not null)
+                Await(gate, last, next);
             Restart(last = next, replacesDisks);
         }
         Cluster.Fabric.Heal();
         Cluster.Until(() => Cluster.Members.All(IsHealthy) || FindLoss() is not null, "the cluster is healthy again");
-        if (FindLoss() is { } loss) throw new BreachException(NothingLost, loss);
-        for (int i = 0; i < _firstUniqueKey.Length; i++) CheckWrites(Cluster.Clients[i], _firstUniqueKey[i]);
+        if (FindLoss() is { } loss)
+            throw new BreachException(NothingLost, loss);
+        for (int i = 0; i < _firstUniqueKey.Length; i++)
+            CheckWrites(Cluster.Clients[i], _firstUniqueKey[i]);
         _gossip?.Check();
     }
 
@@ -101,14 +114,22 @@ internal sealed class MaintenanceWorld
     {
         HasMetLastCopy |= _gossip?.HasLastCopy(next) == true;
         var witness = Cluster.Members[(int)_random.Below(Cluster.Members.Count)];
-        Cluster.Until(() => FindLoss() is not null || gate switch
-        {
-            MaintenanceGate.Ready => IsReady(last),
-            MaintenanceGate.SafeToStop => ClusterHealth.Of(next.Member).IsSafeToStop,
-            _ => IsHealthy(witness),
-        }, $"the gate {gate} opens after n{last.Number}", stepMicros: 1_000);
-        if (FindLoss() is { } loss) throw new BreachException(NothingLost, loss);
-        if (IsReady(last)) _gossip?.CheckReady(last);
+        Cluster.Until(
+            () =>
+                FindLoss() is not null
+                || gate switch
+                {
+                    MaintenanceGate.Ready => IsReady(last),
+                    MaintenanceGate.SafeToStop => ClusterHealth.Of(next.Member).IsSafeToStop,
+                    _ => IsHealthy(witness),
+                },
+            $"the gate {gate} opens after n{last.Number}",
+            stepMicros: 1_000
+        );
+        if (FindLoss() is { } loss)
+            throw new BreachException(NothingLost, loss);
+        if (IsReady(last))
+            _gossip?.CheckReady(last);
     }
 
     private void Restart(SimMember member, bool replacesDisk)
@@ -118,13 +139,16 @@ internal sealed class MaintenanceWorld
             _gossip?.BeforeKill(member);
             member.Kill();
         }
-        else member.Retire();
+        else
+            member.Retire();
         Cluster.Until(() => !member.Alive, $"n{member.Number} has stopped");
         Cluster.Run(_random.Between(5_000, 400_000));
-        if (replacesDisk) member.Disk = new SimDisk(_random.Next());
+        if (replacesDisk)
+            member.Disk = new SimDisk(_random.Next());
         Cluster.Fabric.Heal();
         var slow = Cluster.Members[(int)_random.Below(Cluster.Members.Count)];
-        if (slow != member) Cluster.Fabric.Slow(slow.Network.Number, member.Network.Number, new Delay(_random.Below(20_000), 2_000));
+        if (slow != member)
+            Cluster.Fabric.Slow(slow.Network.Number, member.Network.Number, new Delay(_random.Below(20_000), 2_000));
         member.Start();
         _gossip?.OnStarted(member);
     }
@@ -134,9 +158,11 @@ internal sealed class MaintenanceWorld
     {
         foreach (var member in Cluster.Members.Where(IsReady))
         {
-            if (member.Member.Health.Emptied.Count > 0) return $"n{member.Number} saw a partition lose its data";
+            if (member.Member.Health.Emptied.Count > 0)
+                return $"n{member.Number} saw a partition lose its data";
             var group = member.Member.Groups!.Catalog.Groups[0];
-            if (group.Trouble.Contains("cannot elect", StringComparison.Ordinal)) return group.Trouble;
+            if (group.Trouble.Contains("cannot elect", StringComparison.Ordinal))
+                return group.Trouble;
         }
         return null;
     }
@@ -150,10 +176,12 @@ internal sealed class MaintenanceWorld
         Cluster.Run(500_000);
         foreach (var member in Cluster.Members)
         {
-            if (member.Member.Groups!.Find(client.Partition)?.Sessions.Machine is not PartitionStateMachine machine) continue;
+            if (member.Member.Groups!.Find(client.Partition)?.Sessions.Machine is not PartitionStateMachine machine)
+                continue;
             int found = 0;
             for (long key = firstKey; key < firstKey + 2 * written; key++)
-                if (machine.Store.TryGetRow(PrimitiveKind.Map, map, BitConverter.GetBytes(key), out _)) found++;
+                if (machine.Store.TryGetRow(PrimitiveKind.Map, map, BitConverter.GetBytes(key), out _))
+                    found++;
             if (found < written)
                 throw new BreachException(NothingLost, $"n{member.Number} has {found} of {written} writes of partition {client.Partition}");
         }

@@ -15,7 +15,8 @@ public class ReadinessTests
     public void A_member_with_an_empty_disk_is_ready_when_it_has_its_vote_back()
     {
         var world = new NeighborWorld(3);
-        foreach (var member in world.Members) member.Start();
+        foreach (var member in world.Members)
+            member.Start();
         world.Until(() => world.Members.All(IsReady), "all are ready");
         var wiped = world.Members[2];
         wiped.Kill();
@@ -29,8 +30,10 @@ public class ReadinessTests
     public void A_cold_start_is_not_blocked(string protocol, string storage)
     {
         var world = Formed(3, protocol, storage);
-        foreach (var member in world.Members) member.Kill();
-        foreach (var member in world.Members) member.Start();
+        foreach (var member in world.Members)
+            member.Kill();
+        foreach (var member in world.Members)
+            member.Start();
         Assert.InRange(TimeToReady(world, world.Members[0]), 0, Readiness.LinkMicros);
         world.Until(() => world.Members.All(IsReady), "all are ready");
     }
@@ -56,7 +59,8 @@ public class ReadinessTests
         restarted.Kill();
         restarted.Start();
         Assert.InRange(TimeToReady(world, restarted), 0, Readiness.ElectionMicros / 2);
-        foreach (var other in world.Members.Skip(2)) other.Kill();
+        foreach (var other in world.Members.Skip(2))
+            other.Kill();
         world.Until(() => !restarted.Member.Serving, "it has no quorum");
         Assert.True(restarted.Member.HasCaughtUp);
     }

@@ -20,9 +20,12 @@ public class StaleBackupTests
         var (world, backup) = Formed(replicas);
         FallBehind(world, backup);
         var primary = world.LeaderOf(First);
-        Assert.All(world.Members, m => Assert.Equal(
-            ($"member {backup.Number} has no vote in partition 1", mayFail, mayFail > 0 || m != primary),
-            (GroupAt(m).Trouble, GroupAt(m).MayFail, ClusterHealth.Of(m.Member).IsSafeToStop)));
+        Assert.All(world.Members, m =>
+            Assert.Equal(
+                ($"member {backup.Number} has no vote in partition 1", mayFail, mayFail > 0 || m != primary),
+                (GroupAt(m).Trouble, GroupAt(m).MayFail, ClusterHealth.Of(m.Member).IsSafeToStop)
+            )
+        );
 
         _dropsFrames = false;
         world.Until(() => world.Members.All(m => GroupAt(m).Trouble.Length == 0 && GroupAt(m).MayFail == replicas - 1), "it is in sync");
@@ -43,14 +46,18 @@ public class StaleBackupTests
         var (world, backup) = Formed(3);
         FallBehind(world, backup);
         RestartOthers(world, backup);
-        world.Until(() =>
-        {
-            Assert.False(backup.Member.Groups!.Find(First) is { Sessions.Serving: true }, "the stale copy serves");
-            return world.Members.All(static m => m.Member.Groups!.All is [{ Number: > First, Sessions.Serving: true }]);
-        }, "a new partition serves");
+        world.Until(
+            () =>
+            {
+                Assert.False(backup.Member.Groups!.Find(First) is { Sessions.Serving: true }, "the stale copy serves");
+                return world.Members.All(static m => m.Member.Groups!.All is [{ Number: > First, Sessions.Serving: true }]);
+            },
+            "a new partition serves"
+        );
         world.Run(1_000_000);
         Assert.All(world.Members, static m =>
-            Assert.Equal("partition 1 was emptied, because too many members restarted", GroupAt(m).Trouble));
+            Assert.Equal("partition 1 was emptied, because too many members restarted", GroupAt(m).Trouble)
+        );
     }
 
     [Fact]

@@ -27,9 +27,17 @@ public class KeyWorldTests(ITestOutputHelper output)
         });
         Func<KeyStats, long>[] checks =
         [
-            static s => s.Writes, static s => s.Transactions, static s => s.Listings, static s => s.LargeRows, static s => s.FollowStates,
-            static s => s.FollowMoves, static s => s.MisroutesRefused, static s => s.OlderClientsRefused, static s => s.StaleTokensRefused,
-            static s => s.RefusedAfterLoss, static s => s.ServedAlone,
+            static s => s.Writes,
+            static s => s.Transactions,
+            static s => s.Listings,
+            static s => s.LargeRows,
+            static s => s.FollowStates,
+            static s => s.FollowMoves,
+            static s => s.MisroutesRefused,
+            static s => s.OlderClientsRefused,
+            static s => s.StaleTokensRefused,
+            static s => s.RefusedAfterLoss,
+            static s => s.ServedAlone,
         ];
         Assert.All(checks, count => Assert.True(seen.Sum(count) > 0, $"a check never ran: {string.Join('\n', seen)}"));
         Assert.Equal(0, seen.Sum(static s => s.Undecided));

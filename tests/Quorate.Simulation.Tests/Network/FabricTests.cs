@@ -19,7 +19,8 @@ public class FabricTests
         {
             int n = Math.Min(Take, bytes.Length);
             Heard.Append(Encoding.ASCII.GetString(bytes[..n]));
-            if (n < bytes.Length) connection.Again();
+            if (n < bytes.Length)
+                connection.Again();
             return n;
         }
 
@@ -44,11 +45,14 @@ public class FabricTests
         public Room(ulong seed)
         {
             Fabric = new SimFabric(Schedule, seed, new Trace(null)) { Chop = 0.5 };
-            SimNetwork? a = null, b = null;
-            bool askedA = false, askedB = false;
+            SimNetwork? a = null,
+                b = null;
+            bool askedA = false,
+                askedB = false;
             a = Fabric.AddMachine(() =>
             {
-                if (askedA) return;
+                if (askedA)
+                    return;
                 askedA = true;
                 Schedule.After(1, () =>
                 {
@@ -59,7 +63,8 @@ public class FabricTests
             });
             b = Fabric.AddMachine(() =>
             {
-                if (askedB) return;
+                if (askedB)
+                    return;
                 askedB = true;
                 Schedule.After(1, () =>
                 {
@@ -84,9 +89,7 @@ public class FabricTests
         public void Run(long micros)
         {
             long until = Schedule.NowMicros + micros;
-            while (Schedule.Step(until))
-            {
-            }
+            while (Schedule.Step(until)) { }
         }
     }
 

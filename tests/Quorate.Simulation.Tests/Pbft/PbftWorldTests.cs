@@ -11,7 +11,8 @@ public class PbftWorldTests(ITestOutputHelper output)
     [Fact]
     public void The_same_seed_is_the_same_world()
     {
-        for (ulong seed = 1; seed <= 6; seed++) Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
+        for (ulong seed = 1; seed <= 6; seed++)
+            Assert.Equal(SimRun.Run(seed, Options), SimRun.Run(seed, Options with { Line = _ => { } }));
     }
 
     /// <summary>
@@ -34,11 +35,15 @@ public class PbftWorldTests(ITestOutputHelper output)
     public void Who_does_not_lie_agrees_and_goes_on()
     {
         ulong seeds = Amounts.Of(15, 1_000);
-        long operations = 0, faults = 0;
+        long operations = 0,
+            faults = 0;
         for (ulong seed = 0; seed < seeds; seed++)
         {
             var outcome = SimRun.Run(seed, Options);
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol pbft --seed {seed}\n{outcome.Detail}");
+            Assert.True(
+                outcome.Broken is null,
+                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol pbft --seed {seed}\n{outcome.Detail}"
+            );
             operations += outcome.Operations;
             faults += outcome.Faults;
         }

@@ -21,7 +21,8 @@ public partial class PictureTests
         Assert.Contains("c1", story.Lanes);
         Assert.Contains(story.Messages, m => m.Arrived > m.Sent);
         Assert.Contains(story.Messages, m => m.Text.StartsWith("Append t", StringComparison.Ordinal)); // what a message says, not how long it is
-        foreach (var kindOf in (TimelineSpanKind[])[TimelineSpanKind.Role, TimelineSpanKind.Disk, TimelineSpanKind.Operation]) Assert.Contains(story.Spans, s => s.Kind == kindOf && s.To > s.From);
+        foreach (var kindOf in (TimelineSpanKind[])[TimelineSpanKind.Role, TimelineSpanKind.Disk, TimelineSpanKind.Operation])
+            Assert.Contains(story.Spans, s => s.Kind == kindOf && s.To > s.From);
         Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Role && s.Text.StartsWith("Leader", StringComparison.Ordinal));
         Assert.Contains(story.Marks, m => m.Kind == TimelineMarkKind.Fault);
 
@@ -40,7 +41,9 @@ public partial class PictureTests
         var outcome = SimRun.Run(3, Options(WorldKind.Cas) with { Timeline = story });
         Assert.Equal(SimRun.Run(3, Options(WorldKind.Cas)), outcome);
         Assert.Contains(story.Messages, m => m.Arrived > m.Sent && m.Text.Length > 0);
-        Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Operation && s.To > s.From && s.Text.StartsWith("Write k", StringComparison.Ordinal));
+        Assert.Contains(story.Spans, s =>
+            s.Kind == TimelineSpanKind.Operation && s.To > s.From && s.Text.StartsWith("Write k", StringComparison.Ordinal)
+        );
         Assert.Contains(story.Spans, s => s.Kind == TimelineSpanKind.Disk);
     }
 
@@ -58,7 +61,8 @@ public partial class PictureTests
     {
         var story = new RunTimeline();
         long last = 0;
-        for (int i = 0; i < RunTimeline.MaxMessages * 3; i++) last = story.Sent("n1", "n2", i, "m");
+        for (int i = 0; i < RunTimeline.MaxMessages * 3; i++)
+            last = story.Sent("n1", "n2", i, "m");
         story.Arrived(last, 1_000_000);
         story.Arrived(0, 5); // long gone
         Assert.True(story.Messages.Count <= RunTimeline.MaxMessages * 2 && story.LeftOut >= RunTimeline.MaxMessages);
@@ -76,15 +80,24 @@ public partial class PictureTests
         try
         {
             string file = Path.Combine(folder.FullName, "p.html");
-            File.WriteAllText(file, TimelinePage.Of(story, outcome with { Broken = "Sake", Detail = "for the picture's" }, "a world", "none").Replace("</body>", Hand + "</body>", StringComparison.Ordinal));
+            File.WriteAllText(
+                file,
+                TimelinePage
+                    .Of(story, outcome with { Broken = "Sake", Detail = "for the picture's" }, "a world", "none")
+                    .Replace("</body>", Hand + "</body>", StringComparison.Ordinal)
+            );
             string dom = Dom(file + "#from=0&to=400000&event=5", folder.FullName);
-            int drawn = int.Parse(Regex.Match(dom, "data-drawn=\"([0-9]+)\"").Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture);
+            int drawn = int.Parse(
+                Regex.Match(dom, "data-drawn=\"([0-9]+)\"").Groups[1].Value,
+                System.Globalization.CultureInfo.InvariantCulture
+            );
             Assert.True(drawn > 20, $"{drawn} things were drawn");
             Assert.Contains("Sake</span> was violated", dom, StringComparison.Ordinal);
             Assert.Matches("<tr class=\"on\">", dom);
             Assert.Matches("id=\"said\"[^>]*><b>[0-9]+\\.[0-9]{6}", dom);
             Assert.Contains("disk operation", dom, StringComparison.Ordinal);
-            foreach (string did in (string[])["zoomed", "moved", "told", "stepped"]) Assert.Contains($"data-{did}=\"true\"", dom, StringComparison.Ordinal);
+            foreach (string did in (string[])["zoomed", "moved", "told", "stepped"])
+                Assert.Contains($"data-{did}=\"true\"", dom, StringComparison.Ordinal);
         }
         finally
         {
@@ -108,11 +121,30 @@ public partial class PictureTests
 
     private static string Dom(string url, string profile)
     {
-        using var browser = Process.Start(new ProcessStartInfo(ChromiumFactAttribute.Path, ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--user-data-dir=" + profile, "--virtual-time-budget=3000", "--dump-dom", "file://" + url]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var browser = Process.Start(
+            new ProcessStartInfo(
+                ChromiumFactAttribute.Path,
+                [
+                    "--headless=new",
+                    "--no-sandbox",
+                    "--disable-gpu",
+                    "--disable-dev-shm-usage",
+                    "--user-data-dir=" + profile,
+                    "--virtual-time-budget=3000",
+                    "--dump-dom",
+                    "file://" + url,
+                ]
+            )
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
         browser.ErrorDataReceived += (_, _) => { };
         browser.BeginErrorReadLine();
         string dom = browser.StandardOutput.ReadToEnd();
-        if (!browser.WaitForExit(180_000)) browser.Kill(entireProcessTree: true);
+        if (!browser.WaitForExit(180_000))
+            browser.Kill(entireProcessTree: true);
         return dom;
     }
 
@@ -128,6 +160,7 @@ public sealed class ChromiumFactAttribute : FactAttribute
 
     public ChromiumFactAttribute()
     {
-        if (!File.Exists(Path)) Skip = $"there is no {Path}";
+        if (!File.Exists(Path))
+            Skip = $"there is no {Path}";
     }
 }

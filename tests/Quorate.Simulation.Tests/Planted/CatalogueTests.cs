@@ -6,32 +6,42 @@ namespace Quorate.Simulation.Tests.Planted;
 /// <summary>The catalogue of planted bugs, and the page that is made from it (QUORATE_REWRITE=1 writes its table anew).</summary>
 public class CatalogueTests
 {
-    private const string Begin = "<!-- the table is made from src/Quorate.Simulation/Planted/catalogue.txt -->\n", End = "\n<!-- end of the table -->";
+    private const string Begin = "<!-- the table is made from src/Quorate.Simulation/Planted/catalogue.txt -->\n",
+        End = "\n<!-- end of the table -->";
 
     [Fact]
     public void Every_row_names_a_rule_a_source_a_promise_and_a_way()
     {
-        Assert.All(PlantedBugCatalog.All, b => Assert.True(b.Rule.Length > 0 && b.Origin.Length > 0 && b.Promise.Length > 0 && b.Methods.Count > 0, b.Name));
+        Assert.All(PlantedBugCatalog.All, b =>
+            Assert.True(b.Rule.Length > 0 && b.Origin.Length > 0 && b.Promise.Length > 0 && b.Methods.Count > 0, b.Name)
+        );
         Assert.Equal(PlantedBugCatalog.All.Count, PlantedBugCatalog.All.Select(b => b.Name).Distinct().Count());
     }
 
     /// <summary>The issue asks for sixty that the worlds catch; what a test of one room tells does not count.</summary>
     [Fact]
-    public void The_simulator_catches_at_least_sixty() => Assert.True(PlantedBugCatalog.All.Count(b => b.Simulated) >= 60, $"{PlantedBugCatalog.All.Count(b => b.Simulated)}");
+    public void The_simulator_catches_at_least_sixty() =>
+        Assert.True(PlantedBugCatalog.All.Count(b => b.Simulated) >= 60, $"{PlantedBugCatalog.All.Count(b => b.Simulated)}");
 
     [Fact]
     public void Every_play_that_is_named_is_there() =>
-        Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Methods).Where(h => h.Tool == DetectionTool.Play), h => Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name));
+        Assert.All(PlantedBugCatalog.All.SelectMany(b => b.Methods).Where(h => h.Tool == DetectionTool.Play), h =>
+            Assert.True(File.Exists(Path.Combine(Tests(), "Scenarios", h.Name + ".txt")), h.Name)
+        );
 
     [Fact]
     public void The_page_holds_the_catalogue()
     {
-        string file = Path.Combine(Tests(), "..", "..", "docs", "evidence", "mutants.md"), written = File.ReadAllText(file);
-        int from = written.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length, to = written.IndexOf(End, StringComparison.Ordinal);
+        string file = Path.Combine(Tests(), "..", "..", "docs", "evidence", "mutants.md"),
+            written = File.ReadAllText(file);
+        int from = written.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length,
+            to = written.IndexOf(End, StringComparison.Ordinal);
         Assert.True(from >= Begin.Length && to >= from, "the page has no place for the table");
         string wanted = written[..from] + PlantedBugCatalog.Table() + written[to..];
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(file, wanted);
-        else Assert.Equal(wanted, written);
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(file, wanted);
+        else
+            Assert.Equal(wanted, written);
     }
 
     [Theory]
@@ -43,7 +53,10 @@ public class CatalogueTests
     [Fact]
     [Trait("Category", "Mutants")]
     public void Every_planted_bug_stands_in_the_catalogue_and_no_other() =>
-        Assert.Equal(Enum.GetNames<Mutant>().Where(n => n != nameof(Mutant.None)).Order(StringComparer.Ordinal), PlantedBugCatalog.All.Select(b => b.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            Enum.GetNames<Mutant>().Where(n => n != nameof(Mutant.None)).Order(StringComparer.Ordinal),
+            PlantedBugCatalog.All.Select(b => b.Name).Order(StringComparer.Ordinal)
+        );
 #endif
 
     private static string Tests([CallerFilePath] string here = "") => Path.GetDirectoryName(Path.GetDirectoryName(here))!;

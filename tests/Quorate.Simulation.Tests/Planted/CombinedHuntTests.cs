@@ -36,7 +36,8 @@ public class CombinedHuntTests
         {
             var caught = Assert.Throws<BreachException>(() =>
             {
-                for (ulong seed = 0; seed < MostSeeds; seed++) simulate(seed);
+                for (ulong seed = 0; seed < MostSeeds; seed++)
+                    simulate(seed);
             });
             Assert.Equal(promise, caught.Promise);
         }

@@ -21,14 +21,18 @@ public class CoverageTests
     [InlineData("Totem", "Totem")]
     [InlineData("Primary-backup", "PrimaryBackup")]
     public void A_protocols_README_has_the_same_numbers(string room, string folder) =>
-        Assert.Contains(ListOf(room),
-            File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")), StringComparison.Ordinal);
+        Assert.Contains(
+            ListOf(room),
+            File.ReadAllText(Path.Combine(Root(), "src", "Quorate.Protocols", folder, "README.md")),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void A_world_says_which_messages_came_to_whom()
     {
         var tally = new CoverageTally();
-        for (ulong seed = 1; seed <= 4; seed++) tally.Add(SimRun.Run(seed, new SimOptions()));
+        for (ulong seed = 1; seed <= 4; seed++)
+            tally.Add(SimRun.Run(seed, new SimOptions()));
         Assert.Equal(4, tally.Seeds);
         int Named(string name) => tally.Classifier!.Names.ToList().IndexOf(name);
         Assert.Equal(4, tally.SeedsOf(Named("AppendEntries"), Role.Follower));
@@ -43,13 +47,15 @@ public class CoverageTests
     public void A_rule_counts_in_the_seeds_that_reach_it()
     {
         var tally = new CoverageTally();
-        for (ulong seed = 1; seed <= 3; seed++) tally.Add(SimRun.Run(seed, new SimOptions()));
+        for (ulong seed = 1; seed <= 3; seed++)
+            tally.Add(SimRun.Run(seed, new SimOptions()));
         Assert.Equal(3, tally.SeedsOf(Rule.TermOpened));
         Assert.Equal(0, tally.SeedsOf(Rule.SessionExpired)); // the core world has none
     }
 #endif
 
-    private static string Root([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
+    private static string Root([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 
     /// <summary>The numbered list of a protocol's README.</summary>
     private static string ListOf(string room)

@@ -11,10 +11,13 @@ public class ScenarioTests
     [Theory, MemberData(nameof(Names))]
     public void Plays_as_written(string name)
     {
-        string file = Path.Combine(Folder(), name + ".txt"), written = File.ReadAllText(file);
+        string file = Path.Combine(Folder(), name + ".txt"),
+            written = File.ReadAllText(file);
         var (played, broken) = Scenario.Run(written);
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(file, played);
-        else Assert.Equal(written, played);
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(file, played);
+        else
+            Assert.Equal(written, played);
         Assert.True(broken is null, broken);
     }
 
@@ -23,8 +26,10 @@ public class ScenarioTests
     public void An_older_copy_is_detected_after_at_most_24_starts(int starts, bool isDetected)
     {
         string alone = string.Concat(Enumerable.Repeat("start n3\nrun 100ms\nkill n3\n", starts - 1));
-        var (played, broken) = Scenario.Run("cluster 3 leader=n1\nstop n3\ncopy n3\nstart n3\nuntil n3 serves\nstop n3\nrestore n3\n"
-            + $"isolate n3\n{alone}heal\nstart n3\nrun 500ms\nexpect n3 up\n");
+        var (played, broken) = Scenario.Run(
+            "cluster 3 leader=n1\nstop n3\ncopy n3\nstart n3\nuntil n3 serves\nstop n3\nrestore n3\n"
+                + $"isolate n3\n{alone}heal\nstart n3\nrun 500ms\nexpect n3 up\n"
+        );
         Assert.True(broken is null, broken);
         Assert.Equal(isDetected, played.Contains("the data directory of member 3 is an older copy", StringComparison.Ordinal));
     }
@@ -38,17 +43,32 @@ public class ScenarioTests
         {
             string first = File.ReadLines(Path.Combine(Folder(), name + ".txt")).First();
             int colon = first.IndexOf(": ", StringComparison.Ordinal);
-            Assert.True(first.StartsWith("# ", StringComparison.Ordinal) && colon > 0, $"{name}.txt does not begin with '# page.md §N: the sentence'");
-            rows.Add((first[2..colon], $"| {first[2..colon]} | [{name}]({name}.txt) | {first[(colon + 2)..].Replace("|", "\\|", StringComparison.Ordinal)} |"));
+            Assert.True(
+                first.StartsWith("# ", StringComparison.Ordinal) && colon > 0,
+                $"{name}.txt does not begin with '# page.md §N: the sentence'"
+            );
+            rows.Add(
+                (
+                    first[2..colon],
+                    $"| {first[2..colon]} | [{name}]({name}.txt) | {first[(colon + 2)..].Replace("|", "\\|", StringComparison.Ordinal)} |"
+                )
+            );
         }
-        string file = Path.Combine(Folder(), "README.md"), written = File.ReadAllText(file);
+        string file = Path.Combine(Folder(), "README.md"),
+            written = File.ReadAllText(file);
         int from = written.IndexOf("| rule |", StringComparison.Ordinal);
-        string wanted = written[..from] + "| rule | file | what it keeps |\n|---|---|---|\n" + string.Concat(rows.OrderBy(r => r.Rule, StringComparer.Ordinal).Select(r => r.Row + "\n"));
-        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") File.WriteAllText(file, wanted);
-        else Assert.Equal(wanted, written);
+        string wanted =
+            written[..from]
+            + "| rule | file | what it keeps |\n|---|---|---|\n"
+            + string.Concat(rows.OrderBy(r => r.Rule, StringComparer.Ordinal).Select(r => r.Row + "\n"));
+        if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            File.WriteAllText(file, wanted);
+        else
+            Assert.Equal(wanted, written);
     }
 
-    private static IEnumerable<string> Files() => Directory.GetFiles(Folder(), "*.txt").Select(f => Path.GetFileNameWithoutExtension(f)!).Order(StringComparer.Ordinal);
+    private static IEnumerable<string> Files() =>
+        Directory.GetFiles(Folder(), "*.txt").Select(f => Path.GetFileNameWithoutExtension(f)!).Order(StringComparer.Ordinal);
 
     private static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;
 }

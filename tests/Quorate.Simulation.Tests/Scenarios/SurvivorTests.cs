@@ -12,7 +12,8 @@ public class SurvivorTests
     [InlineData("totem")]
     public void A_new_cluster_begins_with_one_survivor(string protocol)
     {
-        var (text, broken) = Scenario.Run($"""
+        var (text, broken) = Scenario.Run(
+            $"""
             cluster 3 protocol={protocol} snapshot=64KiB
             client W n1 n2 n3
             W create /kept before
@@ -44,7 +45,8 @@ public class SurvivorTests
             until W connected
             W get /kept
             expect W told "again, version 1055246"
-            """);
+            """
+        );
         Assert.True(broken is null, text);
     }
 
@@ -54,23 +56,27 @@ public class SurvivorTests
     public void What_no_cluster_can_begin_with_is_one_clear_line(string commands, string line)
     {
         commands = commands.Replace("ruin", "disk n1 ruin", StringComparison.Ordinal);
-        var (text, broken) = Scenario.Run($"cluster 3\nclient X n1\nX create /a treasure\nX create /b\nX create /c\nkill n1 n2 " +
-            $"n3\n{commands}\nexpect n1 said \"{line}\"");
+        var (text, broken) = Scenario.Run(
+            $"cluster 3\nclient X n1\nX create /a treasure\nX create /b\nX create /c\nkill n1 n2 "
+                + $"n3\n{commands}\nexpect n1 said \"{line}\""
+        );
         Assert.True(broken is null, text);
     }
 
     [Fact]
     public void Members_that_believe_nobody_say_what_to_do_instead()
     {
-        var (text, broken) = Scenario.Run("cluster 4 protocol=pbft\nkill n1 n2 n3 n4\nrecover n1\nexpect n1 said \"quorate members " +
-            "approve\"");
+        var (text, broken) = Scenario.Run(
+            "cluster 4 protocol=pbft\nkill n1 n2 n3 n4\nrecover n1\nexpect n1 said \"quorate members " + "approve\""
+        );
         Assert.True(broken is null, text);
     }
 
     [Fact]
     public void At_level_mapped_a_killed_member_can_be_the_one()
     {
-        var (text, broken) = Scenario.Run("""
+        var (text, broken) = Scenario.Run(
+            """
             cluster 3 level=mapped
             client X n1 n2 n3
             X create /a 1
@@ -82,7 +88,8 @@ public class SurvivorTests
             until X connected
             X get /a
             expect X told "1, version 1055232"
-            """);
+            """
+        );
         Assert.True(broken is null, text);
     }
 }

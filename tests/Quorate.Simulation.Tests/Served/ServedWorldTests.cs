@@ -9,7 +9,10 @@ internal static class ServedHunt
         for (ulong seed = from; seed < to; seed++)
         {
             var outcome = SimRun.Run(seed, Options with { Protocol = protocol });
-            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol {protocol} --world served --seed {seed} --fault-seconds 4\n{outcome.Detail}");
+            Assert.True(
+                outcome.Broken is null,
+                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol {protocol} --world served --seed {seed} --fault-seconds 4\n{outcome.Detail}"
+            );
         }
     }
 }

@@ -19,27 +19,49 @@ public class ScriptTests
             var drawn = SimRun.Run(seed, options with { Record = record });
             Assert.Equal(drawn, SimRun.Run(seed, options)); // taking down changes nothing
             var said = SimRun.Run(seed, options with { Script = record.Script() });
-            Assert.True(drawn.Hash == said.Hash && drawn.Operations == said.Operations && drawn.Faults == said.Faults, $"seed {seed}: {drawn} and {said}");
+            Assert.True(
+                drawn.Hash == said.Hash && drawn.Operations == said.Operations && drawn.Faults == said.Faults,
+                $"seed {seed}: {drawn} and {said}"
+            );
             faults += record.Faults.Count;
         }
         Assert.True(faults > seeds * 3, $"{faults} faults in {seeds} worlds: too tame");
     }
 
-    internal static SimOptions OptionsOf(WorldKind kind) => kind switch { WorldKind.Core => CoreHunt.Options, WorldKind.Served => ServedHunt.Options, _ => new SimOptions { World = kind, FaultMicros = 2_000_000 } };
+    internal static SimOptions OptionsOf(WorldKind kind) =>
+        kind switch
+        {
+            WorldKind.Core => CoreHunt.Options,
+            WorldKind.Served => ServedHunt.Options,
+            _ => new SimOptions { World = kind, FaultMicros = 2_000_000 },
+        };
 
     [Fact]
     public void Who_is_hit_can_be_said_otherwise()
     {
         var record = new WorldRecord();
         ulong seed = 1;
-        while (!record.Faults.Exists(f => f.Name == "power-cut" && f.On.Count > 0)) SimRun.Run(seed++, CoreHunt.Options with { Record = record = new WorldRecord() });
+        while (!record.Faults.Exists(f => f.Name == "power-cut" && f.On.Count > 0))
+            SimRun.Run(seed++, CoreHunt.Options with { Record = record = new WorldRecord() });
         seed--;
         var crash = record.Faults.Find(f => f.Name == "power-cut")!;
         foreach (string member in (string[])["n1", "n2"])
         {
             var again = new WorldRecord();
             var lost = new List<string>();
-            _ = SimRun.Run(seed, CoreHunt.Options with { Script = record.Script() with { Faults = [crash with { On = [member] }] }, Record = again, Line = line => { if (line.Contains("loses power", StringComparison.Ordinal)) lost.Add(line); } });
+            _ = SimRun.Run(
+                seed,
+                CoreHunt.Options with
+                {
+                    Script = record.Script() with { Faults = [crash with { On = [member] }] },
+                    Record = again,
+                    Line = line =>
+                    {
+                        if (line.Contains("loses power", StringComparison.Ordinal))
+                            lost.Add(line);
+                    },
+                }
+            );
             Assert.Equal([member], Assert.Single(again.Faults).On);
             Assert.Contains(member, Assert.Single(lost), StringComparison.Ordinal);
         }
@@ -50,7 +72,18 @@ public class ScriptTests
     {
         foreach (var options in (SimOptions[])[CoreHunt.Options, ServedHunt.Options, OptionsOf(WorldKind.Cas)])
         {
-            var outcome = SimRun.Run(7, options with { Script = new WorldScript { Faults = [], Clients = new() { [1] = [1, 2, 3] }, CalmNetwork = true } });
+            var outcome = SimRun.Run(
+                7,
+                options with
+                {
+                    Script = new WorldScript
+                    {
+                        Faults = [],
+                        Clients = new() { [1] = [1, 2, 3] },
+                        CalmNetwork = true,
+                    },
+                }
+            );
             Assert.True(outcome.Broken is null && outcome.Faults == 0 && outcome.Operations > 0, outcome.ToString());
         }
     }

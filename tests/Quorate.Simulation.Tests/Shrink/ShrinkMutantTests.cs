@@ -22,7 +22,9 @@ public class ShrinkMutantTests(ITestOutputHelper output)
         var broken = FirstBroken(options);
         var shrunk = Shrinker.Shrink(broken, options, tries: kind == WorldKind.Served ? 60 : 700, () => false);
         Assert.NotNull(shrunk);
-        string text = (shrunk.Scenario with { Mutant = mutant.ToString() }).Write($"{kind} seed {broken.Seed}: {shrunk.Before.To(shrunk.After)}");
+        string text = (shrunk.Scenario with { Mutant = mutant.ToString() }).Write(
+            $"{kind} seed {broken.Seed}: {shrunk.Before.To(shrunk.After)}"
+        );
         output.WriteLine($"{shrunk.Tries} worlds, {(shrunk.Whole ? "nothing more can go" : "ended early")}\n{text}");
         Assert.Equal(broken.Broken, shrunk.Outcome.Broken);
         Assert.True(shrunk.After.Faults <= mostFaults && shrunk.After.Turns <= shrunk.Before.Turns, shrunk.Before.To(shrunk.After));
@@ -40,9 +42,11 @@ public class ShrinkMutantTests(ITestOutputHelper output)
         foreach (string file in Directory.GetFiles(Folder(), "*.txt").Order(StringComparer.Ordinal))
         {
             string text = File.ReadAllText(file);
-            if (!SeededScenario.Is(text)) continue;
+            if (!SeededScenario.Is(text))
+                continue;
             Assert.Null(SeededScenario.Read(text).Run(null, out var outcome));
-            if (outcome.Broken is not null) played++;
+            if (outcome.Broken is not null)
+                played++;
         }
         Assert.True(played > 0);
     }
@@ -52,7 +56,8 @@ public class ShrinkMutantTests(ITestOutputHelper output)
     private static SimOutcome FirstBroken(SimOptions options)
     {
         for (ulong seed = 1; seed <= 200; seed++)
-            if (SimRun.Run(seed, options) is { Broken: not null } broken) return broken;
+            if (SimRun.Run(seed, options) is { Broken: not null } broken)
+                return broken;
         throw new InvalidOperationException($"{options.Mutant} is not caught in 200 seeds");
     }
 }

@@ -12,7 +12,15 @@ public class ShrinkTests
     {
         var wanted = Enumerable.Range(1, needed).Select(i => i * 29).ToList();
         int tries = 0;
-        var least = DeltaDebugger.Min(Enumerable.Range(0, 100).ToList(), part => { tries++; return wanted.TrueForAll(part.Contains); }, () => false);
+        var least = DeltaDebugger.Min(
+            Enumerable.Range(0, 100).ToList(),
+            part =>
+            {
+                tries++;
+                return wanted.TrueForAll(part.Contains);
+            },
+            () => false
+        );
         Assert.Equal(wanted, least);
         Assert.True(tries < 200, $"{tries} tries");
     }
@@ -21,7 +29,15 @@ public class ShrinkTests
     public void A_search_that_is_ended_keeps_the_smallest_so_far()
     {
         int tries = 0;
-        var least = DeltaDebugger.Min(Enumerable.Range(0, 64).ToList(), part => { tries++; return part.Contains(0); }, () => tries >= 4);
+        var least = DeltaDebugger.Min(
+            Enumerable.Range(0, 64).ToList(),
+            part =>
+            {
+                tries++;
+                return part.Contains(0);
+            },
+            () => tries >= 4
+        );
         Assert.Equal(4, tries);
         Assert.True(least.Count is > 1 and < 64 && least.Contains(0), $"{least.Count}");
     }

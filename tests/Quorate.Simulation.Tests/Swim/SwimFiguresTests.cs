@@ -12,7 +12,13 @@ public class SwimFiguresTests(ITestOutputHelper output)
     private static SwimWorld Of(int peers, SwimFaultProfile weather, ulong seed)
     {
         var prng = new Prng(seed);
-        var plan = new SwimPlan(ref prng) { Peers = peers, FaultProfile = weather, Loss = 0, DelayMicros = 2_000 };
+        var plan = new SwimPlan(ref prng)
+        {
+            Peers = peers,
+            FaultProfile = weather,
+            Loss = 0,
+            DelayMicros = 2_000,
+        };
         var world = new SwimWorld(seed, new SimOptions { World = WorldKind.Swim }, plan);
         world.Form();
         return world;
@@ -28,7 +34,8 @@ public class SwimFiguresTests(ITestOutputHelper output)
             world.RunFor(2 * Second + i * 77_000);
             var gone = world.Nodes[10 + i * 20];
             gone.End();
-            while (!world.Oracle.AllKnowEndOf(gone)) world.RunFor(20_000);
+            while (!world.Oracle.AllKnowEndOf(gone))
+                world.RunFor(20_000);
             times.Add((world.Schedule.NowMicros - gone.EndedAt) / 1000);
         }
         times.Sort();
@@ -47,9 +54,11 @@ public class SwimFiguresTests(ITestOutputHelper output)
         before = world.Bytes;
         for (int i = 0; i < 20; i++) // somebody's load changes all the time, and somebody dies every other second
         {
-            if (i % 2 == 0) world.Nodes[20 + i].End();
+            if (i % 2 == 0)
+                world.Nodes[20 + i].End();
             foreach (var node in world.Nodes)
-                if (node.IsUp) node.Change(node.Core.State.Own.Properties! with { Load = (byte)(i + node.Number) });
+                if (node.IsUp)
+                    node.Change(node.Core.State.Own.Properties! with { Load = (byte)(i + node.Number) });
             world.RunFor(Second);
         }
         long busy = (world.Bytes - before) / 20 / 200;

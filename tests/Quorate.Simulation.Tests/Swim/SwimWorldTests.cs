@@ -12,8 +12,10 @@ public class SwimWorldTests
         for (ulong seed = 1; seed <= Amounts.Of(40, 1_000); seed++)
         {
             var outcome = SimRun.Run(seed, s_options);
-            Assert.True(outcome.Broken is null,
-                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol swim --seed {seed}\n{outcome.Detail}");
+            Assert.True(
+                outcome.Broken is null,
+                $"{outcome.Broken} is broken; to see it again: ./quorate sim --protocol swim --seed {seed}\n{outcome.Detail}"
+            );
         }
     }
 
@@ -31,14 +33,18 @@ public class SwimWorldTests
         string[] wanted = ["is Suspect", "is Dead", "is Left", "Refuted", "ProbeFailed", "Implausible", "Misdirected"];
         int[] seen = new int[wanted.Length];
         for (ulong seed = 1; seed <= 30; seed++)
-            _ = SimRun.Run(seed, s_options with
-            {
-                Line = line =>
+            _ = SimRun.Run(
+                seed,
+                s_options with
                 {
-                    for (int i = 0; i < wanted.Length; i++)
-                        if (line.Contains(wanted[i], StringComparison.Ordinal)) seen[i]++;
-                },
-            });
+                    Line = line =>
+                    {
+                        for (int i = 0; i < wanted.Length; i++)
+                            if (line.Contains(wanted[i], StringComparison.Ordinal))
+                                seen[i]++;
+                    },
+                }
+            );
         Assert.All(seen, (count, i) => Assert.True(count >= 5, $"'{wanted[i]}' was seen {count} times"));
     }
 }

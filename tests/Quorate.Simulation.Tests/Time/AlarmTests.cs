@@ -10,7 +10,10 @@ public class AlarmTests
     {
         var schedule = new Schedule();
         var prng = new Prng(seed);
-        long rang = 0, rings = 0, expected = Instant.Never, expectedRings = 0;
+        long rang = 0,
+            rings = 0,
+            expected = Instant.Never,
+            expectedRings = 0;
         var alarm = new Alarm(schedule, () =>
         {
             rang = schedule.NowMicros;
@@ -38,9 +41,7 @@ public class AlarmTests
             Assert.Equal(expected, alarm.At);
             long until = schedule.NowMicros + prng.Below(60);
             bool due = expected <= until;
-            while (schedule.Step(until))
-            {
-            }
+            while (schedule.Step(until)) { }
             if (due)
             {
                 Assert.Equal(expected, rang);

@@ -18,9 +18,7 @@ public class TimeTests
             expected.Add((at, n));
             schedule.At(at, () => said.Add(n));
         }
-        while (schedule.Step(1000))
-        {
-        }
+        while (schedule.Step(1000)) { }
         Assert.Equal(expected.OrderBy(e => e.At).ThenBy(e => e.N).Select(e => e.N), said);
         Assert.Equal(1000, schedule.NowMicros);
     }
@@ -36,7 +34,8 @@ public class TimeTests
             long target = clock.At(0).Micros + prng.Below(100_000_000);
             long world = clock.WorldOf(target);
             Assert.True(clock.At(world).Micros >= target);
-            if (world > 0) Assert.True(clock.At(world - 1).Micros < target);
+            if (world > 0)
+                Assert.True(clock.At(world - 1).Micros < target);
         }
         Assert.Equal(Instant.Never, clock.WorldOf(Instant.Never));
     }

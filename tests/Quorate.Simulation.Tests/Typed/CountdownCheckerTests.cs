@@ -71,7 +71,15 @@ public class CountdownCheckerTests
     {
         byte[] value = new byte[CountdownRow.Bytes];
         new CountdownRow(left, 0).Write(value);
-        _countdown.Applied(new RowChange { Kind = PrimitiveKind.Countdown, Version = version, Exists = true, Value = value });
+        _countdown.Applied(
+            new RowChange
+            {
+                Kind = PrimitiveKind.Countdown,
+                Version = version,
+                Exists = true,
+                Value = value,
+            }
+        );
     }
 
     private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);

@@ -6,7 +6,9 @@ namespace Quorate.Simulation.Tests.Typed;
 /// <summary>Each promise of maps and counters is seen to break.</summary>
 public class DataCheckerTests
 {
-    private const int Mortal = DataRows.Plain, Guarded = DataRows.Plain + DataRows.Expiring, Counter = DataRows.Entries;
+    private const int Mortal = DataRows.Plain,
+        Guarded = DataRows.Plain + DataRows.Expiring,
+        Counter = DataRows.Entries;
     private readonly DataChecker _data = new();
     private long _order;
 
@@ -139,22 +141,43 @@ public class DataCheckerTests
     {
         var write = new Operation
         {
-            Client = 1, Key = 1, Kind = EntryModel.Write, Input = 9, Input2 = expected, Output = output, Output2 = shown, Called = 1,
-                Returned = 2,
+            Client = 1,
+            Key = 1,
+            Kind = EntryModel.Write,
+            Input = 9,
+            Input2 = expected,
+            Output = output,
+            Output2 = shown,
+            Called = 1,
+            Returned = 2,
         };
         Assert.Equal(fits, new EntryModel().Step((stands, 0), write, out var next));
-        if (fits) Assert.Equal(output == 1 ? 9 : stands, next.A);
+        if (fits)
+            Assert.Equal(output == 1 ? 9 : stands, next.A);
     }
 
-    private SimDataOperation Ask(int row, long value, long expected = EntryModel.Whatever, bool isRead = false, bool isOwned = false,
+    private SimDataOperation Ask(
+        int row,
+        long value,
+        long expected = EntryModel.Whatever,
+        bool isRead = false,
+        bool isOwned = false,
         long lifeMillis = 0,
-        long token = 0)
+        long token = 0
+    )
     {
         var asked = new SimDataOperation
         {
-            Client = 1, Row = row, Value = value, Expected = expected, IsRead = isRead, IsOwned = isOwned, TtlMillis = lifeMillis,
-                Token = token,
-            Called = ++_order, Micros = 0,
+            Client = 1,
+            Row = row,
+            Value = value,
+            Expected = expected,
+            IsRead = isRead,
+            IsOwned = isOwned,
+            TtlMillis = lifeMillis,
+            Token = token,
+            Called = ++_order,
+            Micros = 0,
         };
         _data.Asked(asked);
         return asked;

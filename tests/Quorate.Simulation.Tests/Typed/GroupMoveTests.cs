@@ -11,16 +11,21 @@ public class GroupMoveTests(ITestOutputHelper output)
     [Theory, InlineData(124)]
     public void Replicas_move_under_faults(ulong seed)
     {
-        int moved = 0, explained = 0;
-        var outcome = SimRun.Run(seed, new SimOptions
-        {
-            World = WorldKind.Groups, FaultMicros = 6_000_000,
-            Line = line =>
+        int moved = 0,
+            explained = 0;
+        var outcome = SimRun.Run(
+            seed,
+            new SimOptions
             {
-                moved += line.Contains("replica has moved to another member", StringComparison.Ordinal) ? 1 : 0;
-                explained += line.Contains("the replica on this member was removed", StringComparison.Ordinal) ? 1 : 0;
-            },
-        });
+                World = WorldKind.Groups,
+                FaultMicros = 6_000_000,
+                Line = line =>
+                {
+                    moved += line.Contains("replica has moved to another member", StringComparison.Ordinal) ? 1 : 0;
+                    explained += line.Contains("the replica on this member was removed", StringComparison.Ordinal) ? 1 : 0;
+                },
+            }
+        );
         Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken: {outcome.Detail}");
         output.WriteLine($"{moved} replicas moved");
         Assert.True(moved >= 2, $"{moved} replicas moved");

@@ -19,7 +19,8 @@ public class GroupWorldTests(ITestOutputHelper output)
     [Theory, InlineData("raft", 6), InlineData("zab", 2)]
     public void Every_promise_holds_in_the_partition_of_a_group(string protocol, int seeds)
     {
-        if (Amounts.Full) seeds = 500;
+        if (Amounts.Full)
+            seeds = 500;
         var seen = new LockStats();
         var data = new DataStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)

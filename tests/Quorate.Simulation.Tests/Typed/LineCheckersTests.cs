@@ -5,7 +5,9 @@ namespace Quorate.Simulation.Tests.Typed;
 /// <summary>Each promise of a lock is seen to break.</summary>
 public class LineCheckersTests
 {
-    private static readonly SimWaiterId s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
+    private static readonly SimWaiterId s_x = new(0x11, 1),
+        s_y = new(0x22, 1),
+        s_z = new(0x33, 7);
     private readonly HolderChecker _holders = new();
     private readonly WaitQueueChecker _lines;
     private long _index;
@@ -120,8 +122,12 @@ public class LineCheckersTests
     }
 
     private void State(long micros, params (SimWaiterId Entry, long Token)[] entries) =>
-        _lines.Applied(++_index, micros,
-            [.. entries.Select(e => new SimWaiterRow(0, e.Entry, e.Token, e.Token))], entries.Length > 0 ? [0] : []);
+        _lines.Applied(
+            ++_index,
+            micros,
+            [.. entries.Select(e => new SimWaiterRow(0, e.Entry, e.Token, e.Token))],
+            entries.Length > 0 ? [0] : []
+        );
 
     private static void Breaks(string promise, Action act) => Assert.Equal(promise, Assert.Throws<BreachException>(act).Promise);
 }

@@ -28,7 +28,8 @@ public class QueueWorldTests(ITestOutputHelper output)
     [Theory, InlineData("raft", 6), InlineData("zab", 2), InlineData("totem", 2)]
     public void Every_promise_of_queues_and_the_like_holds(string protocol, int seeds)
     {
-        if (Amounts.Full) seeds = 1_000;
+        if (Amounts.Full)
+            seeds = 1_000;
         var seen = new WorkStats();
         var locks = new LockStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)

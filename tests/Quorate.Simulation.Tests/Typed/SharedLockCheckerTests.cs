@@ -9,7 +9,9 @@ namespace Quorate.Simulation.Tests.Typed;
 /// <summary>Each promise of a read-write lock is seen to break.</summary>
 public class SharedLockCheckerTests
 {
-    private static readonly SimWaiterId s_x = new(0x11, 1), s_y = new(0x22, 1), s_z = new(0x33, 7);
+    private static readonly SimWaiterId s_x = new(0x11, 1),
+        s_y = new(0x22, 1),
+        s_z = new(0x33, 7);
     private readonly LockStats _sights = new();
     private readonly SharedLockChecker _lock;
 
@@ -85,21 +87,40 @@ public class SharedLockCheckerTests
     {
         byte[] place = new byte[WaitQueueKeys.PositionBytes];
         WaitQueueKeys.WritePosition(place, version);
-        _lock.Applied(new RowChange
-        {
-            Kind = PrimitiveKind.ReaderWriterLock, Key = place, Version = version, Exists = true, Value = KeyOf(name),
-        });
+        _lock.Applied(
+            new RowChange
+            {
+                Kind = PrimitiveKind.ReaderWriterLock,
+                Key = place,
+                Version = version,
+                Exists = true,
+                Value = KeyOf(name),
+            }
+        );
         Put(version, name, token, isShared);
     }
 
     private void Put(long version, SimWaiterId name, long token, bool isShared = false)
     {
         var value = new ByteWriter();
-        new WaiterEntry { Token = token, Permits = 1, Shared = isShared, Session = name.Session, Number = name.Number }.Write(value);
-        _lock.Applied(new RowChange
+        new WaiterEntry
         {
-            Kind = PrimitiveKind.ReaderWriterLock, Key = KeyOf(name), Version = version, Exists = true, Value = value.Written,
-        });
+            Token = token,
+            Permits = 1,
+            Shared = isShared,
+            Session = name.Session,
+            Number = name.Number,
+        }.Write(value);
+        _lock.Applied(
+            new RowChange
+            {
+                Kind = PrimitiveKind.ReaderWriterLock,
+                Key = KeyOf(name),
+                Version = version,
+                Exists = true,
+                Value = value.Written,
+            }
+        );
     }
 
     private static byte[] KeyOf(SimWaiterId name)

@@ -24,7 +24,8 @@ public class SmallLimitTests
         options = options with { Mutant = Mutants.Planted };
 #endif
         var outcome = SimRun.Run(seed, options);
-        return outcome.Broken is null ? outcome.Reached
+        return outcome.Broken is null
+            ? outcome.Reached
             : throw new BreachException(outcome.Broken, $"--world {world} --protocol {protocol} --seed {seed}: {outcome.Detail}");
     }
 }

@@ -76,7 +76,8 @@ public class TypedWorldTests(ITestOutputHelper output)
     [Theory, InlineData("raft", 12), InlineData("multi-paxos", 6), InlineData("zab", 6), InlineData("totem", 6), InlineData("pbft", 4)]
     public void Every_promise_of_locks_and_data_holds(string protocol, int seeds)
     {
-        if (Amounts.Full) seeds = 1_000;
+        if (Amounts.Full)
+            seeds = 1_000;
         var seen = new LockStats();
         var data = new DataStats();
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
@@ -91,7 +92,9 @@ public class TypedWorldTests(ITestOutputHelper output)
         Assert.True(seen.Grants > 15 * seeds && seen.HandOvers > 5 * seeds, $"too little was seen: {seen}");
         Assert.True(seen.Losses > seeds / 4 && seen.LocksLost > seeds / 8 && seen.Moves > seeds, $"too little went wrong: {seen}");
         Assert.True(seen.Downgrades > 3 * seeds && seen.Reads > seeds, $"too few read and wrote under one lock: {seen}");
-        Assert.True(data is { Unknown: > 0, Fenced: > 0, Ends: > 0, Undecided: 0 } && data.Writes > 40 * seeds,
-            $"too little was seen: {data}");
+        Assert.True(
+            data is { Unknown: > 0, Fenced: > 0, Ends: > 0, Undecided: 0 } && data.Writes > 40 * seeds,
+            $"too little was seen: {data}"
+        );
     }
 }

@@ -16,10 +16,15 @@ public class FrozenDirectoryTests
     {
         var g = Written();
         var today = ImageOf(g.Sim!);
-        if (!File.Exists(Fixture()) && Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1") Save(today);
+        if (!File.Exists(Fixture()) && Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")
+            Save(today);
         var frozen = Load();
         Assert.Equal(frozen.Select(f => f.Path), today.Select(f => f.Path));
-        foreach (var (was, now) in frozen.Zip(today)) Assert.True(was.Bytes.AsSpan().SequenceEqual(now.Bytes), $"{was.Path} differs from offset {was.Bytes.AsSpan().CommonPrefixLength(now.Bytes)} on");
+        foreach (var (was, now) in frozen.Zip(today))
+            Assert.True(
+                was.Bytes.AsSpan().SequenceEqual(now.Bytes),
+                $"{was.Path} differs from offset {was.Bytes.AsSpan().CommonPrefixLength(now.Bytes)} on"
+            );
     }
 
     [Fact]
@@ -33,7 +38,8 @@ public class FrozenDirectoryTests
             var file = g.Sim.Open(path, create: true);
             file.Write(0, bytes);
             file.Sync();
-            for (string? d = folder; d is { Length: > 1 }; d = Path.GetDirectoryName(d)) g.Sim.SyncDirectory(d);
+            for (string? d = folder; d is { Length: > 1 }; d = Path.GetDirectoryName(d))
+                g.Sim.SyncDirectory(d);
         }
         g.Sim!.Crash();
         g.Open();
@@ -44,7 +50,8 @@ public class FrozenDirectoryTests
         Assert.Equal(30, recovered.Snapshot.Index);
         Assert.Equal(52, recovered.Log.Last);
         Assert.Equal(4ul, recovered.Log.LastTerm);
-        for (int i = 31; i <= 50; i++) Assert.Equal($"entry {i} " + new string('e', 200), g.Read(i));
+        for (int i = 31; i <= 50; i++)
+            Assert.Equal($"entry {i} " + new string('e', 200), g.Read(i));
         Assert.Equal("of the next term", g.Read(51));
         Assert.Equal("the last", g.Read(52));
         g.Append(53, 4, "today's");
@@ -72,7 +79,8 @@ public class FrozenDirectoryTests
         g.Append(51, 4, "of the next term", "the last");
         g.Settle();
         g.Store.BeginClose();
-        for (int i = 0; i < 2_000 && !g.Store.IsClosed; i++) g.Pump(500);
+        for (int i = 0; i < 2_000 && !g.Store.IsClosed; i++)
+            g.Pump(500);
         Assert.True(g.Store.IsClosed);
         return g;
     }
@@ -95,7 +103,8 @@ public class FrozenDirectoryTests
     {
         using var file = new BinaryReader(new GZipStream(File.OpenRead(Fixture()), CompressionMode.Decompress));
         var image = new List<(string, byte[])>();
-        for (int i = file.ReadInt32(); i > 0; i--) image.Add((file.ReadString(), file.ReadBytes(file.ReadInt32())));
+        for (int i = file.ReadInt32(); i > 0; i--)
+            image.Add((file.ReadString(), file.ReadBytes(file.ReadInt32())));
         return image;
     }
 

@@ -8,7 +8,8 @@ public class ModelTests
     public void No_record_beside_a_log_is_lost_or_comes_back()
     {
         var range = (Environment.GetEnvironmentVariable("QUORATE_STORAGE_SEEDS") ?? "0..100").Split("..");
-        int recoveries = 0, lost = 0;
+        int recoveries = 0,
+            lost = 0;
         for (ulong seed = ulong.Parse(range[0]); seed < ulong.Parse(range[1]); seed++)
         {
             var world = new ModelWorld(seed, records: true);
@@ -30,7 +31,15 @@ public class ModelTests
     public void Nothing_durable_is_lost_no_vote_forgotten_no_damage_guessed_and_no_innocent_refused()
     {
         var range = (Environment.GetEnvironmentVariable("QUORATE_STORAGE_SEEDS") ?? "0..300").Split("..");
-        int recoveries = 0, flips = 0, marks = 0, unknown = 0, full = 0, failures = 0, installs = 0, adoptions = 0, fetched = 0;
+        int recoveries = 0,
+            flips = 0,
+            marks = 0,
+            unknown = 0,
+            full = 0,
+            failures = 0,
+            installs = 0,
+            adoptions = 0,
+            fetched = 0;
         for (ulong seed = ulong.Parse(range[0]); seed < ulong.Parse(range[1]); seed++)
         {
             var world = new ModelWorld(seed);
@@ -61,8 +70,21 @@ public class ModelTests
             adoptions += world.Adoptions;
             fetched += world.Fetched;
         }
-        string seen = $"{recoveries} recoveries, {flips} flips, {marks} marks, {unknown} losses of unknown content, {full} full disks, {failures} failing operations, {installs} installed snapshots, {adoptions} adopted runs, {fetched} fetched entries";
+        string seen =
+            $"{recoveries} recoveries, {flips} flips, {marks} marks, {unknown} losses of unknown content, {full} full disks, {failures} failing operations, {installs} installed snapshots, {adoptions} adopted runs, {fetched} fetched entries";
         Console.WriteLine(seen);
-        if (range[0] == "0" && range[1] == "300") Assert.True(recoveries > 2000 && flips > 500 && marks > 100 && unknown > 50 && full > 400 && failures > 150 && installs > 300 && adoptions > 150 && fetched > 50_000, $"{seen}: the worlds are too tame");
+        if (range[0] == "0" && range[1] == "300")
+            Assert.True(
+                recoveries > 2000
+                    && flips > 500
+                    && marks > 100
+                    && unknown > 50
+                    && full > 400
+                    && failures > 150
+                    && installs > 300
+                    && adoptions > 150
+                    && fetched > 50_000,
+                $"{seen}: the worlds are too tame"
+            );
     }
 }

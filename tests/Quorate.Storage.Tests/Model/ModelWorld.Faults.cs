@@ -7,15 +7,17 @@ namespace Quorate.Storage.Tests;
 public sealed partial class ModelWorld
 {
     private static readonly HashSet<(int Partition, long Index)> NoHits = [];
-    private readonly HashSet<(int Partition, long Index)> _hits = [];    // entries that stood in a run that rotted
+    private readonly HashSet<(int Partition, long Index)> _hits = []; // entries that stood in a run that rotted
     private readonly HashSet<string> _rottenSnapshots = [];
     private readonly HashSet<string> _rottenSegments = [];
     private readonly Dictionary<(ulong Directory, ulong Number), uint> _numbers = [];
-    private bool _full, _armed;
+    private bool _full,
+        _armed;
     private bool _unknownExpected;
     private bool _rottenBehindCache; // the highest batch may stand in the page cache alone: with the power it would go, and what rotted below it would be the highest
 
-    private ulong _directory, _lastRun;
+    private ulong _directory,
+        _lastRun;
     private byte[] _key = [];
 
     private string Folder => StorePaths.Folder("/data/disk", _directory);
@@ -47,11 +49,15 @@ public sealed partial class ModelWorld
         }
         EmptyDisk();
         // It recovers by itself (§3.1).
-        for (int i = 0; i < 100 && _store!.Failed is null; i++) Pump(50_000);
-        if (_store!.Failed is not null) return;
-        if (_store.Journal.LowSpace) throw new BrokenPromise("there is room, and the journal says that there is none");
+        for (int i = 0; i < 100 && _store!.Failed is null; i++)
+            Pump(50_000);
+        if (_store!.Failed is not null)
+            return;
+        if (_store.Journal.LowSpace)
+            throw new BrokenPromise("there is room, and the journal says that there is none");
         for (int p = 0; p < _models.Length; p++)
-            if (_models[p].DurableStep != _models[p].Steps.Count - 1) throw new BrokenPromise($"p{p}: there is room, and what was held does not go out");
+            if (_models[p].DurableStep != _models[p].Steps.Count - 1)
+                throw new BrokenPromise($"p{p}: there is room, and what was held does not go out");
     }
 
     private void EmptyDisk()
@@ -67,7 +73,8 @@ public sealed partial class ModelWorld
     /// </summary>
     private void Damage()
     {
-        if (_directory == 0) return;
+        if (_directory == 0)
+            return;
         var before = Analysed();
         int count = (int)_chance.Between(1, 4);
         var bad = new List<(string Path, long From, long To)>();
@@ -85,11 +92,13 @@ public sealed partial class ModelWorld
                     RotSnapshot();
                     break;
                 case 2:
-                    if (!identity && _chance.Chance(0.3)) RotIdentity();
+                    if (!identity && _chance.Chance(0.3))
+                        RotIdentity();
                     identity = true; // one slot, not both
                     break;
                 default:
-                    if (before.Found.Count == 0) break;
+                    if (before.Found.Count == 0)
+                        break;
                     var at = before.Found[(int)_chance.Below(before.Found.Count)];
                     Rot(before, bad, at.Segment.Path, at.Header.Offset + _chance.Below(at.Header.Length));
                     break;
@@ -97,13 +106,17 @@ public sealed partial class ModelWorld
         }
         foreach (var b in before.Live)
         {
-            if (b == before.Top) continue;
+            if (b == before.Top)
+                continue;
             var h = b.Header;
-            bool front = b.FrontIntact && !Hit(bad, b.Segment.Path, h.Offset, h.HeaderLength), back = b.BackIntact && !Hit(bad, b.Segment.Path, h.Offset + h.BackOffset, h.HeaderLength);
-            if (!front && !back) _unknownExpected = true;
+            bool front = b.FrontIntact && !Hit(bad, b.Segment.Path, h.Offset, h.HeaderLength),
+                back = b.BackIntact && !Hit(bad, b.Segment.Path, h.Offset + h.BackOffset, h.HeaderLength);
+            if (!front && !back)
+                _unknownExpected = true;
             foreach (var op in h.Ops)
                 if (op.HasBytes && Hit(bad, b.Segment.Path, h.Offset + h.RegionOffset + op.Offset, op.Length))
-                    for (long k = op.First; k <= op.Last; k++) _hits.Add((op.Partition, k));
+                    for (long k = op.First; k <= op.Last; k++)
+                        _hits.Add((op.Partition, k));
         }
     }
 
@@ -140,11 +153,16 @@ public sealed partial class ModelWorld
     private void Rot(Analysis before, List<(string, long, long)> bad, string path, long offset)
     {
         bool block = _chance.Chance(0.2);
-        long from = block ? offset & -Limits.BlockBytes : offset, to = block ? from + Limits.BlockBytes : offset + 1;
-        if (before.Top is { } top && top.Segment.Path == path && from < top.Header.Offset + top.Header.Length && to > top.Header.Offset) return;
-        if (bad.Contains((path, from, to))) return; // a bit that flips twice is whole again
-        if (block) _disk.MakeUnreadable(path, offset);
-        else _disk.FlipBit(path, offset, (int)_chance.Below(8));
+        long from = block ? offset & -Limits.BlockBytes : offset,
+            to = block ? from + Limits.BlockBytes : offset + 1;
+        if (before.Top is { } top && top.Segment.Path == path && from < top.Header.Offset + top.Header.Length && to > top.Header.Offset)
+            return;
+        if (bad.Contains((path, from, to)))
+            return; // a bit that flips twice is whole again
+        if (block)
+            _disk.MakeUnreadable(path, offset);
+        else
+            _disk.FlipBit(path, offset, (int)_chance.Below(8));
         _notes.Log(LogEvent.Protocol, 0, Say($"rot in {path} at {offset}{(block ? ", the block cannot be read" : "")}"));
         bad.Add((path, from, to));
         _rottenSegments.Add(path);
@@ -153,8 +171,13 @@ public sealed partial class ModelWorld
 
     private void RotSnapshot()
     {
-        var files = _disk.Paths.Where(f => f.StartsWith(Folder, StringComparison.Ordinal) && f.EndsWith(".snapshot", StringComparison.Ordinal) && _disk.LengthOf(f) > 0).ToArray();
-        if (files.Length == 0) return;
+        var files = _disk
+            .Paths.Where(f =>
+                f.StartsWith(Folder, StringComparison.Ordinal) && f.EndsWith(".snapshot", StringComparison.Ordinal) && _disk.LengthOf(f) > 0
+            )
+            .ToArray();
+        if (files.Length == 0)
+            return;
         string path = files[_chance.Below(files.Length)];
         long offset = _chance.Below(_disk.LengthOf(path));
         _disk.FlipBit(path, offset, (int)_chance.Below(8));
@@ -170,7 +193,8 @@ public sealed partial class ModelWorld
         Flips++;
     }
 
-    private static bool Hit(List<(string Path, long From, long To)> bad, string path, long at, long length) => bad.Exists(x => x.Path == path && x.From < at + length && x.To > at);
+    private static bool Hit(List<(string Path, long From, long To)> bad, string path, long at, long length) =>
+        bad.Exists(x => x.Path == path && x.From < at + length && x.To > at);
 
     /// <summary>Every header that can be read in the journal, each once for each place. Two of one number are a broken promise (§1.2).</summary>
     private List<BatchHeader> Headers()
@@ -178,13 +202,19 @@ public sealed partial class ModelWorld
         var all = new List<BatchHeader>();
         foreach (string path in _disk.Paths.ToArray())
         {
-            if (Path.GetDirectoryName(path) != Folder || !StorePaths.TrySegmentNumber(Path.GetFileName(path), out ulong segment)) continue;
+            if (Path.GetDirectoryName(path) != Folder || !StorePaths.TrySegmentNumber(Path.GetFileName(path), out ulong segment))
+                continue;
             var bytes = _disk.Peek(path);
             for (int at = 0; at + BatchHeader.FixedBytes <= bytes.Length; at += Limits.BlockBytes)
             {
                 int length = BatchHeader.Probe(bytes.AsSpan(at), _key);
-                if (length == 0 || at + length > bytes.Length || BatchHeader.Parse(bytes.AsSpan(at, length), segment, at) is not { } h) continue;
-                if (all.Find(o => o.Number == h.Number && (o.Checksum != h.Checksum || o.Segment != h.Segment || o.Offset != h.Offset)) is not null) throw new BrokenPromise(Say($"two batches have the number {h.Number}"));
+                if (length == 0 || at + length > bytes.Length || BatchHeader.Parse(bytes.AsSpan(at, length), segment, at) is not { } h)
+                    continue;
+                if (
+                    all.Find(o => o.Number == h.Number && (o.Checksum != h.Checksum || o.Segment != h.Segment || o.Offset != h.Offset))
+                    is not null
+                )
+                    throw new BrokenPromise(Say($"two batches have the number {h.Number}"));
                 all.Add(h);
             }
         }
@@ -196,8 +226,10 @@ public sealed partial class ModelWorld
     {
         foreach (var h in Headers())
         {
-            if (!_numbers.TryGetValue((_directory, h.Number), out uint checksum)) _numbers.Add((_directory, h.Number), h.Checksum);
-            else if (checksum != h.Checksum) throw new BrokenPromise(Say($"the number {h.Number} was used twice"));
+            if (!_numbers.TryGetValue((_directory, h.Number), out uint checksum))
+                _numbers.Add((_directory, h.Number), h.Checksum);
+            else if (checksum != h.Checksum)
+                throw new BrokenPromise(Say($"the number {h.Number} was used twice"));
         }
     }
 }

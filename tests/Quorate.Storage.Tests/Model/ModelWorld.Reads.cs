@@ -12,13 +12,16 @@ public sealed partial class ModelWorld
 
     private void PumpFetches()
     {
-        if (_fetches.Count < 3 && _fetchChance.Chance(0.05)) BeginFetch();
+        if (_fetches.Count < 3 && _fetchChance.Chance(0.05))
+            BeginFetch();
         for (int i = _fetches.Count - 1; i >= 0; i--)
         {
             var f = _fetches[i];
             bool over = !f.Fetch.IsReading && _fetchChance.Chance(0.3); // it may lie about for a while
-            if (over || _fetchChance.Chance(0.1)) CheckFetch(f);
-            if (over) _fetches.RemoveAt(i);
+            if (over || _fetchChance.Chance(0.1))
+                CheckFetch(f);
+            if (over)
+                _fetches.RemoveAt(i);
         }
     }
 
@@ -27,9 +30,12 @@ public sealed partial class ModelWorld
         int p = (int)_fetchChance.Below(_models.Length);
         var m = _models[p];
         bool staged = m.Now.Staged.Count > 0 && _fetchChance.Chance(0.3);
-        long low = staged ? m.Now.Staged.Keys.First() : m.Now.Begin + 1, high = staged ? m.Now.Staged.Keys.Last() : m.Now.Last;
-        if (high < low) return;
-        long first = _fetchChance.Between(low, high + 1), last = Math.Min(high, first + _fetchChance.Below(60));
+        long low = staged ? m.Now.Staged.Keys.First() : m.Now.Begin + 1,
+            high = staged ? m.Now.Staged.Keys.Last() : m.Now.Last;
+        if (high < low)
+            return;
+        long first = _fetchChance.Between(low, high + 1),
+            last = Math.Min(high, first + _fetchChance.Below(60));
         var fetch = new EntryFetch(LogOf(p), staged);
         fetch.Begin(first, last);
         _fetches.Add((p, first, last, staged, fetch));
@@ -44,14 +50,22 @@ public sealed partial class ModelWorld
             var read = f.Fetch.Read(i, out var e);
             if (!log.TryGetValue(i, out var expected))
             {
-                if (read != EntryRead.Gone) throw new BrokenPromise(Say($"p{f.Partition}: entry {i} is not in the log, and is handed out"));
+                if (read != EntryRead.Gone)
+                    throw new BrokenPromise(Say($"p{f.Partition}: entry {i} is not in the log, and is handed out"));
                 continue;
             }
             bool lost = m.Now.Lost.Contains(i) || _hits.Contains((f.Partition, i));
-            if (read == EntryRead.Gone && !lost) throw new BrokenPromise(Say($"p{f.Partition}: entry {i} was fetched, and is said to be gone"));
-            if (read != EntryRead.Here) continue;
+            if (read == EntryRead.Gone && !lost)
+                throw new BrokenPromise(Say($"p{f.Partition}: entry {i} was fetched, and is said to be gone"));
+            if (read != EntryRead.Here)
+                continue;
             Fetched++;
-            if (e.Term != expected.Term || TextOf(e) != expected.Text) throw new BrokenPromise(Say($"p{f.Partition}: entry {i} was fetched as {TextOf(e)} of term {e.Term}, expected {expected.Text} of term {expected.Term}"));
+            if (e.Term != expected.Term || TextOf(e) != expected.Text)
+                throw new BrokenPromise(
+                    Say(
+                        $"p{f.Partition}: entry {i} was fetched as {TextOf(e)} of term {e.Term}, expected {expected.Text} of term {expected.Term}"
+                    )
+                );
         }
     }
 }

@@ -10,7 +10,8 @@ public sealed partial class ModelWorld
     private void KeepRecord(int p, Model m)
     {
         var now = m.Now;
-        if (now.LostRecords.Count > 0) return;
+        if (now.LostRecords.Count > 0)
+            return;
         long next = now.FirstRecord + now.Records.Count;
         if (now.Records.Count > 3 && _chance.Chance(0.2))
         {
@@ -27,14 +28,19 @@ public sealed partial class ModelWorld
     private string? DifferentRecords(int p, ModelState s, HashSet<(int Partition, long Index)> hits)
     {
         var beside = _store!.Journal.Find(p | PartitionLog.RecordsBit);
-        long first = beside?.Map.First ?? 1, last = beside?.Map.Last ?? 0;
-        if (first != s.FirstRecord || last != s.FirstRecord + s.Records.Count - 1) return Say($"records {first} to {last}, expected {s.Records.Count} from {s.FirstRecord}");
+        long first = beside?.Map.First ?? 1,
+            last = beside?.Map.Last ?? 0;
+        if (first != s.FirstRecord || last != s.FirstRecord + s.Records.Count - 1)
+            return Say($"records {first} to {last}, expected {s.Records.Count} from {s.FirstRecord}");
         foreach (var (i, text) in s.Records)
         {
             bool read = beside!.TryReadNow(i, out var e);
-            if (!read && !s.LostRecords.Contains(i) && !hits.Contains((beside.Number, i))) return Say($"record {i} cannot be read");
-            if (read && s.LostRecords.Contains(i)) return Say($"record {i} was lost and came back");
-            if (read && TextOf(e) != text) return Say($"record {i} is {TextOf(e)}, expected {text}");
+            if (!read && !s.LostRecords.Contains(i) && !hits.Contains((beside.Number, i)))
+                return Say($"record {i} cannot be read");
+            if (read && s.LostRecords.Contains(i))
+                return Say($"record {i} was lost and came back");
+            if (read && TextOf(e) != text)
+                return Say($"record {i} is {TextOf(e)}, expected {text}");
         }
         return null;
     }
@@ -45,9 +51,18 @@ public sealed partial class ModelWorld
         var beside = _store!.Journal.Find(p | PartitionLog.RecordsBit);
         var lost = state.Records.Keys.Where(i => !beside!.TryReadNow(i, out _)).ToList();
         var told = LogOf(p).Recover(new ReplicaId(1), 1);
-        if (told.RecordsLost != lost.Count > 0) throw new BrokenPromise(Say($"p{p}: {lost.Count} records are lost, and Start is told otherwise"));
-        if (!told.RecordsLost && (told.FirstRecord != state.FirstRecord || !told.Records.Select(r => Encoding.UTF8.GetString(r.Span)).SequenceEqual(state.Records.Values))) throw new BrokenPromise($"p{p}: Start is told of other records");
-        if (lost.Count > 0) RecordsLost++;
+        if (told.RecordsLost != lost.Count > 0)
+            throw new BrokenPromise(Say($"p{p}: {lost.Count} records are lost, and Start is told otherwise"));
+        if (
+            !told.RecordsLost
+            && (
+                told.FirstRecord != state.FirstRecord
+                || !told.Records.Select(r => Encoding.UTF8.GetString(r.Span)).SequenceEqual(state.Records.Values)
+            )
+        )
+            throw new BrokenPromise($"p{p}: Start is told of other records");
+        if (lost.Count > 0)
+            RecordsLost++;
         return state with { LostRecords = [.. lost] };
     }
 }

@@ -9,18 +9,22 @@ public sealed partial class ModelWorld
     private readonly Dictionary<(int Partition, long Index), string> _snapshots = [];
     private SnapshotWriter? _writer;
     private SnapshotReceiver? _receiver;
-    private bool _roomSure, _keepTail, _wasFull;
+    private bool _roomSure,
+        _keepTail,
+        _wasFull;
 
     private string TextAt(int p, long index)
     {
-        if (!_snapshots.TryGetValue((p, index), out string? text)) _snapshots.Add((p, index), text = $"state of p{p} at {index} " + new string('#', (int)_chance.Below(20_000)));
+        if (!_snapshots.TryGetValue((p, index), out string? text))
+            _snapshots.Add((p, index), text = $"state of p{p} at {index} " + new string('#', (int)_chance.Below(20_000)));
         return text;
     }
 
     private void Snapshot(int p, Model m)
     {
         LogOf(p).SnapshotDue(20_000 + (_chance.Chance(0.1) ? _chance.Below(100_000) : 0));
-        if (_writer is not null || m.BaseLost || m.Commit <= m.Now.Begin || !m.Now.Log.TryGetValue(m.Commit, out var at)) return;
+        if (_writer is not null || m.BaseLost || m.Commit <= m.Now.Begin || !m.Now.Log.TryGetValue(m.Commit, out var at))
+            return;
         _roomSure = _store!.Snapshots.ReserveBytes > 40_000 && !_store.Snapshots.IsBusy;
         _writer = _store.Snapshots.BeginWrite(p, new SnapshotIdentity(m.Commit, at.Term, (ulong)m.Commit));
         _writer.Append(Encoding.UTF8.GetBytes(TextAt(p, m.Commit)));
@@ -30,7 +34,8 @@ public sealed partial class ModelWorld
     /// <summary>A leader's snapshot: one of what is committed here, after which the tail stays, or one ahead of everything.</summary>
     private void Install(int p, Model m)
     {
-        if (_receiver is not null) return;
+        if (_receiver is not null)
+            return;
         _keepTail = m.Commit > m.Now.Begin && _chance.Chance(0.5);
         long index = _keepTail ? m.Commit : m.Now.Last + _chance.Between(1, 20);
         var identity = new SnapshotIdentity(index, _keepTail ? m.Now.Log[index].Term : m.Term, (ulong)index);
@@ -42,14 +47,27 @@ public sealed partial class ModelWorld
 
     private byte[] LeadersFile(int p, SnapshotIdentity identity)
     {
-        using var leader = MemberStore.Open(_disk, new StorageOptions { DataDirectory = "/leader", Self = new ReplicaId(2), Level = StorageLevel.Memory, SegmentBytes = 64 * 1024, MaxEntryBytes = 1024 }, new TestSeed(1), new ListNotes());
+        using var leader = MemberStore.Open(
+            _disk,
+            new StorageOptions
+            {
+                DataDirectory = "/leader",
+                Self = new ReplicaId(2),
+                Level = StorageLevel.Memory,
+                SegmentBytes = 64 * 1024,
+                MaxEntryBytes = 1024,
+            },
+            new TestSeed(1),
+            new ListNotes()
+        );
         var writer = leader.Snapshots.BeginWrite(p, identity);
         writer.Append(Encoding.UTF8.GetBytes(TextAt(p, identity.Index)));
         writer.Finish(1);
         for (long now = 1_000; ; now += 1_000)
         {
             leader.Poll(new Instant(now, 0));
-            if (!leader.Snapshots.TryTakeEvent(out var e)) continue;
+            if (!leader.Snapshots.TryTakeEvent(out var e))
+                continue;
             return Ground.ReadAll(leader.Snapshots.OpenBody(e.Body)!, () => leader.Poll(new Instant(now += 1_000, 0)));
         }
     }
@@ -64,11 +82,15 @@ public sealed partial class ModelWorld
             {
                 case SnapshotEventKind.Stored:
                     _writer = null;
-                    if (e.Identity.Index > m.Stored.Index) m.Stored = e.Identity;
+                    if (e.Identity.Index > m.Stored.Index)
+                        m.Stored = e.Identity;
                     break;
                 case SnapshotEventKind.Failed:
                     _writer = null;
-                    if (!_armed && (!_wasFull || _roomSure)) throw new BrokenPromise($"snapshot failed{(_full ? " on a full disk though there was a reserve" : "")}: {e.Reason}");
+                    if (!_armed && (!_wasFull || _roomSure))
+                        throw new BrokenPromise(
+                            $"snapshot failed{(_full ? " on a full disk though there was a reserve" : "")}: {e.Reason}"
+                        );
                     break;
                 case SnapshotEventKind.Received:
                     _receiver = null;
@@ -76,21 +98,25 @@ public sealed partial class ModelWorld
                     break;
                 case SnapshotEventKind.ReceiveFailed:
                     _receiver = null;
-                    if (!_wasFull && !_armed) throw new BrokenPromise($"a leader's snapshot was not taken: {e.Reason}");
+                    if (!_wasFull && !_armed)
+                        throw new BrokenPromise($"a leader's snapshot was not taken: {e.Reason}");
                     break;
             }
-            if (_writer is null && _receiver is null) _wasFull = _full;
+            if (_writer is null && _receiver is null)
+                _wasFull = _full;
         }
     }
 
     private void SwitchTo(in SnapshotEvent e, Model m)
     {
         var at = e.Identity;
-        if (at.Index <= m.Now.Begin || (!_keepTail && at.Index <= m.Commit) || _chance.Chance(0.1)) return; // the core has gone on meanwhile
+        if (at.Index <= m.Now.Begin || (!_keepTail && at.Index <= m.Commit) || _chance.Chance(0.1))
+            return; // the core has gone on meanwhile
         m.Box.PersistSwitch(e.Body, _keepTail);
         Hand(e.Partition, m, m.Now.Install(at.Index, _keepTail));
         m.BaseLost = false;
-        if (!_keepTail) m.Commit = m.Now.Begin;
+        if (!_keepTail)
+            m.Commit = m.Now.Begin;
         Installs++;
     }
 }

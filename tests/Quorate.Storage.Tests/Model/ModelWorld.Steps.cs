@@ -16,8 +16,10 @@ public sealed partial class ModelWorld
             KeepRecord(p, m);
             return;
         }
-        if (_chance.Chance(0.03)) _disk.Stall(DiskQueue.Journal, _now + _chance.Between(1_000, 10_000)); // so that several batches wait
-        if (_chance.Chance(0.01)) FillOrEmptyDisk();
+        if (_chance.Chance(0.03))
+            _disk.Stall(DiskQueue.Journal, _now + _chance.Between(1_000, 10_000)); // so that several batches wait
+        if (_chance.Chance(0.01))
+            FillOrEmptyDisk();
         switch (_chance.Below(24))
         {
             case < 9:
@@ -38,7 +40,8 @@ public sealed partial class ModelWorld
                 Commit(m);
                 break;
             case 12 or 20 when _short || _chance.Chance(0.5):
-                if (_short) Commit(m);
+                if (_short)
+                    Commit(m);
                 Snapshot(p, m);
                 break;
             case 13 or 21 when !m.BaseLost && m.Stored.Index > m.Now.Begin && m.Stored.Index <= m.Now.Last:
@@ -63,18 +66,21 @@ public sealed partial class ModelWorld
                 Pump(_chance.Chance(0.1) ? _chance.Between(0, 300_000) : _chance.Between(0, 600));
                 break;
         }
-        if (_chance.Chance(0.02)) Check();
+        if (_chance.Chance(0.02))
+            Check();
     }
 
     private void Append(int p, Model m)
     {
         long first = m.Now.Last + 1;
-        if (_chance.Chance(0.1) && m.Now.Last > m.Commit) first = _chance.Between(m.Commit + 1, m.Now.Last + 1);
+        if (_chance.Chance(0.1) && m.Now.Last > m.Commit)
+            first = _chance.Between(m.Commit + 1, m.Now.Last + 1);
         var (entries, models) = Entries(p, m, first);
         m.Box.PersistAppend(first, m.Term, entries);
         Hand(p, m, null);
         // One persist may be split over batches: each entry is a step of its own.
-        for (int i = 0; i < entries.Length; i++) m.Steps.Add((m.Box.LastTicket, m.Now.Append(first + i, models[i])));
+        for (int i = 0; i < entries.Length; i++)
+            m.Steps.Add((m.Box.LastTicket, m.Now.Append(first + i, models[i])));
     }
 
     private (Entry[] Entries, ModelEntry[] Models) Entries(int p, Model m, long first)
@@ -86,12 +92,18 @@ public sealed partial class ModelWorld
         {
             if (_chance.Chance(0.03))
             {
-                var c = new ClusterConfiguration([new(new ReplicaId(1), (ulong)++_nonce, true, "a:1"), new(new ReplicaId(2), 2, true, "a:2"), new(new ReplicaId(3), 3, true, "a:3")]);
+                var c = new ClusterConfiguration([
+                    new(new ReplicaId(1), (ulong)++_nonce, true, "a:1"),
+                    new(new ReplicaId(2), 2, true, "a:2"),
+                    new(new ReplicaId(3), 3, true, "a:3"),
+                ]);
                 entries[i] = new Entry(EntryKind.Configuration, Payload.Of(c.Encode()));
                 models[i] = new ModelEntry(m.Term, Convert.ToHexString(c.Encode()), true);
                 continue;
             }
-            string text = $"p{p} i{first + i} t{m.Term} n{++_nonce} " + new string('.', (int)_chance.Below(_chance.Chance(_greedy ? 0.8 : 0.1) ? 900 : 100));
+            string text =
+                $"p{p} i{first + i} t{m.Term} n{++_nonce} "
+                + new string('.', (int)_chance.Below(_chance.Chance(_greedy ? 0.8 : 0.1) ? 900 : 100));
             entries[i] = new Entry(EntryKind.Command, Payload.Of(Encoding.UTF8.GetBytes(text)));
             models[i] = new ModelEntry(m.Term, text, false);
         }
@@ -101,9 +113,11 @@ public sealed partial class ModelWorld
     /// <summary>Gives what is in the box to the journal; the state that it leads to, when it is one step, follows.</summary>
     private void Hand(int p, Model m, ModelState? next)
     {
-        foreach (ref readonly var v in m.Box.Actions) LogOf(p).Gather(v, m.Box.EntriesOf(v));
+        foreach (ref readonly var v in m.Box.Actions)
+            LogOf(p).Gather(v, m.Box.EntriesOf(v));
         m.Box.Clear();
-        if (next is not null) m.Steps.Add((m.Box.LastTicket, next));
+        if (next is not null)
+            m.Steps.Add((m.Box.LastTicket, next));
     }
 
     /// <summary>What a leader calls committed is durable here as well, in this world without peers.</summary>
@@ -111,8 +125,10 @@ public sealed partial class ModelWorld
     {
         var durable = m.Steps[m.DurableStep].State;
         long at = Math.Max(m.Commit, m.Now.Begin);
-        while (m.Now.Log.TryGetValue(at + 1, out var now) && durable.Log.TryGetValue(at + 1, out var then) && now == then) at++;
-        if (at <= durable.Last) m.Commit = Math.Max(m.Commit, at);
+        while (m.Now.Log.TryGetValue(at + 1, out var now) && durable.Log.TryGetValue(at + 1, out var then) && now == then)
+            at++;
+        if (at <= durable.Last)
+            m.Commit = Math.Max(m.Commit, at);
     }
 
     private void Pump(long micros)
@@ -120,14 +136,16 @@ public sealed partial class ModelWorld
         _now += micros;
         _disk.RunDue(_now);
         _store!.Poll(new Instant(_now, 0));
-        if (_store.Failed is { } failed && !_armed) throw new BrokenPromise($"the journal failed: {failed.Message}");
+        if (_store.Failed is { } failed && !_armed)
+            throw new BrokenPromise($"the journal failed: {failed.Message}");
         PumpFetches();
         TakeSnapshotEvents();
         for (int p = 0; p < _models.Length; p++)
         {
             var m = _models[p];
             var durable = LogOf(p).Durable;
-            while (m.DurableStep + 1 < m.Steps.Count && m.Steps[m.DurableStep + 1].Ticket <= durable) m.DurableStep++;
+            while (m.DurableStep + 1 < m.Steps.Count && m.Steps[m.DurableStep + 1].Ticket <= durable)
+                m.DurableStep++;
         }
     }
 
@@ -141,16 +159,20 @@ public sealed partial class ModelWorld
             written = _store.Journal.BatchesWritten;
             Pump(30_000);
         }
-        if (_store!.Failed is not null || !_store.Journal.IsQuiet || _full) return;
+        if (_store!.Failed is not null || !_store.Journal.IsQuiet || _full)
+            return;
         var all = Headers();
         var top = all.MaxBy(h => h.Number);
-        if (top is not null && all.Count(h => h.Number == top.Number) != 2) throw new BrokenPromise(Say($"batch {top.Number} does not have two headers"));
-        if (top is not null && !top.Is(BatchFlags.Empty) && !top.Is(BatchFlags.Recovery)) throw new BrokenPromise(Say($"batch {top.Number} is still the highest after a rest"));
+        if (top is not null && all.Count(h => h.Number == top.Number) != 2)
+            throw new BrokenPromise(Say($"batch {top.Number} does not have two headers"));
+        if (top is not null && !top.Is(BatchFlags.Empty) && !top.Is(BatchFlags.Recovery))
+            throw new BrokenPromise(Say($"batch {top.Number} is still the highest after a rest"));
     }
 
     private void Check()
     {
         for (int p = 0; p < _models.Length; p++)
-            if (Difference(p, _models[p].Now, NoHits) is { } d) throw new BrokenPromise($"live: {d}");
+            if (Difference(p, _models[p].Now, NoHits) is { } d)
+                throw new BrokenPromise($"live: {d}");
     }
 }

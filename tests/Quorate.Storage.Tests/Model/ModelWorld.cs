@@ -47,7 +47,10 @@ public sealed partial class ModelWorld
     private readonly Model[] _models;
     private MemberStore? _store;
     private long _now = 1_000;
-    private readonly bool _greedy, _kinds, _short, _records;
+    private readonly bool _greedy,
+        _kinds,
+        _short,
+        _records;
     private int _nonce;
 
     /// <param name="seed">All that happens.</param>
@@ -63,7 +66,8 @@ public sealed partial class ModelWorld
         _kinds = _chance.Chance(0.6);
         _short = _chance.Chance(0.4);
         _disk = new SimDisk(seed * 31 + 7);
-        if (tell) _disk.Trace = t => _notes.Log(LogEvent.Protocol, 0, t);
+        if (tell)
+            _disk.Trace = t => _notes.Log(LogEvent.Protocol, 0, t);
         _doorSeed = new TestSeed(seed);
         _models = new Model[1 + _chance.Below(3)];
         for (int i = 0; i < _models.Length; i++)
@@ -99,11 +103,13 @@ public sealed partial class ModelWorld
     {
         for (int life = 0; life < lives; life++)
         {
-            if (!TryOpen()) return;
+            if (!TryOpen())
+                return;
             bool cut = Live();
             bool power = cut || _chance.Chance(0.5);
             Down(power);
-            if (!_chance.Chance(0.25)) continue;
+            if (!_chance.Chance(0.25))
+                continue;
             Damage();
             _rottenBehindCache = !power;
         }
@@ -116,8 +122,10 @@ public sealed partial class ModelWorld
     private bool Live()
     {
         int steps = (int)_chance.Between(5, _greedy ? 300 : 120);
-        if (_chance.Chance(0.15)) _disk.CrashAfter(_chance.Below(300));
-        if (_chance.Chance(0.1)) FailSoon();
+        if (_chance.Chance(0.15))
+            _disk.CrashAfter(_chance.Below(300));
+        if (_chance.Chance(0.1))
+            FailSoon();
         int ring = _store!.Journal.Segments.Ring;
         long cutBehind = _chance.Chance(0.3) ? 0 : long.MaxValue; // batches written; armed by the next new segment
         try
@@ -126,9 +134,11 @@ public sealed partial class ModelWorld
             {
                 Step();
                 var journal = _store.Journal;
-                if (cutBehind == 0 && journal.Segments.Ring > ring && _chance.Chance(0.5)) cutBehind = journal.BatchesWritten + _chance.Below(3);
+                if (cutBehind == 0 && journal.Segments.Ring > ring && _chance.Chance(0.5))
+                    cutBehind = journal.BatchesWritten + _chance.Below(3);
                 ring = journal.Segments.Ring;
-                if (cutBehind is > 0 and < long.MaxValue && journal.BatchesWritten >= cutBehind && !journal.IsQuiet) return true;
+                if (cutBehind is > 0 and < long.MaxValue && journal.BatchesWritten >= cutBehind && !journal.IsQuiet)
+                    return true;
             }
         }
         catch (SimCrash)
@@ -145,18 +155,22 @@ public sealed partial class ModelWorld
         _fetches.Clear();
         _wasFull = _full;
         _notes.Log(LogEvent.Protocol, 0, power ? "power cut" : "kill");
-        if (power) _disk.Crash();
-        else _disk.Kill();
+        if (power)
+            _disk.Crash();
+        else
+            _disk.Kill();
         DisarmFaults();
         _store = null;
-        if (power) NoteNumbers(); // what is on the device now is what the next start finds
+        if (power)
+            NoteNumbers(); // what is on the device now is what the next start finds
     }
 
     private PartitionLog LogOf(int p) => _store!.Journal.Partition(p);
 
     private static string Say(FormattableString t) => t.ToString(CultureInfo.InvariantCulture);
 
-    private static string TextOf(in EntryView e) => e.Kind == EntryKind.Configuration ? Convert.ToHexString(e.Payload) : Encoding.UTF8.GetString(e.Payload);
+    private static string TextOf(in EntryView e) =>
+        e.Kind == EntryKind.Configuration ? Convert.ToHexString(e.Payload) : Encoding.UTF8.GetString(e.Payload);
 
     public override string ToString() => $"world {_seed}";
 }

@@ -14,7 +14,8 @@ public class IncarnationTests
         var seat = new ReplicaAssignment(Partition, AssignmentState.Begun, "orders", "raft", 1, ClusterConfiguration.None);
         Save(g, seat);
         g.Vote(7, 2, Partition);
-        for (int i = 1; i <= 5; i++) g.AppendTo(Partition, i, 7, new Entry(EntryKind.Command, Payload.Of("old"u8.ToArray())));
+        for (int i = 1; i <= 5; i++)
+            g.AppendTo(Partition, i, 7, new Entry(EntryKind.Command, Payload.Of("old"u8.ToArray())));
         g.Settle();
         Save(g, seat with { State = AssignmentState.Over });
         g.Store.Forget(Partition);
@@ -22,7 +23,8 @@ public class IncarnationTests
         g.Disk.Open(leftOver, create: true).Dispose();
 
         ulong firstBatch;
-        while (!g.Store.TryClear(Partition, out firstBatch)) g.Pump(1_000);
+        while (!g.Store.TryClear(Partition, out firstBatch))
+            g.Pump(1_000);
         Assert.False(g.Disk.Exists(leftOver));
         Save(g, seat with { Incarnation = 1, FirstBatch = firstBatch });
         g.KillAndOpen();
@@ -39,6 +41,7 @@ public class IncarnationTests
     private static void Save(Ground g, ReplicaAssignment seat)
     {
         long version = g.Store.Assignments.Set(seat);
-        while (g.Store.Assignments.Saved < version) g.Pump(1_000);
+        while (g.Store.Assignments.Saved < version)
+            g.Pump(1_000);
     }
 }

@@ -8,14 +8,20 @@ namespace Quorate.Storage.Tests;
 public class Section1Reads
 {
     [Theory]
-    [InlineData(StorageLevel.Disk, true, false), InlineData(StorageLevel.Disk, false, false), InlineData(StorageLevel.Disk, false, true), InlineData(StorageLevel.Mapped, false, false)]
+    [
+        InlineData(StorageLevel.Disk, true, false),
+        InlineData(StorageLevel.Disk, false, false),
+        InlineData(StorageLevel.Disk, false, true),
+        InlineData(StorageLevel.Mapped, false, false)
+    ]
     public void Old_entries_come_later_and_whole(object level, bool simulated, bool portable)
     {
         using var g = new Ground((StorageLevel)level, simulated, portable: portable);
         g.Open();
         for (int i = 1; i <= 300; i++)
         {
-            if (i == 300) g.Settle(); // a backlog on a slow disk could push the last entry out of the recent bytes
+            if (i == 300)
+                g.Settle(); // a backlog on a slow disk could push the last entry out of the recent bytes
             g.Append(i, 3, $"entry {i} " + new string('e', 2_000));
             g.Pump(1_000);
         }
@@ -77,17 +83,24 @@ public class Section1Reads
         var g = Filled();
         g.KillAndOpen();
         var bad = BatchOf(g, 20);
-        if (unreadable) g.Sim!.MakeUnreadable(bad.Segment.Path, bad.Header.Offset);
-        else g.Sim!.FlipBit(bad.Segment.Path, bad.Header.Offset + bad.Header.RegionOffset + 40);
+        if (unreadable)
+            g.Sim!.MakeUnreadable(bad.Segment.Path, bad.Header.Offset);
+        else
+            g.Sim!.FlipBit(bad.Segment.Path, bad.Header.Offset + bad.Header.RegionOffset + 40);
         var fetch = new EntryFetch(g.Log);
         for (int again = 0; again < 2; again++)
         {
             fetch.Begin(1, 40);
             Arrive(g, fetch);
-            for (int i = 1; i <= 40; i++) Assert.Equal(i == 20 ? EntryRead.Gone : EntryRead.Here, fetch.Read(i, out _));
+            for (int i = 1; i <= 40; i++)
+                Assert.Equal(i == 20 ? EntryRead.Gone : EntryRead.Here, fetch.Read(i, out _));
         }
         string named = Assert.Single(g.Notes.Lines, l => l.Contains("was damaged after it was written", StringComparison.Ordinal));
-        Assert.Contains($"entry 20 was damaged after it was written: file {bad.Segment.Path}, offset {bad.Header.Offset + bad.Header.RegionOffset}, batch {bad.Header.Number}", named, StringComparison.Ordinal);
+        Assert.Contains(
+            $"entry 20 was damaged after it was written: file {bad.Segment.Path}, offset {bad.Header.Offset + bad.Header.RegionOffset}, batch {bad.Header.Number}",
+            named,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -98,7 +111,17 @@ public class Section1Reads
         var fetch = new EntryFetch(g.Log);
         fetch.Begin(1, 40);
         g.Append(30, 4, "written again");
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stamp, First = 10, Last = 12, Term = 4 });
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stamp,
+                First = 10,
+                Last = 12,
+                Term = 4,
+            }
+        );
         Assert.Equal(EntryRead.Here, fetch.Read(30, out var e));
         Assert.Equal("written again"u8, e.Payload);
         Assert.Equal(EntryRead.Later, fetch.Read(29, out _));
@@ -132,7 +155,8 @@ public class Section1Reads
         for (int i = 201; i <= 204; i++)
         {
             g.Append(i, 5, "x");
-            for (int k = 0; k < 20; k++) g.Pump(1_000);
+            for (int k = 0; k < 20; k++)
+                g.Pump(1_000);
         }
         Assert.True(g.Store.Journal.Segments.Ring <= 4, "nothing was freed");
         Assert.True(fetch.IsReading);
@@ -151,8 +175,27 @@ public class Section1Reads
         {
             var g = new Ground(StorageLevel.Disk, simulated: true, seed: (ulong)cut + 1);
             g.Open();
-            g.AppendTo(1, 1, 1, [.. Enumerable.Range(1, 3).Select(i => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes("small " + i))))]);
-            Take(g, 1, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 2 }, new Entry(EntryKind.Command, Payload.Of("staged"u8.ToArray())));
+            g.AppendTo(
+                1,
+                1,
+                1,
+                [
+                    .. Enumerable
+                        .Range(1, 3)
+                        .Select(i => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes("small " + i)))),
+                ]
+            );
+            Take(
+                g,
+                1,
+                new OutboxAction
+                {
+                    Persist = PersistKind.Stage,
+                    First = 4,
+                    Term = 2,
+                },
+                new Entry(EntryKind.Command, Payload.Of("staged"u8.ToArray()))
+            );
             Fill(g, 1, 26);
             g.LogBegin(24, 5, g.Snapshot(25, 5, "s").Identity);
             g.Settle();
@@ -162,12 +205,19 @@ public class Section1Reads
             Assert.DoesNotContain(Scan(g).Found.Values, b => b.Header.Ops.Any(o => o.Kind == OpKind.Moved));
             int ring = g.Store.Journal.Segments.Ring;
             g.Pump(5_000_000);
-            if (cut < 10) g.Sim.CrashAfter(cut * 3);
+            if (cut < 10)
+                g.Sim.CrashAfter(cut * 3);
             try
             {
                 Fill(g, 61, 70);
                 g.Settle();
-                Assert.Equal([OpKind.Moved, OpKind.Moved], Scan(g).Found.Values.SelectMany(b => b.Header.Ops).Where(o => o.Partition == 1 && o.Kind == OpKind.Moved).Select(o => o.Kind));
+                Assert.Equal(
+                    [OpKind.Moved, OpKind.Moved],
+                    Scan(g)
+                        .Found.Values.SelectMany(b => b.Header.Ops)
+                        .Where(o => o.Partition == 1 && o.Kind == OpKind.Moved)
+                        .Select(o => o.Kind)
+                );
                 Assert.True(ring >= 3);
             }
             catch (SimCrash)
@@ -195,17 +245,22 @@ public class Section1Reads
             g.Sim.FlipBit(path, at);
             var stream = g.Store.Snapshots.OpenBody(body)!;
             var raw = new byte[body.Bytes];
-            int read = 0, count = 0;
+            int read = 0,
+                count = 0;
             for (int i = 0; i < 10_000 && count != BodyStream.Gone; i++)
             {
                 count = stream.Read(read, raw.AsSpan(read, Math.Min(10_000, raw.Length - read)));
-                if (count == BodyStream.Later) g.Pump(500);
-                else if (count > 0) read += count;
+                if (count == BodyStream.Later)
+                    g.Pump(500);
+                else if (count > 0)
+                    read += count;
             }
             stream.End();
             Assert.Equal(BodyStream.Gone, count);
             Assert.Equal(1024 * 1024, read);
-            Assert.Contains(g.Notes.Lines, l => l.Contains($"the snapshot at 30 was damaged after it was stored: file {path}, offset 1048576", StringComparison.Ordinal));
+            Assert.Contains(g.Notes.Lines, l =>
+                l.Contains($"the snapshot at 30 was damaged after it was stored: file {path}, offset 1048576", StringComparison.Ordinal)
+            );
             g.Notes.Lines.Clear();
             g.Sim.FlipBit(path, at);
         }
@@ -218,7 +273,8 @@ public class Section1Reads
             g.Append(i, 5, new string('v', 3_000));
             g.Pump(1_000);
         }
-        for (int k = 0; k < 20; k++) g.Pump(1_000);
+        for (int k = 0; k < 20; k++)
+            g.Pump(1_000);
     }
 
     private static void Arrive(Ground g, EntryFetch fetch)
@@ -226,7 +282,8 @@ public class Section1Reads
         for (int i = 0; i < 20_000 && fetch.IsReading; i++)
         {
             g.Pump(500);
-            if (g.Sim is null) Thread.Sleep(1);
+            if (g.Sim is null)
+                Thread.Sleep(1);
         }
         Assert.False(fetch.IsReading, "the read did not come back");
     }

@@ -11,7 +11,8 @@ public class Section1Records
     public void They_come_back_by_number_from_the_first_that_was_not_let_go()
     {
         var g = Filled(entries: 3);
-        for (int i = 1; i <= 5; i++) Write(g, i, $"record {i}");
+        for (int i = 1; i <= 5; i++)
+            Write(g, i, $"record {i}");
         g.Settle();
         g.Box().PersistRecordsFrom(3);
         g.Hand();
@@ -41,7 +42,8 @@ public class Section1Records
         g.Open();
         Assert.Empty(g.Log.Recover(new ReplicaId(1), 1).Records);
         ticket = Write(g, 1, "a promise");
-        while (g.Log.Durable < ticket) g.Pump(500);
+        while (g.Log.Durable < ticket)
+            g.Pump(500);
         g.Sim.Crash();
         g.Open();
         Assert.Equal("a promise"u8, Assert.Single(g.Log.Recover(new ReplicaId(1), 1).Records).Span);
@@ -68,9 +70,11 @@ public class Section1Records
             Assert.Empty(g.Log.Mark);
             g.Append(i, 3, new string('x', 3_000));
             g.Settle();
-            if (i % 10 == 0) g.LogBegin(i - 1, 3, g.Snapshot(i - 1, 3, "s").Identity);
+            if (i % 10 == 0)
+                g.LogBegin(i - 1, 3, g.Snapshot(i - 1, 3, "s").Identity);
             g.Settle();
-            if (i % 7 == 0) g.KillAndOpen();
+            if (i % 7 == 0)
+                g.KillAndOpen();
         }
         Assert.True(g.Store.Journal.Segments.Ring <= 4, $"{g.Store.Journal.Segments.Ring} segments");
     }
@@ -79,12 +83,14 @@ public class Section1Records
     public void They_move_with_the_ring_and_keep_no_segment()
     {
         var g = Filled(entries: 3);
-        for (int i = 1; i <= 8; i++) Write(g, i, $"record {i} " + new string('r', 2_000));
+        for (int i = 1; i <= 8; i++)
+            Write(g, i, $"record {i} " + new string('r', 2_000));
         for (int i = 4; i <= 120; i++)
         {
             g.Append(i, 3, new string('x', 3_000));
             g.Settle();
-            if (i % 10 == 0) g.LogBegin(i - 1, 3, g.Snapshot(i - 1, 3, "s").Identity);
+            if (i % 10 == 0)
+                g.LogBegin(i - 1, 3, g.Snapshot(i - 1, 3, "s").Identity);
             g.Settle();
         }
         Assert.True(g.Store.Journal.Segments.Ring <= 4, $"{g.Store.Journal.Segments.Ring} segments");

@@ -18,7 +18,16 @@ public class Section1Recycling
         top = Scan(g).Found.Values.Last();
         // The next batch's region begins 512 bytes behind its front header, an entry's payload 16 bytes later: the user fills the batch's second block with a whole header of a high number that needs nothing below.
         long at = top.Header.Offset + top.Header.Length;
-        var forged = new BatchHeader { Number = 1_000, Segment = top.Segment.Number, Offset = at + Limits.BlockBytes, Length = 2 * Limits.BlockBytes, RegionOffset = BatchHeader.FixedBytes, Previous = 999, Needed = 1_000 };
+        var forged = new BatchHeader
+        {
+            Number = 1_000,
+            Segment = top.Segment.Number,
+            Offset = at + Limits.BlockBytes,
+            Length = 2 * Limits.BlockBytes,
+            RegionOffset = BatchHeader.FixedBytes,
+            Previous = 999,
+            Needed = 1_000,
+        };
         var w = new ByteWriter(256);
         forged.WriteFixed(w, new byte[BatchHeader.KeyBytes]);
         forged.Seal(w, 0);
@@ -70,13 +79,15 @@ public class Section1Recycling
         }
         g.Settle();
         long over = g.Store.Assignments.Set(seat with { State = AssignmentState.Over });
-        while (g.Store.Assignments.Saved < over) g.Pump(1_000);
+        while (g.Store.Assignments.Saved < over)
+            g.Pump(1_000);
         g.Store.Forget(5);
         for (int i = 1; i <= 120; i++)
         {
             g.Append(i, 1, new string('x', 3_000));
             g.Settle();
-            if (i % 10 != 0) continue;
+            if (i % 10 != 0)
+                continue;
             g.LogBegin(i - 1, 1, g.Snapshot(i - 1, 1, "s" + i).Identity);
             g.Settle();
             g.KillAndOpen();
@@ -108,13 +119,17 @@ public class Section1Recycling
                 g.Hand();
                 next = cut + 1;
                 g.Settle();
-                if (round % 2 == 1) g.LogBegin(cut - 3, 5, g.Snapshot(cut - 3, 5, "s" + round).Identity);
+                if (round % 2 == 1)
+                    g.LogBegin(cut - 3, 5, g.Snapshot(cut - 3, 5, "s" + round).Identity);
                 g.Settle();
-                if (round % 3 == 1) g.Sim!.Crash();
-                else g.Kill();
+                if (round % 3 == 1)
+                    g.Sim!.Crash();
+                else
+                    g.Kill();
                 g.Open();
                 Assert.Equal(next - 1, g.Log.Map.Last);
-                for (long i = g.Log.Map.First; i < next; i++) Assert.Equal(kept[i], g.Read(i));
+                for (long i = g.Log.Map.First; i < next; i++)
+                    Assert.Equal(kept[i], g.Read(i));
             }
         }
     }
@@ -124,7 +139,8 @@ public class Section1Recycling
     {
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
-        static Entry[] Of(params string[] texts) => [.. texts.Select(t => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(t))))];
+        static Entry[] Of(params string[] texts) =>
+            [.. texts.Select(t => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(t))))];
         void Fill(int from, int to)
         {
             for (int i = from; i <= to; i++)
@@ -136,7 +152,17 @@ public class Section1Recycling
         }
         // 1. in the first segment: entries 1 to 5, and 4 to 6 staged. 2. in the second: 6 to 8 behind them; then the switch cuts from 4 on and adopts 4 to 6.
         g.AppendTo(1, 1, 1, Of("1", "2", "3", "4", "5"));
-        Take(g, 1, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 2 }, Of("s4", "s5", "s6"));
+        Take(
+            g,
+            1,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stage,
+                First = 4,
+                Term = 2,
+            },
+            Of("s4", "s5", "s6")
+        );
         Fill(1, 20);
         g.AppendTo(1, 6, 1, Of("6", "7", "8"));
         Take(g, 1, new OutboxAction { Persist = PersistKind.Switch });
@@ -147,8 +173,16 @@ public class Section1Recycling
         g.Kill();
         var scan = Scan(g);
         ulong needed = scan.Found.Values.Max(b => b.Header.Needed);
-        Assert.True(scan.Found.Values.Any(b => b.Header.Number >= needed && b.Header.Ops.Any(o => o.Partition == 1 && o.Kind == OpKind.Append && o.First == 6)), "the batch of what was cut is not read any more");
-        Assert.False(scan.Found.Values.Any(b => b.Header.Number >= needed && b.Header.Ops.Any(o => o.Partition == 1 && o.Kind == OpKind.Stage)), "the staged run is still read");
+        Assert.True(
+            scan.Found.Values.Any(b =>
+                b.Header.Number >= needed && b.Header.Ops.Any(o => o.Partition == 1 && o.Kind == OpKind.Append && o.First == 6)
+            ),
+            "the batch of what was cut is not read any more"
+        );
+        Assert.False(
+            scan.Found.Values.Any(b => b.Header.Number >= needed && b.Header.Ops.Any(o => o.Partition == 1 && o.Kind == OpKind.Stage)),
+            "the staged run is still read"
+        );
         g.Open();
         Assert.Equal(6, g.Store.Journal.Partition(1).Map.Last);
         Assert.Equal(["1", "2", "3", "s4", "s5", "s6"], Enumerable.Range(1, 6).Select(i => g.Read(i, 1)!));
@@ -211,7 +245,17 @@ public class Section1Recycling
     public void What_is_moved_goes_under_its_newest_stamp()
     {
         var g = WithSmall(out var texts);
-        Take(g, 1, new OutboxAction { Persist = PersistKind.Stamp, First = 1, Last = 2, Term = 9 });
+        Take(
+            g,
+            1,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stamp,
+                First = 1,
+                Last = 2,
+                Term = 9,
+            }
+        );
         for (int i = 27; i <= 60; i++)
         {
             g.Append(i, 5, new string('v', 3_000));
@@ -222,7 +266,10 @@ public class Section1Recycling
         Assert.Equal([(1L, 2L, 9ul), (3L, 3L, 1ul)], moved.Select(o => (o.First, o.Last, o.Term)));
         g.KillAndOpen();
         var log = g.Store.Journal.Partition(1);
-        Assert.True(log.Map.Matches(1, 9) && log.Map.Matches(2, 9) && log.Map.Matches(3, 1), "the stamp was taken back by what moved behind it");
+        Assert.True(
+            log.Map.Matches(1, 9) && log.Map.Matches(2, 9) && log.Map.Matches(3, 1),
+            "the stamp was taken back by what moved behind it"
+        );
         Assert.Equal(texts, Enumerable.Range(1, 3).Select(i => g.Read(i, 1)));
     }
 
@@ -263,7 +310,9 @@ public class Section1Recycling
     private static Ground WithSmall(out string[] texts)
     {
         string[] small = texts = ["small one", "small two", "small three"];
-        return Half(g => g.AppendTo(1, 1, 1, [.. small.Select(t => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(t))))]));
+        return Half(g =>
+            g.AppendTo(1, 1, 1, [.. small.Select(t => new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(t))))])
+        );
     }
 
     /// <summary>Goes on until the newest batch is such a one; nothing was submitted behind it.</summary>
@@ -275,7 +324,8 @@ public class Section1Recycling
             g.Append(i, 5, new string('v', 3_000));
             g.Store.Poll(new Instant(g.Now, 0));
             g.Sim!.RunDue(g.Now += 1_000);
-            if (Scan(g).Found.Values.Last() is var top && top.Header.Number > before && wanted(top)) return top;
+            if (Scan(g).Found.Values.Last() is var top && top.Header.Number > before && wanted(top))
+                return top;
         }
         throw new InvalidOperationException("no such batch came");
     }

@@ -13,7 +13,19 @@ public class Section1Staged
     {
         var g = Filled(entries: 3);
         string big = new('b', 6_000);
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 3, Term = 4 }, Of("x"), Of(big), Of("y"));
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stage,
+                First = 3,
+                Term = 4,
+            },
+            Of("x"),
+            Of(big),
+            Of("y")
+        );
         g.Settle();
         g.KillAndOpen();
         Assert.True(g.Log.TryReadNow(4, out var e, staged: true));
@@ -31,10 +43,22 @@ public class Section1Staged
             var old = new ClusterConfiguration([new(new ReplicaId(1), 5, true, "h:1")]);
             var next = new ClusterConfiguration([new(new ReplicaId(1), 5, true, "h:1"), new(new ReplicaId(2), 6, true, "h:2")]);
             g.AppendTo(0, 4, 3, new Entry(EntryKind.Configuration, Payload.Of(old.Encode())));
-            Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 4 }, Of("four"), new Entry(EntryKind.Configuration, Payload.Of(next.Encode())));
+            Take(
+                g,
+                0,
+                new OutboxAction
+                {
+                    Persist = PersistKind.Stage,
+                    First = 4,
+                    Term = 4,
+                },
+                Of("four"),
+                new Entry(EntryKind.Configuration, Payload.Of(next.Encode()))
+            );
             g.Settle();
             Assert.Equal(4, Assert.Single(g.Log.Configurations).Index);
-            if (killed) g.KillAndOpen();
+            if (killed)
+                g.KillAndOpen();
             Take(g, 0, new OutboxAction { Persist = PersistKind.Switch });
             g.Settle();
             for (int i = 0; i < 2; i++)
@@ -64,7 +88,8 @@ public class Section1Staged
             bool there = g.Log.Promise.Term == 4;
             Assert.Equal(there, g.Log.Map.Matches(4, 4));
             Assert.StartsWith(there ? "s3" : "entry 3", g.Read(3), StringComparison.Ordinal);
-            if (there) adopted++;
+            if (there)
+                adopted++;
         }
         Assert.InRange(adopted, 1, 59);
     }
@@ -73,12 +98,33 @@ public class Section1Staged
     public void What_an_earlier_life_staged_is_forgotten_by_staging_nothing_in_its_place()
     {
         var g = Filled(entries: 3);
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 2, Term = 4 }, Of("s2"), Of("s3"));
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stage,
+                First = 2,
+                Term = 4,
+            },
+            Of("s2"),
+            Of("s3")
+        );
         g.Settle();
         g.KillAndOpen();
         Assert.True(g.Log.TryReadNow(2, out _, staged: true));
         Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 1 });
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 5 }, Of("new 4")); // elsewhere: it would not join what is staged
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stage,
+                First = 4,
+                Term = 5,
+            },
+            Of("new 4")
+        ); // elsewhere: it would not join what is staged
         g.Settle();
         g.KillAndOpen();
         Assert.False(g.Log.TryReadNow(2, out _, staged: true));
@@ -93,7 +139,18 @@ public class Section1Staged
     public void Damage_in_a_staged_run_is_named_and_what_is_staged_later_does_not_go_on_behind_it()
     {
         var g = Filled(entries: 3);
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 3, Term = 4 }, Of("s3"), Of("s4"));
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stage,
+                First = 3,
+                Term = 4,
+            },
+            Of("s3"),
+            Of("s4")
+        );
         g.Settle();
         g.Pump(200_000);
         g.Settle();
@@ -103,7 +160,17 @@ public class Section1Staged
         g.Open();
         Assert.Equal((bad.Segment.Path, 3L, 4L), (Assert.Single(g.Store.Damage).File, g.Store.Damage[0].First, g.Store.Damage[0].Last));
         Assert.False(g.Log.TryReadNow(3, out _, staged: true));
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stage, First = 4, Term = 6 }, Of("new 4"));
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stage,
+                First = 4,
+                Term = 6,
+            },
+            Of("new 4")
+        );
         g.Settle();
         g.KillAndOpen();
         Assert.False(g.Log.TryReadNow(3, out _, staged: true));
@@ -125,7 +192,17 @@ public class Section1Staged
         var bad = BatchOf(g, 38);
         g.Sim!.FlipBit(bad.Segment.Path, bad.Header.Offset + bad.Header.RegionOffset + 40);
         g.Open();
-        Take(g, 0, new OutboxAction { Persist = PersistKind.Stamp, First = 37, Last = 40, Term = 9 });
+        Take(
+            g,
+            0,
+            new OutboxAction
+            {
+                Persist = PersistKind.Stamp,
+                First = 37,
+                Last = 40,
+                Term = 9,
+            }
+        );
         g.Settle();
         for (int i = 0; i < 3; i++)
         {

@@ -29,7 +29,17 @@ public class Section2Damage
         g.KillAndOpen();
         Assert.Single(g.Log.Mark);
         var entry = new Entry(EntryKind.Command, Payload.Of("repaired"u8.ToArray()));
-        g.Log.Gather(new OutboxAction { Kind = OutboxActionKind.Persist, Persist = PersistKind.Put, First = 20, Term = 3, Ticket = new Ticket(1) }, [entry]);
+        g.Log.Gather(
+            new OutboxAction
+            {
+                Kind = OutboxActionKind.Persist,
+                Persist = PersistKind.Put,
+                First = 20,
+                Term = 3,
+                Ticket = new Ticket(1),
+            },
+            [entry]
+        );
         Assert.Empty(g.Log.Mark);
         g.Settle();
         g.KillAndOpen();
@@ -104,7 +114,11 @@ public class Section2Damage
     public void A_batch_without_any_header_gives_a_member_among_three_a_new_directory_and_keeps_the_old_files()
     {
         var g = Filled();
-        var c = new ClusterConfiguration([new(new ReplicaId(1), 5, true, "h:1"), new(new ReplicaId(2), 6, true, "h:2"), new(new ReplicaId(3), 7, true, "h:3")]);
+        var c = new ClusterConfiguration([
+            new(new ReplicaId(1), 5, true, "h:1"),
+            new(new ReplicaId(2), 6, true, "h:2"),
+            new(new ReplicaId(3), 7, true, "h:3"),
+        ]);
         g.AppendTo(0, 41, 3, new Entry(EntryKind.Configuration, Payload.Of(c.Encode())));
         g.Settle();
         g.Pump(200_000);
@@ -144,7 +158,8 @@ public class Section2Damage
         var g = Filled();
         var alone = new ClusterConfiguration([new(new ReplicaId(1), g.Store.Identity.Directory, true, "h:1")]);
         long written = g.Store.Assignments.Set(new ReplicaAssignment(5, AssignmentState.Begun, "orders", "raft", 1, alone));
-        while (g.Store.Assignments.Saved < written) g.Pump(1_000);
+        while (g.Store.Assignments.Saved < written)
+            g.Pump(1_000);
         g.Kill();
         var bad = BatchOf(g, 20);
         g.Sim!.FlipBit(bad.Segment.Path, bad.Header.Offset + 60);
@@ -167,7 +182,8 @@ public class Section2Damage
     {
         var g = Filled();
         g.Kill();
-        foreach (string f in g.Sim!.Paths.Where(f => f.EndsWith(".segment", StringComparison.Ordinal)).ToArray()) g.Sim.Delete(f);
+        foreach (string f in g.Sim!.Paths.Where(f => f.EndsWith(".segment", StringComparison.Ordinal)).ToArray())
+            g.Sim.Delete(f);
         Assert.Contains("files are missing", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
     }
 
@@ -237,7 +253,8 @@ public class Section2Damage
         var durable = g.Log.Durable;
         g.Sim!.FailOnce(SimDiskOp.Write, 0, DiskFailure.Broken, ".segment");
         g.Append(4, 3, "x");
-        for (int i = 0; i < 10; i++) g.Pump(1_000);
+        for (int i = 0; i < 10; i++)
+            g.Pump(1_000);
         Assert.Contains(".segment", g.Store.Failed!.Message, StringComparison.Ordinal);
         Assert.Equal(durable, g.Log.Durable);
     }
@@ -259,7 +276,8 @@ public class Section2Damage
             g.Log.SnapshotDue(i * 2_000);
             g.Pump(1_000);
         }
-        for (int i = 0; i < 10; i++) g.Pump(1_000);
+        for (int i = 0; i < 10; i++)
+            g.Pump(1_000);
         Assert.True(hasFailed);
         Assert.Equal(failure == DiskFailure.Broken, g.Store.Failed is not null);
     }
@@ -269,9 +287,12 @@ public class Section2Damage
     {
         var g = Filled(entries: 3);
         g.Sim!.FailOnce(SimDiskOp.Write, 0, DiskFailure.Broken, "identity");
-        if (change == "rules") g.Store.UseRules(RulesLevel.V1);
-        else if (change == "groups") g.Store.UsesGroups = true;
-        else Assert.False(g.Store.IdentityWriter.TryAbandonDirectory(new TestSeed(1)));
+        if (change == "rules")
+            g.Store.UseRules(RulesLevel.V1);
+        else if (change == "groups")
+            g.Store.UsesGroups = true;
+        else
+            Assert.False(g.Store.IdentityWriter.TryAbandonDirectory(new TestSeed(1)));
         g.Pump(1_000);
         Assert.Contains("identity", g.Store.Failed!.Message, StringComparison.Ordinal);
     }

@@ -40,7 +40,10 @@ public class Section2Passing
         g.KillAndOpen(); // the opening passes over the torn one and names the one below
         Assert.Equal(41, g.Log.Map.Last);
         var opening = Scan(g).Found.Values.Last().Header;
-        Assert.Equal((top.Header.Number + 1, below.Header.Number, below.Header.Checksum), (opening.Number, opening.Previous, opening.PreviousChecksum));
+        Assert.Equal(
+            (top.Header.Number + 1, below.Header.Number, below.Header.Checksum),
+            (opening.Number, opening.Previous, opening.PreviousChecksum)
+        );
         g.Kill();
         LoseHeaders(g, below);
         Assert.Contains($"batch {below.Header.Number} ", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
@@ -68,7 +71,17 @@ public class Section2Passing
         // The device shows an old state of the batch below: a whole header of its number, of another content.
         var bytes = g.Sim!.Peek(below.Segment.Path).AsSpan((int)below.Header.Offset, below.Header.HeaderLength).ToArray();
         var w = new ByteWriter(512);
-        var other = new BatchHeader { Number = below.Header.Number, Segment = below.Segment.Number, Offset = below.Header.Offset, Length = below.Header.Length, RegionOffset = below.Header.RegionOffset, Previous = below.Header.Previous, PreviousChecksum = below.Header.PreviousChecksum, Needed = below.Header.Needed };
+        var other = new BatchHeader
+        {
+            Number = below.Header.Number,
+            Segment = below.Segment.Number,
+            Offset = below.Header.Offset,
+            Length = below.Header.Length,
+            RegionOffset = below.Header.RegionOffset,
+            Previous = below.Header.Previous,
+            PreviousChecksum = below.Header.PreviousChecksum,
+            Needed = below.Header.Needed,
+        };
         other.WriteFixed(w, bytes.AsSpan(0, BatchHeader.KeyBytes));
         other.Seal(w, 0);
         using (var file = g.Sim.Open(below.Segment.Path, create: false))
@@ -141,7 +154,8 @@ public class Section2Passing
         g.Sim!.MakeUnreadable(batch.Segment.Path, batch.Header.Offset + batch.Header.RegionOffset + batch.Header.RegionLength - 3_000);
         g.Open();
         Assert.All(g.Log.Mark, m => Assert.InRange(m.Index, 16, 19));
-        for (int i = 4; i < 16; i++) Assert.StartsWith($"part {i - 4} ", g.Read(i), StringComparison.Ordinal);
+        for (int i = 4; i < 16; i++)
+            Assert.StartsWith($"part {i - 4} ", g.Read(i), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -153,7 +167,8 @@ public class Section2Passing
             var durable = g.Log.Durable;
             g.Sim!.FailOnce(SimDiskOp.Sync, 0, DiskFailure.Broken, ".segment");
             g.Append(4, 3, new string('q', 3_000));
-            for (int i = 0; i < 10; i++) g.Pump(1_000);
+            for (int i = 0; i < 10; i++)
+                g.Pump(1_000);
             Assert.NotNull(g.Store.Failed);
             Assert.Equal(durable, g.Log.Durable);
             g.Sim.Crash();

@@ -12,19 +12,21 @@ public class Section3Rewriting
         g.Open();
         g.Settle();
         for (int p = 1; p <= others; p++)
-            for (int i = 1; i <= entries; i++)
-            {
-                g.AppendTo(p, i, 1, new Entry(EntryKind.Command, Payload.Of(new byte[bytes])));
-                g.Pump(500);
-            }
+        for (int i = 1; i <= entries; i++)
+        {
+            g.AppendTo(p, i, 1, new Entry(EntryKind.Command, Payload.Of(new byte[bytes])));
+            g.Pump(500);
+        }
         g.Settle();
-        long before = g.Store.Journal.BytesWritten, asked = 0;
+        long before = g.Store.Journal.BytesWritten,
+            asked = 0;
         for (int i = 1; i <= 1_200; i++)
         {
             g.Append(i, 1, new string('b', 7_000));
             asked += 7_000;
             g.Pump(1_000);
-            if (i % 40 != 0) continue;
+            if (i % 40 != 0)
+                continue;
             g.Settle();
             g.LogBegin(i - 3, 1, g.Snapshot(i - 2, 1, "s").Identity);
         }
@@ -84,11 +86,14 @@ public class Section3Rewriting
         writer.Finish(1);
         Assert.Equal(SnapshotEventKind.Stored, g.NextEvent().Kind); // the first one replaces nothing, so nothing becomes the next reserve
         g.Sim!.Capacity = g.Sim.UsedBytes;
-        for (int i = 0; i < 20; i++) g.Pump(5_000);
+        for (int i = 0; i < 20; i++)
+            g.Pump(5_000);
         Assert.True(g.Store.Snapshots.ReserveBytes > 0 || g.Log.LowSpace, "there is no reserve, and nobody says so");
-        if (g.Log.LowSpace) Assert.Equal(0, g.Store.Snapshots.ReserveBytes);
+        if (g.Log.LowSpace)
+            Assert.Equal(0, g.Store.Snapshots.ReserveBytes);
         g.Sim.Capacity = long.MaxValue;
-        for (int i = 0; i < 60; i++) g.Pump(50_000);
+        for (int i = 0; i < 60; i++)
+            g.Pump(50_000);
         Assert.False(g.Log.LowSpace);
         Assert.True(g.Store.Snapshots.ReserveBytes > 0);
     }
@@ -117,11 +122,13 @@ public class Section3Rewriting
     public void Spare_segments_beyond_two_make_room_for_the_reserve()
     {
         var g = Filled();
-        for (int i = 0; i < 10 && g.Store.Journal.Segments.Spare <= 2; i++) FreeSegments(g);
+        for (int i = 0; i < 10 && g.Store.Journal.Segments.Spare <= 2; i++)
+            FreeSegments(g);
         Assert.True(g.Store.Journal.Segments.Spare > 2, "no more than two segments are spare");
         g.Sim!.Capacity = g.Sim.UsedBytes;
         g.Log.SnapshotDue((int)g.Store.Snapshots.ReserveBytes);
-        for (int i = 0; i < 60; i++) g.Pump(50_000);
+        for (int i = 0; i < 60; i++)
+            g.Pump(50_000);
         Assert.False(g.Log.LowSpace, "the reserve is short while segments lie idle");
         Assert.Equal(2, g.Store.Journal.Segments.Spare);
     }

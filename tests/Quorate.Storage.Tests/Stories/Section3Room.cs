@@ -8,9 +8,12 @@ public sealed class TmpfsFactAttribute : FactAttribute
 {
     public TmpfsFactAttribute()
     {
-        if (!OperatingSystem.IsLinux() || Environment.UserName != "root") Skip = "needs root to mount a small tmpfs";
-        else if (!Tmpfs.TryMount(out var probe, out string why)) Skip = $"cannot mount a tmpfs: {why}";
-        else probe.Dispose();
+        if (!OperatingSystem.IsLinux() || Environment.UserName != "root")
+            Skip = "needs root to mount a small tmpfs";
+        else if (!Tmpfs.TryMount(out var probe, out string why))
+            Skip = $"cannot mount a tmpfs: {why}";
+        else
+            probe.Dispose();
     }
 }
 
@@ -25,7 +28,8 @@ internal sealed class Tmpfs : IDisposable
         string path = System.IO.Path.Join(System.IO.Path.GetTempPath(), "quorate-tmpfs-" + System.IO.Path.GetRandomFileName());
         Directory.CreateDirectory(path);
         mounted = new Tmpfs(path);
-        if (Run("mount", $"-t tmpfs -o size={megabytes}m tmpfs {path}", out why)) return true;
+        if (Run("mount", $"-t tmpfs -o size={megabytes}m tmpfs {path}", out why))
+            return true;
         Directory.Delete(path);
         return false;
     }
@@ -78,13 +82,14 @@ public class Section3Room
         do
         {
             last = g.Append(i++, 1, new string('f', 3_000));
-            for (int k = 0; k < 4; k++) g.Pump(1_000);
-        }
-        while (g.Log.Durable == last && i < 5_000);
+            for (int k = 0; k < 4; k++)
+                g.Pump(1_000);
+        } while (g.Log.Durable == last && i < 5_000);
         Assert.True(g.Log.Durable < last, "a full disk holds nothing back");
         Assert.Equal(1, g.Store.Journal.Segments.Spare);
         last = g.Vote(9, 2);
-        for (int k = 0; k < 10; k++) g.Pump(1_000);
+        for (int k = 0; k < 10; k++)
+            g.Pump(1_000);
         Assert.Equal(last, g.Log.Durable);
         g.KillAndOpen();
         Assert.Equal(new Promise(9, 2, 14), g.Log.Promise);
@@ -106,15 +111,16 @@ public class Section3Room
         {
             g.Append(i++, 1, new string('f', 3_000));
             last = g.Vote(++term, 2);
-            for (int k = 0; k < 4; k++) g.Pump(1_000);
-        }
-        while (g.Log.Durable == last && i < 5_000);
+            for (int k = 0; k < 4; k++)
+                g.Pump(1_000);
+        } while (g.Log.Durable == last && i < 5_000);
         Assert.True(g.Log.Durable < last, "a full disk holds nothing back");
         Assert.Equal(0, g.Store.Journal.Segments.Spare);
         g.KillAndOpen();
         Assert.Null(g.Store.Failed);
         last = g.Vote(term + 1, 3);
-        for (int k = 0; k < 10; k++) g.Pump(1_000);
+        for (int k = 0; k < 10; k++)
+            g.Pump(1_000);
         Assert.Equal(new Promise(term + 1, 3, 21), g.Log.Promise);
     }
 
@@ -133,7 +139,8 @@ public class Section3Room
                 var zeros = new byte[4096];
                 try
                 {
-                    while (true) f.Write(zeros);
+                    while (true)
+                        f.Write(zeros);
                 }
                 catch (IOException e)
                 {
@@ -155,11 +162,13 @@ public class Section3Room
         {
             last = g.Append(i++, 1, new string('f', 3000));
             g.Pump(1_000);
-            if (g.Sim is null) Thread.Sleep(1);
+            if (g.Sim is null)
+                Thread.Sleep(1);
         }
         Assert.True(g.Log.LowSpace);
         Assert.True(g.Log.SnapshotDue(100));
-        for (int k = 0; k < 20; k++) g.Pump(1_000);
+        for (int k = 0; k < 20; k++)
+            g.Pump(1_000);
         Assert.Null(g.Store.Failed);
         // What must not be refused still goes, up to the last spare segment. There it waits, far less of it than the half of a segment that windows may fill (sessions.md §4.3); a promise goes even then.
         do
@@ -168,10 +177,10 @@ public class Section3Room
             for (int k = 0; k < 200 && g.Log.Durable < last; k++)
             {
                 g.Pump(1_000);
-                if (g.Sim is null) Thread.Sleep(1);
+                if (g.Sim is null)
+                    Thread.Sleep(1);
             }
-        }
-        while (g.Log.Durable == last && i < 5_000);
+        } while (g.Log.Durable == last && i < 5_000);
         var held = g.Log.Durable;
         Assert.True(held < last, "nothing is held though the disk is full");
         var promise = g.Vote(9, 2);
@@ -197,7 +206,8 @@ public class Section3Room
         {
             Assert.True(g.Sim is null ? end.Elapsed.TotalSeconds < 60 : k < 1_000, what);
             g.Pump(10_000);
-            if (g.Sim is null) Thread.Sleep(1);
+            if (g.Sim is null)
+                Thread.Sleep(1);
         }
     }
 
@@ -206,7 +216,8 @@ public class Section3Room
     {
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
-        for (int i = 1; i <= 30; i++) g.Append(i, 1, "e" + i);
+        for (int i = 1; i <= 30; i++)
+            g.Append(i, 1, "e" + i);
         g.Settle();
         g.Snapshot(10, 1, new string('a', 50_000));
         g.Settle();
@@ -215,7 +226,8 @@ public class Section3Room
         for (int i = 11; i <= 30; i++)
         {
             Assert.Equal(SnapshotEventKind.Stored, g.Snapshot(i, 1, new string('b', 50_000)).Kind);
-            for (int k = 0; k < 20; k++) g.Pump(1_000);
+            for (int k = 0; k < 20; k++)
+                g.Pump(1_000);
             Assert.True(g.Store.Snapshots.ReserveBytes > 0, $"no reserve after the snapshot at {i}");
         }
         Assert.Single(g.Sim.Paths, p => p.EndsWith(".snapshot", StringComparison.Ordinal));
@@ -226,7 +238,8 @@ public class Section3Room
     {
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
-        for (int i = 1; i <= 30; i++) g.Append(i, 1, "e" + i);
+        for (int i = 1; i <= 30; i++)
+            g.Append(i, 1, "e" + i);
         g.Settle();
         g.Snapshot(10, 1, "old");
         var old = g.Store.Snapshots.Newest(0);
@@ -246,14 +259,16 @@ public class Section3Room
     {
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
-        for (int i = 1; i <= 30; i++) g.Append(i, 1, "e" + i);
+        for (int i = 1; i <= 30; i++)
+            g.Append(i, 1, "e" + i);
         g.Settle();
         var writer = g.Store.Snapshots.BeginWrite(0, new SnapshotIdentity(10, 1, 0));
         writer.Append(new byte[3_000_000]);
         g.Pump(500);
         writer.Abandon();
         g.Settle();
-        for (int k = 0; k < 20; k++) g.Pump(5_000);
+        for (int k = 0; k < 20; k++)
+            g.Pump(5_000);
         Assert.False(g.Store.Snapshots.TryTakeEvent(out _));
         Assert.DoesNotContain(g.Sim!.Paths, p => p.Contains(".snapshot", StringComparison.Ordinal));
         Assert.True(g.Store.Snapshots.ReserveBytes > 0);
@@ -273,11 +288,13 @@ public class Section3Room
         Assert.True(g.Store.Snapshots.ReserveBytes >= 250_000);
         Assert.False(g.Log.LowSpace);
         g.Log.SnapshotDue(900_000);
-        for (int k = 0; k < 20; k++) g.Pump(1_000);
+        for (int k = 0; k < 20; k++)
+            g.Pump(1_000);
         Assert.True(g.Log.LowSpace);
         Assert.Null(g.Store.Failed);
         g.Sim.Capacity = long.MaxValue;
-        for (int k = 0; k < 40; k++) g.Pump(100_000);
+        for (int k = 0; k < 40; k++)
+            g.Pump(100_000);
         Assert.False(g.Log.LowSpace);
     }
 }

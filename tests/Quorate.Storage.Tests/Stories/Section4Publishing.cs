@@ -15,9 +15,11 @@ public class Section4Publishing
         bool rotten = false;
         g.Sim!.Trace = op =>
         {
-            if (rotten || !op.StartsWith("Name", StringComparison.Ordinal) || !op.EndsWith(".snapshot.part", StringComparison.Ordinal)) return;
+            if (rotten || !op.StartsWith("Name", StringComparison.Ordinal) || !op.EndsWith(".snapshot.part", StringComparison.Ordinal))
+                return;
             string path = op[5..];
-            if (!g.Sim.Exists(path) || g.Sim.Peek(path).AsSpan(0, 8).IndexOfAnyExcept((byte)0) < 0) return; // the rename: what was written was synced
+            if (!g.Sim.Exists(path) || g.Sim.Peek(path).AsSpan(0, 8).IndexOfAnyExcept((byte)0) < 0)
+                return; // the rename: what was written was synced
             rotten = true;
             g.Sim.FlipBit(path, 100);
         };
@@ -52,7 +54,8 @@ public class Section4Publishing
         from.Snapshot(55, 3, "theirs");
         var body = from.Store.Snapshots.Newest(0);
         var raw = from.Raw(body);
-        int old = 0, installed = 0;
+        int old = 0,
+            installed = 0;
         for (int after = 0; after < 40; after++)
         {
             var g = Filled(seed: (ulong)after + 10);
@@ -75,8 +78,10 @@ public class Section4Publishing
                 Assert.True(after < 39, "too far");
             }
             bool durable = told > Ticket.None && g.Log.Durable >= told;
-            if (after % 2 == 0) g.Sim.Crash();
-            else g.Sim.Kill();
+            if (after % 2 == 0)
+                g.Sim.Crash();
+            else
+                g.Sim.Kill();
             g.Open();
             var r = g.Log.Recover(new ReplicaId(1), 1);
             Assert.Empty(r.Mark);

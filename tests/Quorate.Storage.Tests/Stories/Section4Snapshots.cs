@@ -8,8 +8,8 @@ namespace Quorate.Storage.Tests;
 public class Section4Snapshots
 {
     [Theory]
-    [InlineData(0)]  // the magic
-    [InlineData(9)]  // the format's number: no newer version's file, at which the member would refuse to start for good
+    [InlineData(0)] // the magic
+    [InlineData(9)] // the format's number: no newer version's file, at which the member would refuse to start for good
     [InlineData(10)]
     [InlineData(14)] // the checksum
     [InlineData(23)] // how much there is
@@ -100,7 +100,8 @@ public class Section4Snapshots
         var g = Filled(entries: 5);
         var receivers = new[]
         {
-            g.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length), g.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length),
+            g.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length),
+            g.Store.Snapshots.BeginReceive(0, body.Snapshot, raw.Length),
         };
         foreach (var receiver in receivers)
         {

@@ -34,7 +34,8 @@ public class Section5Mapped
         g.Open();
         ulong before = g.Store.Identity.Mapped;
         g.Kill();
-        using (var mark = g.Sim!.Open("/data/disk/mapped", create: true)) mark.Write(0, new byte[8]);
+        using (var mark = g.Sim!.Open("/data/disk/mapped", create: true))
+            mark.Write(0, new byte[8]);
         g.Open();
         Assert.Null(g.Store.Mapped);
         Assert.NotEqual(before, g.Store.Identity.Mapped);
@@ -51,7 +52,8 @@ public class Section5Mapped
         {
             using var g = new Ground(StorageLevel.Disk, simulated: true, seed);
             g.Open();
-            ulong directory = g.Store.OpenMapped().Identity.Directory, own = g.Store.Identity.Directory;
+            ulong directory = g.Store.OpenMapped().Identity.Directory,
+                own = g.Store.Identity.Directory;
             Write(g, "lost");
             g.Settle();
             g.Sim!.Crash();
@@ -84,9 +86,12 @@ public class Section5Mapped
         g.Kill();
         foreach (string path in g.Sim!.Paths.Where(p => p.StartsWith(Folder, StringComparison.Ordinal)).ToArray())
         {
-            if (!path.EndsWith(which, StringComparison.Ordinal)) continue;
-            if (isDeleted) g.Sim.Delete(path);
-            else g.Sim.Open(path, create: false).Truncate(0);
+            if (!path.EndsWith(which, StringComparison.Ordinal))
+                continue;
+            if (isDeleted)
+                g.Sim.Delete(path);
+            else
+                g.Sim.Open(path, create: false).Truncate(0);
         }
         g.Open();
         Assert.Contains(g.Notes.Lines, static l => l.Contains("at storage level 'mapped' is lost", StringComparison.Ordinal));
@@ -171,7 +176,8 @@ public class Section5Mapped
             using var next = MemberStore.BeginSuccessor(g.Sim!, g.Options, g.Seed, g.Notes);
             Write(g, "next", next);
             next.BeginClose();
-            for (; !next.IsClosed; g.Now += 500) Pump(g, next);
+            for (; !next.IsClosed; g.Now += 500)
+                Pump(g, next);
             former = MemberStore.ActivateSuccessor(g.Sim!, g.Options);
         }
         Assert.Equal("next", Read(g.Open()));
@@ -181,8 +187,9 @@ public class Section5Mapped
         g.Store.RemoveOldDirectories();
         g.Settle();
         ulong own = g.Store.Identity.Directory;
-        Assert.All(g.Sim.Paths.Where(static p => p.StartsWith(Folder, StringComparison.Ordinal)),
-            p => Assert.StartsWith(Folder + own.ToString("x16"), p, StringComparison.Ordinal));
+        Assert.All(g.Sim.Paths.Where(static p => p.StartsWith(Folder, StringComparison.Ordinal)), p =>
+            Assert.StartsWith(Folder + own.ToString("x16"), p, StringComparison.Ordinal)
+        );
     }
 
     /// <summary>Killed, started on a full disk, and then there is room.</summary>
@@ -205,17 +212,20 @@ public class Section5Mapped
         store ??= g.Store;
         var mapped = store.OpenMapped();
         var log = mapped.Journal.Partition(Partition);
-        long seats =
-            mapped.Assignments.Set(new ReplicaAssignment(Partition, AssignmentState.Begun, "cache", "raft", 1, ClusterConfiguration.None));
+        long seats = mapped.Assignments.Set(
+            new ReplicaAssignment(Partition, AssignmentState.Begun, "cache", "raft", 1, ClusterConfiguration.None)
+        );
         var ticket = _box.PersistAppend(1, 1, [new Entry(EntryKind.Command, Payload.Of(System.Text.Encoding.UTF8.GetBytes(text)))]);
-        foreach (ref readonly var v in _box.Actions) log.Gather(v, _box.EntriesOf(v));
+        foreach (ref readonly var v in _box.Actions)
+            log.Gather(v, _box.EntriesOf(v));
         _box.Clear();
         for (int i = 0; log.Durable < ticket || mapped.Assignments.Saved < seats || mapped.Journal.Segments.Spare < 2; i++)
         {
             Assert.True(i < 20_000, "nothing is written");
             g.Now += 500;
             Pump(g, store);
-            if (g.Sim is null) Thread.Sleep(1);
+            if (g.Sim is null)
+                Thread.Sleep(1);
         }
     }
 

@@ -12,14 +12,16 @@ public class Section6Birth
         for (int after = 0; after < 60; after++)
         {
             var g = new Ground(StorageLevel.Disk, simulated: true, seed: (ulong)after + 1);
-            ulong directory = 0, run = 0;
+            ulong directory = 0,
+                run = 0;
             for (int again = 0; again < 3; again++)
             {
                 g.Sim!.CrashAfter(again < 2 ? after : long.MaxValue);
                 try
                 {
                     g.Open();
-                    if (directory != 0) Assert.Equal(directory, g.Store.Identity.Directory); // it was used once: it is for ever
+                    if (directory != 0)
+                        Assert.Equal(directory, g.Store.Identity.Directory); // it was used once: it is for ever
                     directory = g.Store.Identity.Directory;
                     Assert.True(g.Store.Identity.Run > run, "a run was used twice");
                     run = g.Store.Identity.Run;
@@ -28,8 +30,10 @@ public class Section6Birth
                 {
                     Assert.True(again < 2);
                 }
-                if ((after + again) % 2 == 0) g.Sim.Crash();
-                else g.Sim.Kill();
+                if ((after + again) % 2 == 0)
+                    g.Sim.Crash();
+                else
+                    g.Sim.Kill();
             }
             Assert.NotEqual(0ul, directory);
         }

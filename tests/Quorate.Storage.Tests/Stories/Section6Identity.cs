@@ -14,7 +14,8 @@ public class Section6Identity
             var g = new Ground(StorageLevel.Disk, simulated: true);
             g.Open();
             g.KillAndOpen();
-            ulong run = g.Store.Identity.Run, directory = g.Store.Identity.Directory;
+            ulong run = g.Store.Identity.Run,
+                directory = g.Store.Identity.Directory;
             g.Kill();
             g.Sim!.FlipBit("/data/disk/identity", slot * 4096 + 20);
             g.Open();
@@ -55,7 +56,13 @@ public class Section6Identity
         var g = new Ground(StorageLevel.Disk, simulated: true);
         g.Open();
         g.Kill();
-        g.Options = new StorageOptions { DataDirectory = "/data", Self = new ReplicaId(2), SegmentBytes = 128 * 1024, MaxEntryBytes = 8192 };
+        g.Options = new StorageOptions
+        {
+            DataDirectory = "/data",
+            Self = new ReplicaId(2),
+            SegmentBytes = 128 * 1024,
+            MaxEntryBytes = 8192,
+        };
         Assert.Contains("belongs to member 1", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
     }
 
@@ -64,7 +71,11 @@ public class Section6Identity
     {
         using var g = new Ground(StorageLevel.Disk, simulated: false);
         g.Open();
-        Assert.Contains("in use", Assert.Throws<StorageRefusal>(() => MemberStore.Open(g.Disk, g.Options, g.Seed, g.Notes)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "in use",
+            Assert.Throws<StorageRefusal>(() => MemberStore.Open(g.Disk, g.Options, g.Seed, g.Notes)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -75,10 +86,17 @@ public class Section6Identity
         Assert.Empty(g.Sim!.Paths);
         g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: 64 * 1024, maxEntryBytes: 4 * 1024);
         g.Open();
-        Assert.Contains("partition", Assert.Throws<StorageRefusal>(() =>
-        {
-            for (int p = 0; p < 100; p++) g.Store.Journal.Partition(p);
-        }).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "partition",
+            Assert
+                .Throws<StorageRefusal>(() =>
+                {
+                    for (int p = 0; p < 100; p++)
+                        g.Store.Journal.Partition(p);
+                })
+                .Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -141,16 +159,27 @@ public class Section6Identity
     private sealed class SimDiskOfAnotherBoot(SimDisk disk) : IDisk
     {
         public string BootId => "another";
+
         public string[] List(string directory) => disk.List(directory);
+
         public string[] ListDirectories(string directory) => disk.ListDirectories(directory);
+
         public void CreateDirectory(string directory) => disk.CreateDirectory(directory);
+
         public bool Exists(string path) => disk.Exists(path);
+
         public IDiskFile Open(string path, bool create) => disk.Open(path, create);
+
         public void Rename(string from, string to) => disk.Rename(from, to);
+
         public void Delete(string path) => disk.Delete(path);
+
         public void SyncDirectory(string directory) => disk.SyncDirectory(directory);
+
         public IDisposable Lock(string directory) => disk.Lock(directory);
+
         public void Submit(DiskQueue queue, DiskWork work) => disk.Submit(queue, work);
+
         public bool TryComplete(out DiskWork work) => disk.TryComplete(out work);
     }
 
@@ -161,17 +190,22 @@ public class Section6Identity
         g.Options = g.Options with { Prepared = true };
         Assert.Contains("holds no identity", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
         ulong directory = MemberStore.Prepare(g.Disk, g.Options, g.Seed);
-        Assert.Contains("already belongs to a member",
-            Assert.Throws<StorageRefusal>(() => MemberStore.Prepare(g.Disk, g.Options, g.Seed)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "already belongs to a member",
+            Assert.Throws<StorageRefusal>(() => MemberStore.Prepare(g.Disk, g.Options, g.Seed)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Equal(directory, g.Open().Identity.Directory);
         var ticket = g.Append(1, 1, "a");
-        while (g.Log.Durable < ticket) g.Pump(100);
+        while (g.Log.Durable < ticket)
+            g.Pump(100);
         Assert.Equal(directory, g.KillAndOpen().Identity.Directory);
         g.Kill();
 
         // 1. its journal is gone; 2. any other member would come back under a new name.
         string folder = "/data/disk/" + directory.ToString("x16");
-        foreach (string file in g.Disk.List(folder)) g.Disk.Delete(folder + "/" + file);
+        foreach (string file in g.Disk.List(folder))
+            g.Disk.Delete(folder + "/" + file);
         Assert.Contains("has lost its votes", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
         Assert.Contains("has lost its votes", Assert.Throws<StorageRefusal>(() => g.Open()).Message, StringComparison.Ordinal);
     }

@@ -25,8 +25,9 @@ internal static class Story
     public static FoundBatch BatchOf(Ground g, long index)
     {
         foreach (var b in Scan(g).Found.Values)
-            foreach (var op in b.Header.Ops)
-                if (op.HasBytes && op.First <= index && op.Last >= index) return b;
+        foreach (var op in b.Header.Ops)
+            if (op.HasBytes && op.First <= index && op.Last >= index)
+                return b;
         throw new InvalidOperationException();
     }
 

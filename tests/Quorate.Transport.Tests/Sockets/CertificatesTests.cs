@@ -22,8 +22,11 @@ public sealed class CertificatesTests : IDisposable
         File.WriteAllText(file, "-----BEGIN CERTIFICATE-----\n");
         Looks(certificates);
         Assert.Equal("CN=first", certificates.Current.Certificate!.Subject);
-        Assert.StartsWith("a new certificate cannot be used, so the previous one stays in use: ", Assert.Single(_said),
-            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "a new certificate cannot be used, so the previous one stays in use: ",
+            Assert.Single(_said),
+            StringComparison.Ordinal
+        );
 
         _authority.Give("second", file: "own.pem");
         Looks(certificates);
@@ -39,12 +42,12 @@ public sealed class CertificatesTests : IDisposable
     [Fact]
     public void What_cannot_be_used_is_said_in_one_line()
     {
-        string own = _authority.Give("own"), other = _authority.Give("other"), both = _authority.AsPkcs12(own, "right");
+        string own = _authority.Give("own"),
+            other = _authority.Give("other"),
+            both = _authority.AsPkcs12(own, "right");
         Assert.Equal($"{own}: the key in {other} belongs to another certificate", Refusal(new TlsFiles(own, other)));
-        Assert.Equal($"{both}: the file is not in PKCS12 format, or the password is wrong",
-            Refusal(new TlsFiles(both, Password: "wrong")));
-        Assert.Equal($"{both}: the file is not in PEM format; if it is a PKCS12 file, specify its password",
-            Refusal(new TlsFiles(both)));
+        Assert.Equal($"{both}: the file is not in PKCS12 format, or the password is wrong", Refusal(new TlsFiles(both, Password: "wrong")));
+        Assert.Equal($"{both}: the file is not in PEM format; if it is a PKCS12 file, specify its password", Refusal(new TlsFiles(both)));
         string java = Path.Join(_authority.Directory, "java.jks");
         File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
         Assert.Contains("damaged or incomplete", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);

@@ -14,7 +14,9 @@ public sealed class EchoFigureTests
     {
         private static readonly byte[] s_answer = new byte[Frame];
         public long Frames;
+
         public void OnConnected(Connection connection) { }
+
         public void OnClosed(Connection connection, string reason) { }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
@@ -25,7 +27,8 @@ public sealed class EchoFigureTests
                 connection.Output.Bytes(s_answer);
                 Frames++;
             }
-            if (consumed > 0) connection.Flush();
+            if (consumed > 0)
+                connection.Flush();
             return consumed;
         }
     }
@@ -33,19 +36,23 @@ public sealed class EchoFigureTests
     private sealed class Load(int inFlight) : IConnectionOwner
     {
         private static readonly byte[] s_request = new byte[Frame];
+
         public void OnClosed(Connection connection, string reason) { }
 
         public void OnConnected(Connection connection)
         {
-            for (int i = 0; i < inFlight; i++) connection.Output.Bytes(s_request);
+            for (int i = 0; i < inFlight; i++)
+                connection.Output.Bytes(s_request);
             connection.Flush();
         }
 
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {
             int consumed = 0;
-            for (; bytes.Length - consumed >= Frame; consumed += Frame) connection.Output.Bytes(s_request);
-            if (consumed > 0) connection.Flush();
+            for (; bytes.Length - consumed >= Frame; consumed += Frame)
+                connection.Output.Bytes(s_request);
+            if (consumed > 0)
+                connection.Flush();
             return consumed;
         }
     }
@@ -64,7 +71,8 @@ public sealed class EchoFigureTests
         using var server = new Stage(kind);
         using var client = new Stage(kind);
         var owner = new Server();
-        long allocated = 0, bytes = -1;
+        long allocated = 0,
+            bytes = -1;
         server.Pumped.OnPump = _ =>
         {
             bytes = GC.GetAllocatedBytesForCurrentThread();
@@ -73,9 +81,11 @@ public sealed class EchoFigureTests
         server.Strand.Start();
         client.Strand.Start();
         string address = server.Listen(_ => owner);
-        for (int i = 0; i < connections; i++) client.Ask(() => client.Network.Connect(address, new Load(inFlight)));
+        for (int i = 0; i < connections; i++)
+            client.Ask(() => client.Network.Connect(address, new Load(inFlight)));
         Thread.Sleep(1500);
-        long frames = Volatile.Read(ref owner.Frames), turns = server.Strand.Turns;
+        long frames = Volatile.Read(ref owner.Frames),
+            turns = server.Strand.Turns;
         allocated = Volatile.Read(ref bytes);
         var clock = Stopwatch.StartNew();
         Thread.Sleep(1500);
@@ -83,9 +93,12 @@ public sealed class EchoFigureTests
         frames = Volatile.Read(ref owner.Frames) - frames;
         turns = server.Strand.Turns - turns;
         allocated = Volatile.Read(ref bytes) - allocated;
-        Console.WriteLine($"{kind} {connections}x{inFlight}: {frames / seconds / 1000:F0} k ops/s, {(double)frames / turns:F1} frames a turn, {allocated} bytes allocated in {frames} requests");
+        Console.WriteLine(
+            $"{kind} {connections}x{inFlight}: {frames / seconds / 1000:F0} k ops/s, {(double)frames / turns:F1} frames a turn, {allocated} bytes allocated in {frames} requests"
+        );
         Assert.True(frames > 1000);
         // The portable side asks Select, which makes its own arrays at each turn.
-        if (kind == "epoll") Assert.InRange(allocated, 0, 4096);
+        if (kind == "epoll")
+            Assert.InRange(allocated, 0, 4096);
     }
 }

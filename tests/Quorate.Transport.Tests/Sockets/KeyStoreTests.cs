@@ -7,10 +7,14 @@ namespace Quorate.Transport.Tests.Sockets;
 /// <summary>Uses the stores that keytool wrote (tests/KeyStores/generate), and ZooKeeper's TLS rules, in real handshakes.</summary>
 public sealed class KeyStoreTests : IDisposable
 {
-    private const string Password = "secret", Aes128 = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
+    private const string Password = "secret",
+        Aes128 = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
     private static readonly TlsRules s_zooKeeper = new()
     {
-        TrustsAsJava = true, ServerName = ServerNameCheck.HostOrAddress, ChecksClientName = true, UsesReverseDns = true,
+        TrustsAsJava = true,
+        ServerName = ServerNameCheck.HostOrAddress,
+        ChecksClientName = true,
+        UsesReverseDns = true,
     };
 
     private readonly Authority _authority = new();
@@ -27,8 +31,11 @@ public sealed class KeyStoreTests : IDisposable
     [Theory]
     [InlineData("chain.jks", "CN=leaf"), InlineData("chain.p12", "CN=leaf")]
     [InlineData("both.jks", "CN=Root CN=leaf"), InlineData("both.p12", "CN=Root CN=leaf"), InlineData("java8.p12", "CN=Root CN=leaf")]
-    public void The_chain_of_a_key_entry_is_not_trusted(string store, string trusted) => Assert.Equal(trusted.Split(' '),
-        TlsIdentity.Read(Files(store, store)).Authorities!.Select(c => c.Subject).Order(StringComparer.Ordinal));
+    public void The_chain_of_a_key_entry_is_not_trusted(string store, string trusted) =>
+        Assert.Equal(
+            trusted.Split(' '),
+            TlsIdentity.Read(Files(store, store)).Authorities!.Select(c => c.Subject).Order(StringComparer.Ordinal)
+        );
 
     [Theory, InlineData("chain.p12", 2), InlineData("both.p12", 0)]
     public void Only_authorities_without_a_trusted_issuer_are_reported(string store, int ignored) =>
@@ -77,7 +84,8 @@ public sealed class KeyStoreTests : IDisposable
         Assert.False(Connects(Of("TLSv1.3"), Of("TLSv1.2")));
         foreach (var rules in new TlsRules[] { new("TLSv1.1"), new("TLS9"), new("", "4865"), new("TLSv1.3", Aes128), new("", ",") })
             Assert.Throws<TlsException>(() => rules.Resolve());
-        if (!OperatingSystem.IsLinux()) return;
+        if (!OperatingSystem.IsLinux())
+            return;
         Assert.True(Connects(Of("", Aes128), Of("")) && Connects(Of(""), Of("", "TLS_AES_256_GCM_SHA384")));
         Assert.False(Connects(Of("", Aes128), Of("", "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,TLS_AES_256_GCM_SHA384")));
     }
@@ -131,18 +139,29 @@ public sealed class KeyStoreTests : IDisposable
     {
         using var stage = new Stage("managed");
         stage.Strand.Start();
-        TlsNetwork Of(TlsFiles files) => new(stage.Network, new Certificates(files, static (_, _) => { }), ClientCertificatePolicy.Need,
-            new HandshakeFailureLog(stage.Notes, areMembers: true));
+        TlsNetwork Of(TlsFiles files) =>
+            new(
+                stage.Network,
+                new Certificates(files, static (_, _) => { }),
+                ClientCertificatePolicy.Need,
+                new HandshakeFailureLog(stage.Notes, areMembers: true)
+            );
         var (listening, dialing, echoed) = (Of(server), Of(client ?? server), new TaskCompletionSource<bool>());
-        stage.Ask(() => dialing.Connect(listening.Listen("127.0.0.1:0", _ => Owner.Echo()), new Owner
-        {
-            Connected = connection =>
-            {
-                connection.Output.Byte(1);
-                connection.Flush();
-            },
-            Bytes = (_, _) => echoed.TrySetResult(true) ? 1 : 0, Closed = (_, _) => echoed.TrySetResult(false),
-        }));
+        stage.Ask(() =>
+            dialing.Connect(
+                listening.Listen("127.0.0.1:0", _ => Owner.Echo()),
+                new Owner
+                {
+                    Connected = connection =>
+                    {
+                        connection.Output.Byte(1);
+                        connection.Flush();
+                    },
+                    Bytes = (_, _) => echoed.TrySetResult(true) ? 1 : 0,
+                    Closed = (_, _) => echoed.TrySetResult(false),
+                }
+            )
+        );
         Stage.Until(() => echoed.Task.IsCompleted, "the connection echoes or closes");
         return echoed.Task.Result;
     }

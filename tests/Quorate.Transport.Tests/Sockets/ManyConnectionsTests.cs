@@ -10,7 +10,8 @@ public sealed partial class ManyConnectionsTests
     [StructLayout(LayoutKind.Sequential)]
     private struct Limit
     {
-        public ulong Soft, Hard;
+        public ulong Soft,
+            Hard;
     }
 
     [LibraryImport("libc", SetLastError = true)]
@@ -51,7 +52,8 @@ public sealed partial class ManyConnectionsTests
         }
         finally
         {
-            foreach (var client in clients) client.Dispose();
+            foreach (var client in clients)
+                client.Dispose();
             setrlimit(Descriptors, ref before);
         }
     }
@@ -63,7 +65,8 @@ public sealed partial class ManyConnectionsTests
         {
             var client = new Descriptor(Libc.socket(Libc.AF_INET, Libc.SOCK_STREAM | Libc.SOCK_CLOEXEC, 0));
             clients.Add(client);
-            fixed (byte* bytes = to.Buffer.Span) Assert.Equal(0, Libc.connect(client.Number, bytes, to.Size));
+            fixed (byte* bytes = to.Buffer.Span)
+                Assert.Equal(0, Libc.connect(client.Number, bytes, to.Size));
         }
     }
 
@@ -96,7 +99,10 @@ public sealed partial class ManyConnectionsTests
             setrlimit(Descriptors, ref before);
         }
         Assert.InRange(turns, 1, 20);
-        Assert.Contains("cannot accept connections for 100 ms: Too many open files", Assert.Single(stage.Notes.Texts, text => text.StartsWith("cannot accept", StringComparison.Ordinal)));
+        Assert.Contains(
+            "cannot accept connections for 100 ms: Too many open files",
+            Assert.Single(stage.Notes.Texts, text => text.StartsWith("cannot accept", StringComparison.Ordinal))
+        );
         second.Send("y"u8);
         Assert.Equal("y"u8.ToArray(), Stage.ReadAll(second, 1));
     }

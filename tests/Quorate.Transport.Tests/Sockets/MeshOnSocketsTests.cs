@@ -23,7 +23,8 @@ public sealed class MeshOnSocketsTests
         public string Address { get; }
         public long Beats;
         public long BodyBytes;
-        public bool? Whole, Delivered;
+        public bool? Whole,
+            Delivered;
 
         public void BeginTurn(Instant now) { }
 
@@ -32,7 +33,8 @@ public sealed class MeshOnSocketsTests
             for (byte to = 1; to <= 3; to++)
             {
                 var body = Mesh.Begin(new ReplicaId(to), FrameKind.Protocol);
-                if (body == null) continue;
+                if (body == null)
+                    continue;
                 body.Int64(now.Micros);
                 Mesh.End(new ReplicaId(to));
             }
@@ -42,14 +44,22 @@ public sealed class MeshOnSocketsTests
         }
 
         public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) { }
+
         public void OnLinkDown(ReplicaId peer) { }
+
         public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body) => Interlocked.Increment(ref Beats) > 0;
+
         public void OnBulkBegin(Sender from, ReadOnlySpan<byte> header, long length) { }
+
         public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) => BodyBytes += bytes.Length;
+
         public void OnBulkEnd(Sender from, bool whole) => Whole = whole;
+
         public ReadOnlySpan<byte> Header => "body"u8;
         public long Length => 100_000_000;
+
         public int Read(long offset, Span<byte> into) => into.Length;
+
         public void Done(bool delivered) => Delivered = delivered;
     }
 
@@ -58,8 +68,10 @@ public sealed class MeshOnSocketsTests
     {
         string fast = OperatingSystem.IsLinux() ? "epoll" : "managed";
         var members = new[] { new Member(1, fast), new Member(2, fast), new Member(3, "managed") };
-        foreach (var member in members) member.Mesh.SetPeers([.. members.Select(other => (other.Mesh.Identity.Self, other.Address))]);
-        foreach (var member in members) member.Strand.Start();
+        foreach (var member in members)
+            member.Mesh.SetPeers([.. members.Select(other => (other.Mesh.Identity.Self, other.Address))]);
+        foreach (var member in members)
+            member.Strand.Start();
         Stage.Until(() => members.All(member => Interlocked.Read(ref member.Beats) > 100), "beats");
         var clock = System.Diagnostics.Stopwatch.StartNew();
         members[0].Strand.Post(() => members[0].Mesh.QueueBulk(new ReplicaId(2), members[0]));
@@ -67,7 +79,8 @@ public sealed class MeshOnSocketsTests
         Stage.Until(() => members[0].Delivered == true && members[1].Delivered == true, "both bodies");
         Assert.Equal(100_000_000, members[1].BodyBytes);
         Assert.True(members[2].Whole);
-        foreach (var member in members) member.Strand.Dispose();
+        foreach (var member in members)
+            member.Strand.Dispose();
         foreach (var member in members)
         {
             Assert.Null(member.Strand.Failure);

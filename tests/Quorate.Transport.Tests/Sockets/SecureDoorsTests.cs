@@ -12,7 +12,8 @@ namespace Quorate.Transport.Tests.Sockets;
 /// </summary>
 public sealed class SecureDoorsTests : IDisposable
 {
-    private readonly Authority _authority = new(), _foreign = new();
+    private readonly Authority _authority = new(),
+        _foreign = new();
 
     public void Dispose()
     {
@@ -21,8 +22,12 @@ public sealed class SecureDoorsTests : IDisposable
     }
 
     private static TlsNetwork Doors(Stage stage, TlsFiles files, ClientCertificatePolicy asked = ClientCertificatePolicy.None) =>
-        new(stage.Network, new Certificates(files, (_, text) => stage.Notes.Log(LogEvent.Setting, 2, text)), asked,
-            new HandshakeFailureLog(stage.Notes, areMembers: false));
+        new(
+            stage.Network,
+            new Certificates(files, (_, text) => stage.Notes.Log(LogEvent.Setting, 2, text)),
+            asked,
+            new HandshakeFailureLog(stage.Notes, areMembers: false)
+        );
 
     private static SslStream Connect(string address, string authority, string? own = null)
     {
@@ -31,8 +36,11 @@ public sealed class SecureDoorsTests : IDisposable
         policy.CustomTrustStore.ImportFromPemFile(authority);
         var options = new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", CertificateChainPolicy = policy };
         if (own is not null)
-            options.ClientCertificateContext =
-                SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(own, own), null, offline: true);
+            options.ClientCertificateContext = SslStreamCertificateContext.Create(
+                X509Certificate2.CreateFromPemFile(own, own),
+                null,
+                offline: true
+            );
         try
         {
             stream.AuthenticateAsClient(options);
@@ -72,15 +80,23 @@ public sealed class SecureDoorsTests : IDisposable
     {
         using var stage = new Stage(kind);
         stage.Strand.Start();
-        var tls = new TlsNetwork(stage.Network, new Certificates(new(_authority.Give("server"), Authority: _authority.File), (_, _) => { }),
-            ClientCertificatePolicy.Need, new HandshakeFailureLog(stage.Notes, areMembers: false)) { SharesPorts = true };
+        var tls = new TlsNetwork(
+            stage.Network,
+            new Certificates(new(_authority.Give("server"), Authority: _authority.File), (_, _) => { }),
+            ClientCertificatePolicy.Need,
+            new HandshakeFailureLog(stage.Notes, areMembers: false)
+        )
+        {
+            SharesPorts = true,
+        };
         string address = stage.Listen(_ => Owner.Echo());
         stage.Ask(() => tls.Listen(address, connection => connection.Certificate == "client" ? Owner.Echo() : null));
         var silent = Enumerable.Range(0, TlsNetwork.MaxPendingHandshakes + 1).Select(_ => Stage.Client(address)).ToList();
         using var secure = Connect(address, _authority.File, _authority.Give("client"));
         Assert.True(Echoes(secure, [1, 2, 3]));
 
-        foreach (var socket in silent) socket.Send([TlsHandshake.HandshakeRecordType]);
+        foreach (var socket in silent)
+            socket.Send([TlsHandshake.HandshakeRecordType]);
         Stage.Until(() => stage.Ask(() => stage.Network.Count) == 1, "all sockets are handed over");
         Assert.Contains(stage.Notes.Texts, text => text.EndsWith("256 other handshakes are in progress", StringComparison.Ordinal));
         using var plain = Stage.Client(address);
@@ -122,14 +138,14 @@ public sealed class SecureDoorsTests : IDisposable
         stage.Strand.Start();
         var doors = Doors(stage, new TlsFiles(_authority.Give("server")));
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => new Owner
-        {
-            Bytes = (connection, bytes) =>
             {
-                connection.Output.Bytes(new byte[500_000]);
-                connection.Close();
-                return bytes.Length;
-            },
-        }));
+                Bytes = (connection, bytes) =>
+                {
+                    connection.Output.Bytes(new byte[500_000]);
+                    connection.Close();
+                    return bytes.Length;
+                },
+            }));
         using var stream = Connect(address, _authority.File);
         stream.Write([1]);
         using var all = new MemoryStream();
@@ -146,11 +162,18 @@ public sealed class SecureDoorsTests : IDisposable
         Connection? held = null;
         int got = 0;
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", connection =>
-        {
-            held = connection;
-            connection.Reading = false;
-            return new Owner { Bytes = (_, bytes) => { Interlocked.Add(ref got, bytes.Length); return bytes.Length; } };
-        }));
+            {
+                held = connection;
+                connection.Reading = false;
+                return new Owner
+                {
+                    Bytes = (_, bytes) =>
+                    {
+                        Interlocked.Add(ref got, bytes.Length);
+                        return bytes.Length;
+                    },
+                };
+            }));
         using var stream = Connect(address, _authority.File);
         stream.Write(new byte[100_000]);
         Stage.Until(() => Volatile.Read(ref held) is not null, "nobody was accepted");
@@ -166,7 +189,8 @@ public sealed class SecureDoorsTests : IDisposable
         stage.Strand.Start();
         var doors = Doors(stage, new TlsFiles(_authority.Give("server"), Authority: _authority.File), ClientCertificatePolicy.Need);
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
-        using (var good = Connect(address, _authority.File, _authority.Give("good"))) Assert.True(Echoes(good, [1]));
+        using (var good = Connect(address, _authority.File, _authority.Give("good")))
+            Assert.True(Echoes(good, [1]));
         Refused(null, "the peer presented no certificate");
         Refused(_authority.Give("old", days: -3), "the peer's certificate expired on ");
         Refused(_foreign.Give("foreign"), "the peer's certificate was issued by an untrusted CA: CN=Test authority");
@@ -211,17 +235,33 @@ public sealed class SecureDoorsTests : IDisposable
         var doors = Doors(stage, new TlsFiles(_authority.Give("member"), Authority: _authority.File), ClientCertificatePolicy.Need);
         string address = stage.Ask(() => doors.Listen("127.0.0.1:0", _ => Owner.Echo()));
         string got = "";
-        stage.Ask(() => doors.Connect(address, new Owner
-        {
-            Connected = c => { c.Output.Bytes("hello"u8); c.Flush(); },
-            Bytes = (_, bytes) => { Volatile.Write(ref got, System.Text.Encoding.ASCII.GetString(bytes)); return bytes.Length; },
-        }));
+        stage.Ask(() =>
+            doors.Connect(
+                address,
+                new Owner
+                {
+                    Connected = c =>
+                    {
+                        c.Output.Bytes("hello"u8);
+                        c.Flush();
+                    },
+                    Bytes = (_, bytes) =>
+                    {
+                        Volatile.Write(ref got, System.Text.Encoding.ASCII.GetString(bytes));
+                        return bytes.Length;
+                    },
+                }
+            )
+        );
         Stage.Until(() => Volatile.Read(ref got) == "hello", "no answer");
 
-        var elsewhere =
-            Doors(stage, new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File),
-                ClientCertificatePolicy.Need);
-        string wrong = stage.Ask(() => elsewhere.Listen("127.0.0.1:0", _ => Owner.Echo())), reason = "";
+        var elsewhere = Doors(
+            stage,
+            new TlsFiles(_authority.Give("wrong", host: "other.example"), Authority: _authority.File),
+            ClientCertificatePolicy.Need
+        );
+        string wrong = stage.Ask(() => elsewhere.Listen("127.0.0.1:0", _ => Owner.Echo())),
+            reason = "";
         stage.Ask(() => doors.Connect(wrong, new Owner { Closed = (_, why) => Volatile.Write(ref reason, why) }));
         Stage.Until(() => Volatile.Read(ref reason).Length > 0, "the dial did not end");
         Assert.Equal("TLS: the peer's certificate is not for 127.0.0.1: it names other.example", reason);

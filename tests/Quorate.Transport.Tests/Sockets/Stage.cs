@@ -9,12 +9,17 @@ internal sealed class Notes : IEventLog
 
     public string[] Texts
     {
-        get { lock (_texts) return [.. _texts]; }
+        get
+        {
+            lock (_texts)
+                return [.. _texts];
+        }
     }
 
     public void Log(LogEvent kind, int level, string text)
     {
-        lock (_texts) _texts.Add(text);
+        lock (_texts)
+            _texts.Add(text);
     }
 }
 
@@ -23,7 +28,9 @@ internal sealed class Pumped : IPollable
 {
     public Func<Instant, long> OnPump { get; set; } = _ => Instant.Never;
     public Action<Instant> OnTurn { get; set; } = _ => { };
+
     public void BeginTurn(Instant now) => OnTurn(now);
+
     public long Poll(Instant now) => OnPump(now);
 }
 
@@ -33,20 +40,24 @@ internal sealed class Owner : IConnectionOwner
     public Action<Connection> Connected { get; set; } = _ => { };
     public Func<Connection, byte[], int> Bytes { get; set; } = (_, bytes) => bytes.Length;
     public Action<Connection, string> Closed { get; set; } = (_, _) => { };
+
     public void OnConnected(Connection connection) => Connected(connection);
+
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => Bytes(connection, bytes.ToArray());
+
     public void OnClosed(Connection connection, string reason) => Closed(connection, reason);
 
     /// <summary>Sends back whatever comes.</summary>
-    public static Owner Echo() => new()
-    {
-        Bytes = (connection, bytes) =>
+    public static Owner Echo() =>
+        new()
         {
-            connection.Output.Bytes(bytes);
-            connection.Flush();
-            return bytes.Length;
-        },
-    };
+            Bytes = (connection, bytes) =>
+            {
+                connection.Output.Bytes(bytes);
+                connection.Flush();
+                return bytes.Length;
+            },
+        };
 }
 
 /// <summary>One strand on one network, ended with the test.</summary>
@@ -88,7 +99,12 @@ internal sealed class Stage : IDisposable
 
     public static Socket Client(string address)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000, SendTimeout = 10_000 };
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = 10_000,
+            SendTimeout = 10_000,
+        };
         socket.Connect(System.Net.IPEndPoint.Parse(address));
         return socket;
     }
@@ -100,7 +116,8 @@ internal sealed class Stage : IDisposable
         while (at < count)
         {
             int read = socket.Receive(bytes.AsSpan(at));
-            if (read == 0) break;
+            if (read == 0)
+                break;
             at += read;
         }
         return bytes[..at];

@@ -26,7 +26,7 @@ public sealed class StrandTests
         int accepted = 0;
         var sending = new Thread(() => accepted = client.Send(sent));
         sending.Start();
-        Thread.Sleep(200);                                  // its socket fills up: partial sends, and more when there is room
+        Thread.Sleep(200); // its socket fills up: partial sends, and more when there is room
         Assert.Equal(sent, Stage.ReadAll(client, sent.Length));
         sending.Join();
         Assert.Equal(sent.Length, accepted);
@@ -43,7 +43,8 @@ public sealed class StrandTests
             Bytes = (_, bytes) =>
             {
                 calls++;
-                if (bytes.Length < 1_000_000) return 0;
+                if (bytes.Length < 1_000_000)
+                    return 0;
                 whole = bytes;
                 return bytes.Length;
             },
@@ -69,7 +70,8 @@ public sealed class StrandTests
             Bytes = (connection, bytes) =>
             {
                 turns.Add(stage.Strand.Turns);
-                if (bytes.Length > 10) connection.Again();
+                if (bytes.Length > 10)
+                    connection.Again();
                 return Math.Min(10, bytes.Length);
             },
         });
@@ -92,7 +94,14 @@ public sealed class StrandTests
         {
             accepted = connection;
             connection.Reading = false;
-            return new Owner { Bytes = (_, bytes) => { received += bytes.Length; return bytes.Length; } };
+            return new Owner
+            {
+                Bytes = (_, bytes) =>
+                {
+                    received += bytes.Length;
+                    return bytes.Length;
+                },
+            };
         });
         using var client = Stage.Client(address);
         client.Send(new byte[100]);
@@ -110,16 +119,29 @@ public sealed class StrandTests
     {
         using var stage = Start(kind);
         Connection? accepted = null;
-        string address = stage.Listen(connection => { accepted = connection; return new Owner(); });
+        string address = stage.Listen(connection =>
+        {
+            accepted = connection;
+            return new Owner();
+        });
         using var client = Stage.Client(address);
         Stage.Until(() => stage.Ask(() => accepted != null), "accepted");
-        stage.Ask(() => { accepted!.Output.Take(30_000_000); accepted.Flush(); return 0; });
+        stage.Ask(() =>
+        {
+            accepted!.Output.Take(30_000_000);
+            accepted.Flush();
+            return 0;
+        });
         Thread.Sleep(100);
         Assert.InRange(stage.Ask(() => accepted!.Unsent), 10_000_000, 30_000_000);
         long turns = stage.Strand.Turns;
         Thread.Sleep(200);
         Assert.InRange(stage.Strand.Turns - turns, 0, 4);
-        stage.Ask(() => { accepted!.Abort(); return 0; });
+        stage.Ask(() =>
+        {
+            accepted!.Abort();
+            return 0;
+        });
         Stage.Until(() => stage.Ask(() => stage.Network.Count) == 0, "gone");
     }
 
@@ -150,7 +172,8 @@ public sealed class StrandTests
         using var stage = Start(kind);
         var reasons = new List<string>();
         string address = stage.Listen(_ => new Owner { Closed = (_, reason) => reasons.Add(reason) });
-        using (var client = Stage.Client(address)) client.Send("x"u8);
+        using (var client = Stage.Client(address))
+            client.Send("x"u8);
         Stage.Until(() => stage.Ask(() => reasons.Count) == 1, "closed");
         var rude = Stage.Client(address);
         rude.Send("x"u8);
@@ -168,7 +191,12 @@ public sealed class StrandTests
     {
         using var stage = Start(kind);
         Connection? accepted = null;
-        string address = stage.Listen(connection => { accepted = connection; connection.Reading = false; return new Owner(); });
+        string address = stage.Listen(connection =>
+        {
+            accepted = connection;
+            connection.Reading = false;
+            return new Owner();
+        });
         var rude = Stage.Client(address);
         rude.Send("x"u8);
         Stage.Until(() => stage.Ask(() => accepted != null), "accepted");
@@ -186,12 +214,22 @@ public sealed class StrandTests
         using var stage = Start(kind);
         string address = stage.Listen(_ => Owner.Echo());
         var events = new List<string>();
-        Owner Dialler(string name) => new()
-        {
-            Connected = connection => { events.Add(name + " connected"); connection.Output.Bytes("hi"u8); connection.Flush(); },
-            Bytes = (_, bytes) => { events.Add(name + " " + System.Text.Encoding.UTF8.GetString(bytes)); return bytes.Length; },
-            Closed = (_, reason) => events.Add(name + " closed: " + reason),
-        };
+        Owner Dialler(string name) =>
+            new()
+            {
+                Connected = connection =>
+                {
+                    events.Add(name + " connected");
+                    connection.Output.Bytes("hi"u8);
+                    connection.Flush();
+                },
+                Bytes = (_, bytes) =>
+                {
+                    events.Add(name + " " + System.Text.Encoding.UTF8.GetString(bytes));
+                    return bytes.Length;
+                },
+                Closed = (_, reason) => events.Add(name + " closed: " + reason),
+            };
         stage.Ask(() => stage.Network.Connect(address, Dialler("number")));
         stage.Ask(() => stage.Network.Connect(address.Replace("127.0.0.1", "localhost"), Dialler("name")));
         stage.Ask(() => stage.Network.Connect("127.0.0.1:1", Dialler("dead")));
@@ -201,8 +239,10 @@ public sealed class StrandTests
         Assert.Contains("name hi", events);
         Assert.Contains(events, word => word.StartsWith("dead closed: ", StringComparison.Ordinal) && word.Contains("refused"));
         // Which of the two depends on whether this machine has a name server.
-        Assert.Contains(events, word => word == "unknown closed: no such host"
-            || word.StartsWith("unknown closed: the name server does not answer", StringComparison.Ordinal));
+        Assert.Contains(events, word =>
+            word == "unknown closed: no such host"
+            || word.StartsWith("unknown closed: the name server does not answer", StringComparison.Ordinal)
+        );
         Assert.Throws<NetworkException>(() => stage.Ask(() => stage.Network.Connect("nonsense", new Owner())));
     }
 
@@ -214,8 +254,14 @@ public sealed class StrandTests
         var used = Assert.Throws<NetworkException>(() => stage.Ask(() => stage.Network.Listen(address, _ => null)));
         Assert.StartsWith($"cannot listen on {address}: Address already in use", used.Message);
         foreach (string wrong in new[] { "127.0.0.1", "127.0.0.1:", ":80", "127.0.0.1:65536", "127.0.0.1:-1", "::1:80", "" })
-            Assert.Contains("is not HOST:PORT", Assert.Throws<NetworkException>(() => stage.Ask(() => stage.Network.Listen(wrong, _ => null))).Message);
-        Assert.StartsWith("cannot listen on 198.51.100.1:80", Assert.Throws<NetworkException>(() => stage.Ask(() => stage.Network.Listen("198.51.100.1:80", _ => null))).Message);
+            Assert.Contains(
+                "is not HOST:PORT",
+                Assert.Throws<NetworkException>(() => stage.Ask(() => stage.Network.Listen(wrong, _ => null))).Message
+            );
+        Assert.StartsWith(
+            "cannot listen on 198.51.100.1:80",
+            Assert.Throws<NetworkException>(() => stage.Ask(() => stage.Network.Listen("198.51.100.1:80", _ => null))).Message
+        );
     }
 
     [Theory, MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
@@ -261,18 +307,25 @@ public sealed class StrandTests
     {
         using var stage = Start(kind);
         int ran = 0;
-        var threads = Enumerable.Range(0, 4).Select(_ => new Thread(() =>
-        {
-            for (int i = 0; i < 20_000; i++)
+        var threads = Enumerable
+            .Range(0, 4)
+            .Select(_ => new Thread(() =>
             {
-                stage.Strand.Post(() => ran++);
-                if (i % 100 == 0) Thread.Yield();
-            }
-        })).ToArray();
-        foreach (var thread in threads) thread.Start();
-        foreach (var thread in threads) thread.Join();
+                for (int i = 0; i < 20_000; i++)
+                {
+                    stage.Strand.Post(() => ran++);
+                    if (i % 100 == 0)
+                        Thread.Yield();
+                }
+            }))
+            .ToArray();
+        foreach (var thread in threads)
+            thread.Start();
+        foreach (var thread in threads)
+            thread.Join();
         Stage.Until(() => Volatile.Read(ref ran) == 80_000, $"all posts ran");
-        for (int i = 0; i < 500; i++) stage.Ask(() => 0);   // each finds it asleep, or falling asleep
+        for (int i = 0; i < 500; i++)
+            stage.Ask(() => 0); // each finds it asleep, or falling asleep
     }
 
     [Theory, MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
@@ -292,10 +345,20 @@ public sealed class StrandTests
     public void FlushPeers_sends_urgent_connections_before_the_turn_ends(string kind)
     {
         using var stage = new Stage(kind);
-        Connection? peer = null, client = null;
+        Connection? peer = null,
+            client = null;
         stage.Strand.Start();
-        string peers = stage.Listen(connection => { peer = connection; connection.Urgent = true; return new Owner(); });
-        string clients = stage.Listen(connection => { client = connection; return new Owner(); });
+        string peers = stage.Listen(connection =>
+        {
+            peer = connection;
+            connection.Urgent = true;
+            return new Owner();
+        });
+        string clients = stage.Listen(connection =>
+        {
+            client = connection;
+            return new Owner();
+        });
         using var a = Stage.Client(peers);
         using var b = Stage.Client(clients);
         Stage.Until(() => stage.Ask(() => peer != null && client != null), "accepted");
@@ -330,7 +393,8 @@ public sealed class StrandTests
         stage.Pumped.OnPump = now =>
         {
             turns++;
-            if (now.Micros >= alarm) rang.Set();
+            if (now.Micros >= alarm)
+                rang.Set();
             return rang.IsSet ? Instant.Never : alarm;
         };
         stage.Strand.Start();

@@ -41,14 +41,22 @@ public sealed class TapTests
             stage.Pumped.OnPump = _ =>
             {
                 tap.Sends = 0;
-                if (step == 1) stage.Strand.Post(() => { Add(1); step = 2; }); // the next turn marks it before it hears that the socket takes more
-                else if (step == 2) Add(1);                                   // and once more when it pumps
-                if (step > 0) step++;
+                if (step == 1)
+                    stage.Strand.Post(() =>
+                    {
+                        Add(1);
+                        step = 2;
+                    }); // the next turn marks it before it hears that the socket takes more
+                else if (step == 2)
+                    Add(1); // and once more when it pumps
+                if (step > 0)
+                    step++;
                 return Instant.Never;
             };
             stage.Ask(() =>
             {
-                while (client.Available > 0) client.Receive(taken); // there is room again
+                while (client.Available > 0)
+                    client.Receive(taken); // there is room again
                 return step = 1;
             });
             Stage.Until(() => stage.Ask(() => step > 2), "three turns");
@@ -65,16 +73,27 @@ public sealed class TapTests
         public int Lefts { get; private set; }
 
         public override void Output(Connection connection, ReadOnlySpan<byte> fresh) => Sends++;
+
         public override void Left(Connection connection, int length, int unsent) => Lefts++;
+
         public override void Flushed() => Most = Math.Max(Most, Sends);
+
         public override void Listening(Func<Connection, IConnectionOwner?> accept) { }
+
         public override void Accepted(Connection connection, Func<Connection, IConnectionOwner?> accept) { }
+
         public override void Dialed(Connection connection) { }
+
         public override void Connected(Connection connection) { }
+
         public override void Read(Connection connection, ReadOnlySpan<byte> fresh) { }
+
         public override void Again(Connection connection) { }
+
         public override void Closed(Connection connection, string reason) { }
+
         public override void Dropped(Connection connection) { }
+
         public override void Took(Connection connection, int length, int unsent) { }
     }
 }

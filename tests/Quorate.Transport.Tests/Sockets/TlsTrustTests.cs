@@ -7,8 +7,11 @@ namespace Quorate.Transport.Tests.Sockets;
 /// <summary>Checks which certificates are trusted, with real handshakes over loopback.</summary>
 public sealed class TlsTrustTests : IDisposable
 {
-    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", Unknown = "issued by an untrusted CA";
-    private readonly Authority _root = new("Root"), _members, _clients;
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1",
+        Unknown = "issued by an untrusted CA";
+    private readonly Authority _root = new("Root"),
+        _members,
+        _clients;
 
     public TlsTrustTests() => (_members, _clients) = (new Authority("Members", _root), new Authority("Clients", _root));
 
@@ -34,7 +37,8 @@ public sealed class TlsTrustTests : IDisposable
     public async Task A_certificate_of_another_authority_with_the_same_name_is_refused()
     {
         using var namesake = new Authority("Members", _root);
-        string member = _members.Give("member"), stranger = namesake.Give("stranger");
+        string member = _members.Give("member"),
+            stranger = namesake.Give("stranger");
         Assert.NotEmpty((await ShakeHandsAsync(member, stranger)).Server);
         Assert.NotEmpty((await ShakeHandsAsync(stranger, member)).Client);
         Assert.NotEmpty((await ShakeHandsAsync(member, WithChain(stranger, _members))).Server);
@@ -43,12 +47,16 @@ public sealed class TlsTrustTests : IDisposable
     [Fact]
     public async Task Validity_usage_and_name_are_still_checked_below_an_intermediate()
     {
-        string member = _members.Give("member"), serverOnly = _members.Give("server", usage: ServerAuth);
+        string member = _members.Give("member"),
+            serverOnly = _members.Give("server", usage: ServerAuth);
         Assert.Contains("expired on", (await ShakeHandsAsync(member, _members.Give("late", days: -2))).Server, StringComparison.Ordinal);
         Assert.Contains("needs clientAuth", (await ShakeHandsAsync(member, serverOnly)).Server, StringComparison.Ordinal);
         Assert.False(TlsIdentity.Read(new TlsFiles(serverOnly)).IsForServersAndClients);
-        Assert.Contains("is not for 127.0.0.1", (await ShakeHandsAsync(_members.Give("far", "far.test"), member)).Client,
-            StringComparison.Ordinal);
+        Assert.Contains(
+            "is not for 127.0.0.1",
+            (await ShakeHandsAsync(_members.Give("far", "far.test"), member)).Client,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

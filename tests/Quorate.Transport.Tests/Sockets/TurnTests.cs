@@ -12,7 +12,8 @@ public sealed class TurnTests
     [Theory, MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
     public void A_turn_reads_so_much_of_clients_and_everybody_in_turn(string kind)
     {
-        const int clients = 24, each = 1_000_000;
+        const int clients = 24,
+            each = 1_000_000;
         using var stage = new Stage(kind);
         var turns = new Dictionary<long, int>();
         var reads = new int[clients];
@@ -31,26 +32,31 @@ public sealed class TurnTests
                 {
                     turns[stage.Strand.Turns] = turns.GetValueOrDefault(stage.Strand.Turns) + bytes.Length;
                     received += bytes.Length;
-                    if (reads[number]++ == 0) most = reads.Max();
+                    if (reads[number]++ == 0)
+                        most = reads.Max();
                     return bytes.Length;
                 },
             };
         });
         var sockets = Enumerable.Range(0, clients).Select(_ => Stage.Client(address)).ToArray();
         var senders = sockets.Select(s => new Thread(() => s.Send(new byte[each]))).ToArray();
-        foreach (var sender in senders) sender.Start();
+        foreach (var sender in senders)
+            sender.Start();
         Stage.Until(() => stage.Ask(() => connections.Count) == clients, "accepted");
         Thread.Sleep(100); // every socket has more than one turn reads of it
         stage.Ask(() =>
         {
-            foreach (var connection in connections) connection.Reading = true;
+            foreach (var connection in connections)
+                connection.Reading = true;
             return 0;
         });
         Stage.Until(() => stage.Ask(() => received) == clients * each, "all bytes");
-        foreach (var sender in senders) sender.Join();
+        foreach (var sender in senders)
+            sender.Join();
         Assert.InRange(stage.Ask(() => turns.Values.Max()), 1, SocketNetwork.TurnBytes + SocketNetwork.ReadBytes);
         Assert.InRange(stage.Ask(() => most), 1, 2);
-        foreach (var socket in sockets) socket.Dispose();
+        foreach (var socket in sockets)
+            socket.Dispose();
     }
 
     [Fact]
@@ -79,7 +85,8 @@ public sealed class TurnTests
         SlowTurn(TurnPart.Applying);
         string text = Assert.Single(stage.Notes.Texts);
         Assert.Matches(@"^this member's event loop stalled for \d+ ms: applying entries \d+ ms", text);
-        if (OperatingSystem.IsLinux()) Assert.EndsWith("the machine is overloaded, or this process was paused", text);
+        if (OperatingSystem.IsLinux())
+            Assert.EndsWith("the machine is overloaded, or this process was paused", text);
         Assert.InRange(stage.Strand.Watch.LongestMicros, 60_000, 10_000_000);
 
         SlowTurn(TurnPart.Journal); // within the same second: it is counted, and the next line tells of it
@@ -87,7 +94,8 @@ public sealed class TurnTests
         Assert.Equal(3, stage.Strand.Watch.SlowTurns);
         Thread.Sleep(1000);
         SlowTurn(TurnPart.Journal);
-        if (!OperatingSystem.IsLinux()) return; // elsewhere the system does not say whether a thread ran
+        if (!OperatingSystem.IsLinux())
+            return; // elsewhere the system does not say whether a thread ran
         Assert.Matches(@"writing the journal \d+ ms.*; its disk is slow; .*not logged: 1$", stage.Notes.Texts[^1]);
 
         void SlowTurn(TurnPart doing)

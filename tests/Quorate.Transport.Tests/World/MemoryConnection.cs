@@ -7,7 +7,8 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
     private readonly Queue<(long At, byte[] Bytes)> _flying = new();
     private readonly ByteWriter _held = new();
     private MemoryConnection? _other;
-    private bool _dirty, _closing;
+    private bool _dirty,
+        _closing;
     private long _lastArrival;
     private int _inFlight;
 
@@ -26,7 +27,8 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
 
     public override void Flush()
     {
-        if (_dirty || !Open) return;
+        if (_dirty || !Open)
+            return;
         _dirty = true;
         Member.Dirty(this);
     }
@@ -35,7 +37,8 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
 
     public override void Close()
     {
-        if (!Open) return;
+        if (!Open)
+            return;
         Owner = null;
         _closing = true;
         Flush();
@@ -43,7 +46,8 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
 
     public override void Abort()
     {
-        if (!Open) return;
+        if (!Open)
+            return;
         Open = false;
         Owner = null;
         Output.Release();
@@ -53,16 +57,19 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
     /// <summary>A fault of the network: both ends see a reset.</summary>
     public void Cut()
     {
-        if (!Open) return;
+        if (!Open)
+            return;
         var other = _other;
         world.At(world.Delay(), () => Member.Arrive(() => Tell("cut")));
-        if (other != null) world.At(world.Delay(), () => other.Member.Arrive(() => other.Tell("cut")));
+        if (other != null)
+            world.At(world.Delay(), () => other.Member.Arrive(() => other.Tell("cut")));
     }
 
     /// <summary>Its process died.</summary>
     public void Die()
     {
-        if (!Open) return;
+        if (!Open)
+            return;
         Open = false;
         Owner = null;
         End("reset");
@@ -71,16 +78,19 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
     public void SendNow()
     {
         _dirty = false;
-        if (!Open || _other == null) return;
+        if (!Open || _other == null)
+            return;
         Wire?.Invoke(this);
         int room = world.BytesAMilli == 0 ? Output.Length : Math.Min(Output.Length, KernelBytes - _inFlight);
-        if (room < Math.Min(Output.Length, 16_384)) room = 0;       // else slivers of bytes beget slivers of room
+        if (room < Math.Min(Output.Length, 16_384))
+            room = 0; // else slivers of bytes beget slivers of room
         int sent = 0;
         while (sent < room)
         {
             int size = (int)Math.Min(room - sent, world.Prng.Chance(0.3) ? world.Prng.Between(1, 40) : world.Prng.Between(40, 60_000));
             long at = Math.Max(_lastArrival, world.Now + world.Delay());
-            if (world.BytesAMilli > 0) at += (size * 1000L + world.BytesAMilli - 1) / world.BytesAMilli;
+            if (world.BytesAMilli > 0)
+                at += (size * 1000L + world.BytesAMilli - 1) / world.BytesAMilli;
             _lastArrival = at;
             _flying.Enqueue((at, Output.Written.Slice(sent, size).ToArray()));
             _inFlight += size;
@@ -88,7 +98,8 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
             world.AtTime(at, Kick);
         }
         Output.Consume(sent);
-        if (!_closing || Output.Length > 0) return;
+        if (!_closing || Output.Length > 0)
+            return;
         Open = false;
         world.AtTime(Math.Max(_lastArrival, world.Now + 1), () => End("closed"));
     }
@@ -97,19 +108,22 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
     public void Kick()
     {
         var other = _other;
-        if (other == null || world.Parted(Member, other.Member)) return;
+        if (other == null || world.Parted(Member, other.Member))
+            return;
         while (_flying.TryPeek(out var chunk) && chunk.At <= world.Now)
         {
             _flying.Dequeue();
             _inFlight -= chunk.Bytes.Length;
             other.Member.Arrive(() => other.Take(chunk.Bytes));
         }
-        if (Output.Length > 0) Flush();
+        if (Output.Length > 0)
+            Flush();
     }
 
     public void Tell(string reason)
     {
-        if (!Open) return;
+        if (!Open)
+            return;
         Open = false;
         var owner = Owner;
         Owner = null;
@@ -118,16 +132,19 @@ internal sealed class MemoryConnection(MemoryWorld world, MemoryMember member) :
 
     private void Take(byte[] bytes)
     {
-        if (!Open || Owner == null) return;
+        if (!Open || Owner == null)
+            return;
         _held.Bytes(bytes);
         int consumed = Owner.OnBytes(this, _held.Written);
-        if (Open) _held.Consume(consumed);
+        if (Open)
+            _held.Consume(consumed);
     }
 
     private void End(string reason)
     {
         var other = _other;
-        if (other == null || world.Parted(Member, other.Member)) return;      // the FIN or RST is lost
+        if (other == null || world.Parted(Member, other.Member))
+            return; // the FIN or RST is lost
         world.AtTime(Math.Max(_lastArrival, world.Now + world.Delay()) + 1, () => other.Member.Arrive(() => other.Tell(reason)));
     }
 }

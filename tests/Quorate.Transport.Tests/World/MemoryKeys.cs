@@ -16,7 +16,12 @@ internal sealed class CardBook
 
     public byte[]? SecretOf(CardQuery question, byte[] own)
     {
-        if (!_cards.TryGetValue(Convert.ToHexString(question.Card.Span), out var card) || card.Id != question.Id || card.Directory != question.Directory) return null;
+        if (
+            !_cards.TryGetValue(Convert.ToHexString(question.Card.Span), out var card)
+            || card.Id != question.Id
+            || card.Directory != question.Directory
+        )
+            return null;
         return SHA256.HashData([.. own.Zip(card.Private, (a, b) => (byte)(a ^ b))]);
     }
 }
@@ -38,7 +43,8 @@ internal sealed class MemoryKeys : ILinkKeys
     public MemoryKeys(MemoryWorld world, CardBook book, MeshIdentity identity, Action bell, ReadOnlyMemory<byte>? stolen = null)
     {
         (_world, _book, _bell) = (world, book, bell);
-        for (int i = 0; i < _own.Length; i++) _own[i] = (byte)world.Prng.Next();
+        for (int i = 0; i < _own.Length; i++)
+            _own[i] = (byte)world.Prng.Next();
         Card = stolen ?? book.Sign(identity.Self, identity.Directory, _own);
     }
 

@@ -23,7 +23,8 @@ internal sealed class MemoryWorld(ulong seed)
         var world = new MemoryWorld(seed);
         var keys = withKeys ? world.NewGroup() : null;
         var members = Enumerable.Range(1, 3).Select(id => world.Add((byte)id, (ulong)(100 + id), keys: keys)).ToArray();
-        foreach (var member in members) member.Know(members);
+        foreach (var member in members)
+            member.Know(members);
         return (world, members);
     }
 
@@ -34,9 +35,21 @@ internal sealed class MemoryWorld(ulong seed)
     /// <param name="format">The newest that it speaks.</param>
     /// <param name="address">Where it listens.</param>
     /// <param name="keys">Made again at each start; null: a member without.</param>
-    public MemoryMember Add(byte id, ulong directory, ulong run = 1, ulong cluster = 7, ushort format = 1, string? address = null, Func<MemoryMember, MeshIdentity, MemoryKeys>? keys = null)
+    public MemoryMember Add(
+        byte id,
+        ulong directory,
+        ulong run = 1,
+        ulong cluster = 7,
+        ushort format = 1,
+        string? address = null,
+        Func<MemoryMember, MeshIdentity, MemoryKeys>? keys = null
+    )
     {
-        var member = new MemoryMember(this, new MeshIdentity(new ReplicaId(id), directory, run, cluster, format, address ?? $"m{id}:1"), keys);
+        var member = new MemoryMember(
+            this,
+            new MeshIdentity(new ReplicaId(id), directory, run, cluster, format, address ?? $"m{id}:1"),
+            keys
+        );
         Members.Add(member);
         return member;
     }
@@ -58,11 +71,15 @@ internal sealed class MemoryWorld(ulong seed)
     {
         foreach (var pair in new[] { (a.Place, b.Place), (b.Place, a.Place) })
         {
-            if (parted) _parted.Add(pair);
-            else _parted.Remove(pair);
+            if (parted)
+                _parted.Add(pair);
+            else
+                _parted.Remove(pair);
         }
-        if (parted) return;
-        foreach (var connection in Connections) connection.Kick();
+        if (parted)
+            return;
+        foreach (var connection in Connections)
+            connection.Kick();
     }
 
     public bool Parted(MemoryMember a, MemoryMember b) => _parted.Contains((a.Place, b.Place));
@@ -77,14 +94,20 @@ internal sealed class MemoryWorld(ulong seed)
         {
             long next = _events.TryPeek(out _, out var key) ? key.At : long.MaxValue;
             foreach (var member in Members)
-                if (member is { Alive: true, Paused: false }) next = Math.Min(next, Math.Max(member.Due, Now));
-            if (next > until) break;
-            if (next > Now) Now = next;
-            while (_events.TryPeek(out _, out key) && key.At <= Now) _events.Dequeue()();
+                if (member is { Alive: true, Paused: false })
+                    next = Math.Min(next, Math.Max(member.Due, Now));
+            if (next > until)
+                break;
+            if (next > Now)
+                Now = next;
+            while (_events.TryPeek(out _, out key) && key.At <= Now)
+                _events.Dequeue()();
             bool turned = false;
-            foreach (var member in Members) turned |= member.Turn();
+            foreach (var member in Members)
+                turned |= member.Turn();
             // Time goes on by itself, so that a mesh that asks for a wake again and again is seen as slow and not as endless.
-            if (turned) Now++;
+            if (turned)
+                Now++;
         }
         Now = Math.Max(Now, until);
     }
@@ -96,7 +119,8 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     private readonly MemoryWorld _world;
     private readonly List<MemoryConnection> _dirty = [];
     private readonly List<Action> _arrived = [];
-    private long _numbers, _lastTurn;
+    private long _numbers,
+        _lastTurn;
     private bool _touched = true;
     private Func<Connection, IConnectionOwner?>? _accept;
 
@@ -119,6 +143,7 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     public MemoryKeys? Keys { get; private set; }
     public bool Alive { get; private set; } = true;
     public bool Paused { get; private set; }
+
     /// <summary>When it must be turned.</summary>
     public long Due => _touched ? 0 : Mesh.NextWake;
 
@@ -139,7 +164,8 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     public bool Send(byte to, string text)
     {
         var body = Mesh.Begin(new ReplicaId(to), FrameKind.Protocol);
-        if (body == null) return false;
+        if (body == null)
+            return false;
         body.Bytes(System.Text.Encoding.UTF8.GetBytes(text));
         Mesh.End(new ReplicaId(to));
         _touched = true;
@@ -154,7 +180,8 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
         Alive = false;
         _arrived.Clear();
         foreach (var connection in _world.Connections.ToArray())
-            if (connection.Member == this) connection.Die();
+            if (connection.Member == this)
+                connection.Die();
     }
 
     public void Restart(ulong? directory = null)
@@ -180,23 +207,28 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     /// <summary>Something arrives at this member; while it is stopped it waits in its socket.</summary>
     public void Arrive(Action action)
     {
-        if (!Alive) return;
+        if (!Alive)
+            return;
         _touched = true;
         _arrived.Add(action);
     }
 
     public bool Turn()
     {
-        if (!Alive || Paused || Due > _world.Now) return false;
+        if (!Alive || Paused || Due > _world.Now)
+            return false;
         Pumps++;
-        if (_lastTurn != 0 && _world.Now - Math.Max(_lastTurn, Math.Min(Mesh.NextWake, _world.Now)) > Limits.MaxCountedGapMicros) Mesh.AfterGap();
+        if (_lastTurn != 0 && _world.Now - Math.Max(_lastTurn, Math.Min(Mesh.NextWake, _world.Now)) > Limits.MaxCountedGapMicros)
+            Mesh.AfterGap();
         _lastTurn = _world.Now;
         var arrived = _arrived.ToArray();
         _arrived.Clear();
-        foreach (var action in arrived) action();
+        foreach (var action in arrived)
+            action();
         BeforePump?.Invoke();
         Mesh.Poll(new Instant(_world.Now, _world.Now / 1000));
-        foreach (var connection in _dirty.ToArray()) connection.SendNow();
+        foreach (var connection in _dirty.ToArray())
+            connection.SendNow();
         _dirty.Clear();
         _touched = _arrived.Count > 0;
         return true;
@@ -204,26 +236,43 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        if (!address.Contains(':')) throw new NetworkException($"'{address}' is not HOST:PORT");
+        if (!address.Contains(':'))
+            throw new NetworkException($"'{address}' is not HOST:PORT");
         Dials++;
-        var mine = new MemoryConnection(_world, this) { Number = ++_numbers, RemoteAddress = address, Owner = owner };
+        var mine = new MemoryConnection(_world, this)
+        {
+            Number = ++_numbers,
+            RemoteAddress = address,
+            Owner = owner,
+        };
         _world.Connections.Add(mine);
         _world.At(_world.Delay(), () =>
         {
             var other = _world.Listening(address);
-            if (other != null && _world.Parted(this, other)) return;        // the SYN is lost
-            if (other == null) Arrive(() => mine.Tell("connection refused"));
+            if (other != null && _world.Parted(this, other))
+                return; // the SYN is lost
+            if (other == null)
+                Arrive(() => mine.Tell("connection refused"));
             else
             {
-                var theirs = new MemoryConnection(_world, other) { Number = ++other._numbers, RemoteAddress = $"{Address.Split(':')[0]}:{50_000 + _numbers}" };
+                var theirs = new MemoryConnection(_world, other)
+                {
+                    Number = ++other._numbers,
+                    RemoteAddress = $"{Address.Split(':')[0]}:{50_000 + _numbers}",
+                };
                 _world.Connections.Add(theirs);
                 mine.Join(theirs);
                 other.Arrive(() =>
                 {
                     theirs.Owner = other._accept!(theirs);
-                    if (theirs.Owner == null) theirs.Abort();
+                    if (theirs.Owner == null)
+                        theirs.Abort();
                 });
-                Arrive(() => { if (mine.Open) mine.Owner?.OnConnected(mine); });
+                Arrive(() =>
+                {
+                    if (mine.Open)
+                        mine.Owner?.OnConnected(mine);
+                });
             }
         });
         return mine;
@@ -250,10 +299,15 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     public string? Attendance { get; set; } = "";
 
     public string? DescribeQuorum(ReplicaId peer) => Attendance;
+
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link) => Heard.Add($"up {peer} {directory} run {run}");
+
     public void OnLinkDown(ReplicaId peer) => Heard.Add($"down {peer}");
+
     public ulong? OnlyAdmits { get; set; }
+
     public bool Admits(ReplicaId peer, ulong directory) => OnlyAdmits is null || directory == OnlyAdmits;
+
     public long BulkBacklog(ReplicaId from) => Backlog;
 
     public bool OnFrame(Sender from, FrameKind kind, ReadOnlySpan<byte> body)
@@ -270,5 +324,6 @@ internal sealed class MemoryMember : INetwork, IMeshHandler, IEventLog
     }
 
     public void OnBulkBytes(Sender from, ReadOnlySpan<byte> bytes) => Bodies[from.Id.Value].Bytes(bytes);
+
     public void OnBulkEnd(Sender from, bool whole) => BodyEnds.Add((from.Id.Value, whole, Bodies[from.Id.Value].Length));
 }

@@ -7,7 +7,8 @@ namespace Quorate.Typed.Tests.Access;
 /// <summary>One member with users, an audit log and a gossip group.</summary>
 internal sealed class GateStage
 {
-    public const string Group = "loose", Admin = "admin";
+    public const string Group = "loose",
+        Admin = "admin";
     private int _port;
 
     public GateStage(ServingLimits? limits = null, string release = "")
@@ -15,15 +16,20 @@ internal sealed class GateStage
         Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold | Right.Manage));
         Stage = new TypedStage(limits: limits, gate: new AccessGate(Users, Audit), release: release);
         var admin = Typed(Admin, host: "setup");
-        Assert.Equal(AnswerCode.Done, admin.Command(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)GroupOperation.Create, w =>
-        {
-            w.Text(Group);
-            w.Text(GroupRow.Gossip);
-            w.Int32(1);
-            w.Int32(0);
-            w.Text(GroupRow.Memory);
-            w.Bool(false);
-        }).Code);
+        Assert.Equal(
+            AnswerCode.Done,
+            admin
+                .Command(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)GroupOperation.Create, w =>
+                {
+                    w.Text(Group);
+                    w.Text(GroupRow.Gossip);
+                    w.Int32(1);
+                    w.Int32(0);
+                    w.Text(GroupRow.Memory);
+                    w.Bool(false);
+                })
+                .Code
+        );
         Stage.Street.Run(1_000);
         Audit.Lines.Clear();
     }
@@ -46,11 +52,15 @@ internal sealed class GateStage
         Dial(certificate).GossipHello(user, password);
 
     /// <summary>Runs the member, and verifies passwords, until the condition holds.</summary>
-    public void Until(Func<bool> holds) => Stage.Street.Until(() =>
-    {
-        Users.CompleteChecks();
-        return holds();
-    }, 60_000);
+    public void Until(Func<bool> holds) =>
+        Stage.Street.Until(
+            () =>
+            {
+                Users.CompleteChecks();
+                return holds();
+            },
+            60_000
+        );
 }
 
 /// <summary>The code of an answer or a refusal, and the bytes after it.</summary>
@@ -120,7 +130,8 @@ internal sealed class GateClient : IConnectionOwner
     public void SendLogin(string user, string password)
     {
         Send(TypedFrames.Magic);
-        if (user.Length == 0) return;
+        if (user.Length == 0)
+            return;
         Send((byte)ClientFrame.Login, w =>
         {
             w.Text(user);
@@ -131,7 +142,8 @@ internal sealed class GateClient : IConnectionOwner
     public GateClient Hello(string user, string password = TestUsers.Password, GateClient? resumed = null)
     {
         SendLogin(user, password);
-        if (resumed is not null) (_session, _number) = (resumed._session, resumed._number);
+        if (resumed is not null)
+            (_session, _number) = (resumed._session, resumed._number);
         Send((byte)ClientFrame.Hello, w =>
         {
             w.UInt16(TypedFrames.Version);
@@ -144,7 +156,8 @@ internal sealed class GateClient : IConnectionOwner
         r.Byte();
         IsWelcome = (HandshakeResult)r.Byte() == HandshakeResult.Welcome;
         Reason = r.Text();
-        if (IsWelcome) _session = r.Bytes(_session.Length).ToArray();
+        if (IsWelcome)
+            _session = r.Bytes(_session.Length).ToArray();
         return this;
     }
 
@@ -167,32 +180,38 @@ internal sealed class GateClient : IConnectionOwner
         Request(ClientFrame.Command, w => Address(w, kind, name, code, arguments));
 
     public Outcome Ask(PrimitiveKind kind, string name, byte code, Action<ByteWriter> arguments) => Request(ClientFrame.Ask, w =>
-    {
-        w.Bool(false);
-        Address(w, kind, name, code, arguments);
-    });
+        {
+            w.Bool(false);
+            Address(w, kind, name, code, arguments);
+        });
 
     public Outcome Watch(PrimitiveKind kind, string name, bool follows = false) =>
         Request(follows ? ClientFrame.Follow : ClientFrame.Watch, w =>
         {
-            if (follows) w.Int64(0);
+            if (follows)
+                w.Int64(0);
             w.Byte((byte)kind);
             w.Text(name);
             w.Text("");
-            if (follows) w.Text("");
+            if (follows)
+                w.Text("");
         });
 
     public void SendGossip(GossipFrame frame, string name, int waitMillis = 0) => Send((byte)frame, w =>
-    {
-        w.Int64(++_number);
-        w.Byte((byte)(frame == GossipFrame.Add ? PrimitiveKind.Counter : PrimitiveKind.Map));
-        w.Text(name);
-        w.Text("");
-        if (frame == GossipFrame.Write) w.Text("value");
-        if (frame is GossipFrame.Write or GossipFrame.Remove) w.Bool(false);
-        if (frame is GossipFrame.Add or GossipFrame.Watch) w.Int64(0);
-        if (frame is not (GossipFrame.Read or GossipFrame.Add)) w.Int32(waitMillis);
-    });
+        {
+            w.Int64(++_number);
+            w.Byte((byte)(frame == GossipFrame.Add ? PrimitiveKind.Counter : PrimitiveKind.Map));
+            w.Text(name);
+            w.Text("");
+            if (frame == GossipFrame.Write)
+                w.Text("value");
+            if (frame is GossipFrame.Write or GossipFrame.Remove)
+                w.Bool(false);
+            if (frame is GossipFrame.Add or GossipFrame.Watch)
+                w.Int64(0);
+            if (frame is not (GossipFrame.Read or GossipFrame.Add))
+                w.Int32(waitMillis);
+        });
 
     public Outcome Gossip(GossipFrame frame, string name)
     {
@@ -221,8 +240,10 @@ internal sealed class GateClient : IConnectionOwner
         {
             byte[] answer = Next();
             var kind = (MemberFrame)answer[0];
-            if (new ByteReader(answer.AsSpan(kind == MemberFrame.Refused ? 2 : 1)).Int64() != number) continue;
-            return kind is MemberFrame.Change or MemberFrame.Following ? new(AnswerCode.Done, [])
+            if (new ByteReader(answer.AsSpan(kind == MemberFrame.Refused ? 2 : 1)).Int64() != number)
+                continue;
+            return kind is MemberFrame.Change or MemberFrame.Following
+                ? new(AnswerCode.Done, [])
                 : OutcomeAt(answer, kind == MemberFrame.Refused ? 1 + 1 + 8 : 1 + 8 + 8);
         }
     }

@@ -10,23 +10,33 @@ public class GateTests
 {
     private const Right Everything = Right.Read | Right.Write | Right.Hold;
 
-    private static Outcome Change(GateClient client, string name, DataCondition condition = default, DataAction action = DataAction.Set,
-        string value = "a secret", PrimitiveKind kind = PrimitiveKind.Map) =>
-        client.Command(kind, name, (byte)DataOperation.Change, w =>
+    private static Outcome Change(
+        GateClient client,
+        string name,
+        DataCondition condition = default,
+        DataAction action = DataAction.Set,
+        string value = "a secret",
+        PrimitiveKind kind = PrimitiveKind.Map
+    ) => client.Command(kind, name, (byte)DataOperation.Change, w =>
         {
             default(FenceMark).Write(w);
             w.Int32(1);
-            new DataChange { Action = action, Condition = condition, Value = Encoding.UTF8.GetBytes(value) }.Write(w);
+            new DataChange
+            {
+                Action = action,
+                Condition = condition,
+                Value = Encoding.UTF8.GetBytes(value),
+            }.Write(w);
         });
 
     private static Outcome TryLock(GateClient client) => client.Command(PrimitiveKind.Lock, "job", (byte)WaitQueueOperation.Join, w =>
-    {
-        w.Int32(1);
-        w.Int32(1);
-        w.Bool(false);
-        w.Bool(false);
-        w.Text("test");
-    });
+        {
+            w.Int32(1);
+            w.Int32(1);
+            w.Bool(false);
+            w.Bool(false);
+            w.Text("test");
+        });
 
     private static bool Shows(byte[] bytes, string text) => bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0;
 
@@ -34,8 +44,9 @@ public class GateTests
     public void A_certificate_logs_in_only_as_a_certificate_user()
     {
         var stage = new GateStage();
-        Assert.All([stage.Typed(certificate: GateStage.Admin), stage.Gossip(certificate: GateStage.Admin)],
-            client => Assert.Contains("not a user added with --certificate", client.Reason, StringComparison.Ordinal));
+        Assert.All([stage.Typed(certificate: GateStage.Admin), stage.Gossip(certificate: GateStage.Admin)], client =>
+            Assert.Contains("not a user added with --certificate", client.Reason, StringComparison.Ordinal)
+        );
 
         stage.Users.With(IUsers.Anyone, Proof.None, ("public/", Right.Write));
         var (typed, gossip) = (stage.Typed(certificate: GateStage.Admin), stage.Gossip(certificate: "stranger"));
@@ -52,8 +63,9 @@ public class GateTests
         stage.Users.With("machine", Proof.Certificate, ("", Everything)).With(IUsers.Anyone, Proof.None, ("", Everything));
         foreach (var (user, password) in new[] { ("machine", TestUsers.Password), (GateStage.Admin, "wrong"), ("unknown", "") })
         {
-            Assert.All([stage.Typed(user, password), stage.Gossip(user, password)],
-                client => Assert.Equal($"{ClosingReasons.WrongUser}: {user}", client.Reason));
+            Assert.All([stage.Typed(user, password), stage.Gossip(user, password)], client =>
+                Assert.Equal($"{ClosingReasons.WrongUser}: {user}", client.Reason)
+            );
         }
     }
 
@@ -69,9 +81,12 @@ public class GateTests
         Assert.Equal(AnswerCode.Done, typed.Watch(PrimitiveKind.Map, "orders").Code);
         Assert.Equal(AnswerCode.Done, typed.Watch(PrimitiveKind.Map, "orders", follows: true).Code);
 
-        if (change == "removed") stage.Users.Remove("ann");
-        else if (change == "new password") stage.Users.With(stage.Users.Find("ann")! with { Secret = "new" });
-        else stage.Users.With("ann", Proof.Password, ("orders/archive", Right.Read));
+        if (change == "removed")
+            stage.Users.Remove("ann");
+        else if (change == "new password")
+            stage.Users.With(stage.Users.Find("ann")! with { Secret = "new" });
+        else
+            stage.Users.With("ann", Proof.Password, ("orders/archive", Right.Read));
 
         Assert.Equal(AnswerCode.Done, Change(admin, "orders").Code);
         Assert.True(typed.IsClosed && gossip.IsClosed);
@@ -159,8 +174,10 @@ public class GateTests
         Assert.Equal((AnswerCode.No, false), (refused.Code, Shows(refused.Rest, "a secret")));
         Assert.Equal(AnswerCode.Done, Change(drop, "inbox/b", DataCondition.IsAbsent).Code);
         string zero = new('\0', sizeof(long));
-        Assert.Equal("user drop lacks the right to read counter \"inbox/n\"",
-            Change(drop, "inbox/n", action: DataAction.Add, value: zero, kind: PrimitiveKind.Counter).Reason);
+        Assert.Equal(
+            "user drop lacks the right to read counter \"inbox/n\"",
+            Change(drop, "inbox/n", action: DataAction.Add, value: zero, kind: PrimitiveKind.Counter).Reason
+        );
         Assert.Equal(AnswerCode.Done, Change(drop, "inbox/n", action: DataAction.Add, value: zero, kind: PrimitiveKind.IdGenerator).Code);
 
         var resumed = stage.Dial().Hello("drop", resumed: drop);
@@ -173,12 +190,18 @@ public class GateTests
         var stage = new GateStage();
         var admin = stage.Typed(GateStage.Admin);
         byte[] name = [.. "gone"u8, 0xFF, .. "night"u8];
-        var mark = admin.Command(PrimitiveKind.Map, "orders", (byte)DataOperation.Mark,
-            w => new FenceMark { Kind = PrimitiveKind.Lock, Name = name, Token = 1 }.Write(w));
+        var mark = admin.Command(PrimitiveKind.Map, "orders", (byte)DataOperation.Mark, w => new FenceMark
+            {
+                Kind = PrimitiveKind.Lock,
+                Name = name,
+                Token = 1,
+            }.Write(w));
         Assert.Contains("the group does not exist", mark.Reason, StringComparison.Ordinal);
         Assert.Equal(AnswerCode.Done, Change(admin, "orders").Code);
-        Assert.Equal([("map mark", "refused: " + mark.Reason), ("map change", "done")],
-            stage.Audit.Lines.Select(line => (line.What, line.Outcome)));
+        Assert.Equal(
+            [("map mark", "refused: " + mark.Reason), ("map change", "done")],
+            stage.Audit.Lines.Select(line => (line.What, line.Outcome))
+        );
     }
 
     [Fact]

@@ -34,8 +34,11 @@ public class OperationTableTests
     [Fact]
     public void Every_operation_has_a_row()
     {
-        var enums = typeof(OperationTable).Assembly.GetTypes().Where(t => t.IsEnum && t.Namespace == typeof(OperationTable).Namespace
-            && t.Name.EndsWith("Operation", StringComparison.Ordinal));
+        var enums = typeof(OperationTable)
+            .Assembly.GetTypes()
+            .Where(t =>
+                t.IsEnum && t.Namespace == typeof(OperationTable).Namespace && t.Name.EndsWith("Operation", StringComparison.Ordinal)
+            );
         foreach (var type in enums)
         {
             Assert.True(s_kinds.TryGetValue(type, out var kinds), $"add {type.Name} to this test and to the OperationTable");
@@ -43,18 +46,25 @@ public class OperationTableTests
                 Assert.True(kinds.Any(kind => RowOf(kind, CodeOf(value)) is not null), $"{type.Name}.{value} has no row");
         }
         Assert.All(Enum.GetValues<PrimitiveKind>(), kind => Assert.Contains(OperationTable.All, row => row.Kind == kind));
-        Assert.All(Enum.GetValues<GossipFrame>().Where(frame => frame != GossipFrame.Hello),
-            frame => Assert.NotNull(OperationTable.Find(RequestPath.Gossip, Map, (byte)frame)));
+        Assert.All(Enum.GetValues<GossipFrame>().Where(frame => frame != GossipFrame.Hello), frame =>
+            Assert.NotNull(OperationTable.Find(RequestPath.Gossip, Map, (byte)frame))
+        );
     }
 
     [Fact]
     public void No_row_hides_another()
     {
-        Assert.All(OperationTable.All, row => Assert.Same(row, row.Path == RequestPath.Http
-            ? OperationTable.OfRoute(row.Route).Single(other => other.Code == row.Code)
-            : OperationTable.Find(row.Path, row.Kind, row.Code)));
-        Assert.All(OperationTable.All.Where(row => row.Path == RequestPath.Ask),
-            row => Assert.Null(OperationTable.Find(RequestPath.Command, row.Kind, row.Code)));
+        Assert.All(OperationTable.All, row =>
+            Assert.Same(
+                row,
+                row.Path == RequestPath.Http
+                    ? OperationTable.OfRoute(row.Route).Single(other => other.Code == row.Code)
+                    : OperationTable.Find(row.Path, row.Kind, row.Code)
+            )
+        );
+        Assert.All(OperationTable.All.Where(row => row.Path == RequestPath.Ask), row =>
+            Assert.Null(OperationTable.Find(RequestPath.Command, row.Kind, row.Code))
+        );
     }
 
     /// <summary>Earlier releases printed the names of the enum values.</summary>
@@ -63,7 +73,8 @@ public class OperationTableTests
     {
         foreach (var row in OperationTable.All.Where(row => row.Path == RequestPath.Command && row.Writes))
         {
-            var names = s_kinds.Where(pair => pair.Value.Contains(row.Kind))
+            var names = s_kinds
+                .Where(pair => pair.Value.Contains(row.Kind))
                 .Select(pair => $"{row.Kind} {Enum.GetName(pair.Key, row.Code)}");
             Assert.Contains(row.Name, names.Select(name => name.ToLowerInvariant()));
         }
@@ -71,6 +82,7 @@ public class OperationTableTests
 
     [Fact]
     public void A_write_that_needs_no_permission_adds_no_data_by_itself() =>
-        Assert.All(OperationTable.All.Where(row => row.Writes && row.Permission == Permission.None),
-            row => Assert.Equal(CapacityNeed.None, row.Capacity));
+        Assert.All(OperationTable.All.Where(row => row.Writes && row.Permission == Permission.None), row =>
+            Assert.Equal(CapacityNeed.None, row.Capacity)
+        );
 }

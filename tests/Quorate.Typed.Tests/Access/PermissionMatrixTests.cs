@@ -6,23 +6,30 @@ namespace Quorate.Typed.Tests.Access;
 /// <summary>Sends every row of the operation table over the wire, as every kind of user. HttpAccessTests has the HTTP rows.</summary>
 public class PermissionMatrixTests
 {
-    private const string Name = "a/x", Elsewhere = "b/";
+    private const string Name = "a/x",
+        Elsewhere = "b/";
 
     /// <summary>Each kind of user: what the users file gives it, and which permissions of the table that must satisfy.</summary>
     private static readonly Dictionary<string, ((string, Right)[] Given, Permission[] Has)> s_users = new()
     {
         ["nothing"] = ([], []),
-        ["reader"] = ([("a/", Right.Read)],
-            [Permission.Read, Permission.ReadOrHold, Permission.ReadOrWrite, Permission.ByTopicRole, Permission.SomeData]),
+        ["reader"] = (
+            [("a/", Right.Read)],
+            [Permission.Read, Permission.ReadOrHold, Permission.ReadOrWrite, Permission.ByTopicRole, Permission.SomeData]
+        ),
         ["writer"] = ([("a/", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeData]),
         ["holder"] = ([("a/", Right.Hold)], [Permission.Hold, Permission.ReadOrHold]),
         ["manager"] = ([("a/", Right.Manage)], [Permission.Manage]),
         ["neighbor"] = ([(Elsewhere, Right.Read | Right.Write | Right.Hold | Right.Manage)], [Permission.SomeData]),
         ["writer-of-all"] = ([("", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeData, Permission.Manage]),
-        ["owner"] = ([("", Right.Read | Right.Write | Right.Hold)],
-            [.. Enum.GetValues<Permission>().Except([Permission.MemberOnly, Permission.Administer, Permission.AdministerAndReadAll])]),
-        ["administrator"] = ([("", Right.Read | Right.Write | Right.Hold | Right.Manage)],
-            [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]),
+        ["owner"] = (
+            [("", Right.Read | Right.Write | Right.Hold)],
+            [.. Enum.GetValues<Permission>().Except([Permission.MemberOnly, Permission.Administer, Permission.AdministerAndReadAll])]
+        ),
+        ["administrator"] = (
+            [("", Right.Read | Right.Write | Right.Hold | Right.Manage)],
+            [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]
+        ),
     };
 
     public static TheoryData<string, string> Users
@@ -31,7 +38,8 @@ public class PermissionMatrixTests
         {
             var all = new TheoryData<string, string>();
             foreach (string user in s_users.Keys)
-                foreach (string proof in Enum.GetNames<Proof>()) all.Add(user, proof);
+            foreach (string proof in Enum.GetNames<Proof>())
+                all.Add(user, proof);
             return all;
         }
     }
@@ -44,18 +52,22 @@ public class PermissionMatrixTests
         var by = Enum.Parse<Proof>(proof);
         var stage = new GateStage();
         stage.Users.With(by == Proof.None ? IUsers.Anyone : kind, by, given);
-        string login = by == Proof.Password ? kind : "", certificate = by == Proof.Certificate ? kind : "";
+        string login = by == Proof.Password ? kind : "",
+            certificate = by == Proof.Certificate ? kind : "";
         var (typed, gossip) = (stage.Typed(login, certificate: certificate), stage.Gossip(login, certificate: certificate));
         Assert.True(typed.IsWelcome && gossip.IsWelcome, typed.Reason + gossip.Reason);
-        foreach (var row in OperationTable.All.Where(
-            row => row.Path is not (RequestPath.Http or RequestPath.Backup or RequestPath.ZooKeeper)))
+        foreach (
+            var row in OperationTable.All.Where(row => row.Path is not (RequestPath.Http or RequestPath.Backup or RequestPath.ZooKeeper))
+        )
         {
             bool allowed = row.Permission == Permission.None || has.Contains(row.Permission);
-            if (row.Permission == Permission.Manage && !row.Has(OperationTraits.NamesGroup) && kind == "manager") allowed = false;
+            if (row.Permission == Permission.Manage && !row.Has(OperationTraits.NamesGroup) && kind == "manager")
+                allowed = false;
             stage.Audit.Lines.Clear();
             var outcome = row.Path == RequestPath.Gossip ? gossip.Gossip((GossipFrame)row.Code, Name) : Send(typed, row, default);
             Assert.Equal((row.Name, allowed), (row.Name, outcome.Code != AnswerCode.NotAllowed));
-            if (row.Path == RequestPath.Watch) Assert.Equal(outcome.Code, typed.Watch(row.Kind, Name, follows: true).Code);
+            if (row.Path == RequestPath.Watch)
+                Assert.Equal(outcome.Code, typed.Watch(row.Kind, Name, follows: true).Code);
             bool audited = row.Writes || (!allowed && row.Permission == Permission.Administer);
             Assert.Equal(audited ? [row.Name] : [], stage.Audit.Lines.Select(line => line.What));
             Assert.All(stage.Audit.Lines, line => Assert.Equal(by == Proof.None ? line.From : kind, line.Who));
@@ -70,13 +82,15 @@ public class PermissionMatrixTests
         var stage = new GateStage();
         stage.Users.With("shop", Proof.Password, ("", Right.Read | Right.Write | Right.Manage), ("a/", Right.Hold));
         var shop = stage.Typed("shop");
-        byte[] bare = Encoding.UTF8.GetBytes(fence), inGroup = [.. "a/group"u8, 0xFF, .. bare];
+        byte[] bare = Encoding.UTF8.GetBytes(fence),
+            inGroup = [.. "a/group"u8, 0xFF, .. bare];
         foreach (byte[] name in new[] { bare, inGroup })
         {
             foreach (var row in OperationTable.All.Where(row => row.Has(OperationTraits.Fenced)))
             {
                 Assert.Equal((row.Name, allowed), (row.Name, Send(shop, row, name).Code != AnswerCode.NotAllowed));
-                if (row.Has(OperationTraits.InTransaction)) Assert.Equal(allowed, Transact(shop, row, name).Code != AnswerCode.NotAllowed);
+                if (row.Has(OperationTraits.InTransaction))
+                    Assert.Equal(allowed, Transact(shop, row, name).Code != AnswerCode.NotAllowed);
             }
         }
     }
@@ -119,13 +133,14 @@ public class PermissionMatrixTests
         stage.Stage.Street.Run(5_000);
         var ann = stage.Typed("ann");
         Outcome Reserve(byte flags) => ann.Command(PrimitiveKind.Transaction, Name, (byte)((byte)TransactionOperation.Reserve | flags), w =>
-        {
-            WritePart(w, OperationTable.Find(RequestPath.Command, PrimitiveKind.Map, (byte)DataOperation.Change)!, null);
-            w.Int64(1);
-        });
+            {
+                WritePart(w, OperationTable.Find(RequestPath.Command, PrimitiveKind.Map, (byte)DataOperation.Change)!, null);
+                w.Int64(1);
+            });
         var outcome = Reserve(0);
         Assert.Equal(isTrusted ? AnswerCode.Done : AnswerCode.Invalid, outcome.Code);
-        if (!isTrusted) Assert.Contains("without write permission", outcome.Reason, StringComparison.Ordinal);
+        if (!isTrusted)
+            Assert.Contains("without write permission", outcome.Reason, StringComparison.Ordinal);
         Assert.Contains("does not know the operation", Reserve(TransactionLog.ByReader).Reason, StringComparison.Ordinal);
     }
 
@@ -137,8 +152,10 @@ public class PermissionMatrixTests
         var (admin, reader) = (stage.Typed(GateStage.Admin), stage.Typed("reader"));
         foreach (var row in OperationTable.All.Where(row => row.Path == RequestPath.Command && row.Writes))
         {
-            Assert.Equal((row.Name, row.Has(OperationTraits.InTransaction)),
-                (row.Name, Transact(admin, row, null).Code == AnswerCode.Done));
+            Assert.Equal(
+                (row.Name, row.Has(OperationTraits.InTransaction)),
+                (row.Name, Transact(admin, row, null).Code == AnswerCode.Done)
+            );
             Assert.Equal(AnswerCode.NotAllowed, Transact(reader, row, null).Code);
         }
     }
@@ -149,11 +166,15 @@ public class PermissionMatrixTests
         var stage = new GateStage();
         var admin = stage.Typed(GateStage.Admin);
         long before = stage.Stage[1].Member.Sessions.LastZxid;
-        foreach (var outcome in new[]
-        {
-            admin.Command(PrimitiveKind.Map, Name, 99, _ => { }), admin.Command((PrimitiveKind)99, Name, 1, _ => { }),
-            admin.Ask(PrimitiveKind.Map, Name, 99, _ => { }), admin.Watch((PrimitiveKind)99, Name),
-        })
+        foreach (
+            var outcome in new[]
+            {
+                admin.Command(PrimitiveKind.Map, Name, 99, _ => { }),
+                admin.Command((PrimitiveKind)99, Name, 1, _ => { }),
+                admin.Ask(PrimitiveKind.Map, Name, 99, _ => { }),
+                admin.Watch((PrimitiveKind)99, Name),
+            }
+        )
         {
             Assert.Equal(AnswerCode.Invalid, outcome.Code);
             Assert.Contains("does not know the operation", outcome.Reason, StringComparison.Ordinal);
@@ -170,12 +191,21 @@ public class PermissionMatrixTests
         WriteArguments(arguments, part, fence);
         w.Int32(1);
         byte[] name = Encoding.UTF8.GetBytes(Name);
-        new TransactionPart { Kind = part.Kind, Name = name, Operation = part.Code, Arguments = arguments.Written }.Write(w);
+        new TransactionPart
+        {
+            Kind = part.Kind,
+            Name = name,
+            Operation = part.Code,
+            Arguments = arguments.Written,
+        }.Write(w);
     }
 
     private static Outcome Send(GateClient client, Operation row, byte[]? fence)
     {
-        string name = row.Kind == PrimitiveKind.Session ? "" : row.Kind == PrimitiveKind.Groups ? GroupRow.CatalogName : Name;
+        string name =
+            row.Kind == PrimitiveKind.Session ? ""
+            : row.Kind == PrimitiveKind.Groups ? GroupRow.CatalogName
+            : Name;
         return row.Path switch
         {
             RequestPath.Command => client.Command(row.Kind, name, row.Code, w => WriteArguments(w, row, fence)),
@@ -188,24 +218,40 @@ public class PermissionMatrixTests
     private static void WriteArguments(ByteWriter w, Operation row, byte[]? fence)
     {
         if (row.Has(OperationTraits.Fenced))
-            new FenceMark { Kind = fence is null ? default : PrimitiveKind.Lock, Name = fence, Token = 1 }.Write(w);
-        if (row.Has(OperationTraits.NamesGroup)) w.Text(Name);
-        if (row.Has(OperationTraits.HasParts)) w.Bytes(new byte[64]); // an id, no partitions and no parts
+            new FenceMark
+            {
+                Kind = fence is null ? default : PrimitiveKind.Lock,
+                Name = fence,
+                Token = 1,
+            }.Write(w);
+        if (row.Has(OperationTraits.NamesGroup))
+            w.Text(Name);
+        if (row.Has(OperationTraits.HasParts))
+            w.Bytes(new byte[64]); // an id, no partitions and no parts
         if (row.Has(OperationTraits.HasChanges))
         {
             w.Int32(1);
-            new DataChange { Action = DataAction.Set, Key = [1], Value = new byte[CountdownRow.Bytes] }.Write(w);
+            new DataChange
+            {
+                Action = DataAction.Set,
+                Key = [1],
+                Value = new byte[CountdownRow.Bytes],
+            }.Write(w);
         }
-        if (row.Kind == PrimitiveKind.WorkQueue && row.Code == (byte)QueueOperation.Add) w.Bytes(new byte[1 + 8 + 4]);
-        if (row.Path != RequestPath.Ask || row.Kind < PeerRecord.Kind) return;
-        w.Bytes(row.Name switch // the connection ends if these cannot be decoded
-        {
-            "peers say" => [7, .. new byte[7 + 4 + 3 * 4 + 1]],
-            "peers list" => new byte[16],
-            "peers addresses" => [],
-            "topic take" => [1, .. new byte[7], (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0],
-            "topic leave" => new byte[8],
-            _ => new byte[13],
-        });
+        if (row.Kind == PrimitiveKind.WorkQueue && row.Code == (byte)QueueOperation.Add)
+            w.Bytes(new byte[1 + 8 + 4]);
+        if (row.Path != RequestPath.Ask || row.Kind < PeerRecord.Kind)
+            return;
+        w.Bytes(
+            row.Name switch // the connection ends if these cannot be decoded
+            {
+                "peers say" => [7, .. new byte[7 + 4 + 3 * 4 + 1]],
+                "peers list" => new byte[16],
+                "peers addresses" => [],
+                "topic take" => [1, .. new byte[7], (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0],
+                "topic leave" => new byte[8],
+                _ => new byte[13],
+            }
+        );
     }
 }

@@ -38,7 +38,8 @@ public class BackupAccessTests
     public void Without_users_only_a_local_client_may_copy_znodes_with_ACLs(string host, bool hasAcl, bool isAllowed)
     {
         var stage = new TypedStage();
-        if (hasAcl) ProtectRoot(stage[1]);
+        if (hasAcl)
+            ProtectRoot(stage[1]);
         var backup = new BackupClient(stage.Street.Open(host + ":1").Connect, stage[1].Address);
         stage.Street.Until(() => !backup.IsWaiting);
         backup.Send(BackupFrame.Complete, 0, 0);
@@ -74,7 +75,8 @@ public class BackupAccessTests
 
     private static void ProtectRoot(TypedMember member)
     {
-        ByteWriter request = new(), transaction = new();
+        ByteWriter request = new(),
+            transaction = new();
         TreeRequests.Begin(request, new byte[sizeof(int)]);
         TreeRequests.SetAcl(request, "/"u8);
         TreeRequests.Acls(request, 1);

@@ -26,8 +26,10 @@ internal sealed class BackupClient : IConnectionOwner
         Assert.Equal(AnswerCode.Done, Code);
         var r = Fields;
         for (var slice = r.Sized(); !slice.IsEmpty; slice = r.Sized())
-            if (slice is [StateSnapshots.MachineSlice, _, ..]) Assert.True(machine.RestoreSlice(slice[1..]));
-        if (!r.Bool()) return false;
+            if (slice is [StateSnapshots.MachineSlice, _, ..])
+                Assert.True(machine.RestoreSlice(slice[1..]));
+        if (!r.Bool())
+            return false;
         Assert.True(machine.EndRestore());
         return true;
     }
@@ -45,7 +47,8 @@ internal sealed class BackupClient : IConnectionOwner
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        if (TypedFrames.Next(bytes, out _) is not { IsEmpty: false } frame) return 0;
+        if (TypedFrames.Next(bytes, out _) is not { IsEmpty: false } frame)
+            return 0;
         _response = frame.ToArray();
         return 4 + frame.Length;
     }
@@ -55,7 +58,8 @@ internal sealed class BackupClient : IConnectionOwner
     private BackupClient Send(BackupFrame kind, Action<ByteWriter> fields)
     {
         _response = null;
-        if (IsClosed) return this;
+        if (IsClosed)
+            return this;
         int start = TypedFrames.Begin(Connection.Output, (byte)kind);
         fields(Connection.Output);
         TypedFrames.End(Connection.Output, start);

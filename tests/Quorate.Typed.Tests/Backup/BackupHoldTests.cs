@@ -15,7 +15,9 @@ public class BackupHoldTests
     private readonly FuzzStage _stage = SharingClient.Start(3, new FuzzSettings());
     private readonly SharingClient _user;
     private readonly Door _door;
-    private long _decider, _sent, _decided;
+    private long _decider,
+        _sent,
+        _decided;
 
     public BackupHoldTests()
     {
@@ -60,7 +62,8 @@ public class BackupHoldTests
         for (int round = 0; round < 5; round++)
         {
             backup.Send(BackupFrame.FreezeRoot, HoldMillis);
-            for (; backup.IsWaiting; Street.Run(1)) Decide();
+            for (; backup.IsWaiting; Street.Run(1))
+                Decide();
             Street.Run(20);
             Assert.True(Confirm(backup));
             Street.Until(() => _decided == _sent);
@@ -147,7 +150,8 @@ public class BackupHoldTests
         Assert.True(Call(Open(1), BackupFrame.Complete, -1, -1).IsClosed);
         Assert.True(Call(Open(1), (BackupFrame)99).IsClosed);
         Assert.True(Call(Open(1).Send(BackupFrame.Ping), BackupFrame.Ping).IsClosed);
-        for (int i = 0; i < Typed.Backup.BackupFrontend.MaxConnections; i++) Assert.Equal(AnswerCode.Done, Open(3).Code);
+        for (int i = 0; i < Typed.Backup.BackupFrontend.MaxConnections; i++)
+            Assert.Equal(AnswerCode.Done, Open(3).Code);
         Assert.Equal(AnswerCode.Busy, Open(3).Code);
     }
 
@@ -184,16 +188,22 @@ public class BackupHoldTests
     private void Decide()
     {
         var id = new TransactionId(_decider, ++_sent);
-        Submit(TransactionOperation.Decide, w =>
-        {
-            id.Write(w);
-            w.Bool(false);
-            w.Int32(1);
-            w.Int32(Partition);
-            w.Int32(0);
-        }, (outcome, code, ref _) => _decided += (outcome, code) == (Outcome.Answered, AnswerCode.Done) ? 1 : 0);
+        Submit(
+            TransactionOperation.Decide,
+            w =>
+            {
+                id.Write(w);
+                w.Bool(false);
+                w.Int32(1);
+                w.Int32(Partition);
+                w.Int32(0);
+            },
+            (outcome, code, ref _) => _decided += (outcome, code) == (Outcome.Answered, AnswerCode.Done) ? 1 : 0
+        );
     }
 
-    private void Submit(TransactionOperation operation, Action<ByteWriter> arguments, CommandCallback callback) => _user.Cores[0].Commands
-        .Submit(new CallbackCommand(PrimitiveKind.Transaction, [.. TransactionLog.Key], (byte)operation, arguments, callback));
+    private void Submit(TransactionOperation operation, Action<ByteWriter> arguments, CommandCallback callback) =>
+        _user
+            .Cores[0]
+            .Commands.Submit(new CallbackCommand(PrimitiveKind.Transaction, [.. TransactionLog.Key], (byte)operation, arguments, callback));
 }

@@ -19,7 +19,12 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
         string[] protocols = ["raft", "zab", "multi-paxos"];
         foreach (ulong seed in (ulong[])[17, 19, 24]) // in many other seeds, faults leave too little time to complete a backup
         {
-            var options = new SimOptions { World = WorldKind.Groups, Protocol = protocols[seed % 3], FaultMicros = 12_000_000 };
+            var options = new SimOptions
+            {
+                World = WorldKind.Groups,
+                Protocol = protocols[seed % 3],
+                FaultMicros = 12_000_000,
+            };
             var world = new ServedWorld(seed, options);
             users.AddRange(new BackupUser(world, seed), new BackupUser(world, ~seed));
             world.Run();
@@ -38,7 +43,8 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
         private Prng _random;
         private long _giveUpAt;
 
-        public BackupUser(ServedWorld world, ulong seed) : base(world.Fabric, new SimClock(0, 0, world.WallMillis))
+        public BackupUser(ServedWorld world, ulong seed)
+            : base(world.Fabric, new SimClock(0, 0, world.WallMillis))
         {
             (_world, _random) = (world, new Prng(seed));
             WakeSoon();
@@ -51,14 +57,19 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
         {
             if (_attempt is null)
             {
-                if (!_world.Loaded) return _giveUpAt == 0 ? now.Micros + 50_000 : Instant.Never;
+                if (!_world.Loaded)
+                    return _giveUpAt == 0 ? now.Micros + 50_000 : Instant.Never;
                 (_attempt, _giveUpAt) = (Attempt().GetEnumerator(), now.Micros + 400_000);
                 _attempt.MoveNext();
             }
-            if (_attempt.Current.IsWaiting && now.Micros < _giveUpAt) return _giveUpAt;
-            if (_random.Chance(0.15)) PausedUntil = Micros + _random.Between(1_000, 100_000);
-            if (_attempt.Current.Code == AnswerCode.Done && _attempt.MoveNext()) return _giveUpAt;
-            foreach (var link in _links.Where(static link => !link.IsClosed)) link.Connection.Abort();
+            if (_attempt.Current.IsWaiting && now.Micros < _giveUpAt)
+                return _giveUpAt;
+            if (_random.Chance(0.15))
+                PausedUntil = Micros + _random.Between(1_000, 100_000);
+            if (_attempt.Current.Code == AnswerCode.Done && _attempt.MoveNext())
+                return _giveUpAt;
+            foreach (var link in _links.Where(static link => !link.IsClosed))
+                link.Connection.Abort();
             _links.Clear();
             _attempt = null;
             return now.Micros + _random.Between(5_000, 50_000);
@@ -73,7 +84,8 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
             }
             yield return _links[0].Send(BackupFrame.FreezeRoot, _random.Chance(0.5) ? 1 : 200);
             int[] partitions = [0, .. BankPartitions(_links[0].Fields)];
-            for (int i = 1; i < partitions.Length; i++) yield return _links[i].Send(BackupFrame.Freeze, 1, partitions[i]);
+            for (int i = 1; i < partitions.Length; i++)
+                yield return _links[i].Send(BackupFrame.Freeze, 1, partitions[i]);
             yield return _links[0].Send(BackupFrame.Confirm);
             if (!_links[0].Fields.Bool())
             {
@@ -88,14 +100,16 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
                 while (!_links[i].RestoreInto(states[i]));
                 Check(states[0], states[i], partitions[i]);
             }
-            if (Transfers(states[0]) > 0) Verified++;
+            if (Transfers(states[0]) > 0)
+                Verified++;
         }
 
         private static IEnumerable<int> BankPartitions(ByteReader r)
         {
             r.Bytes(4 * sizeof(long) + 1);
             var all = new List<(int Number, string Group)>();
-            for (int left = r.Int32(); left > 0; left--) all.Add((r.Int32(), r.Text()));
+            for (int left = r.Int32(); left > 0; left--)
+                all.Add((r.Int32(), r.Text()));
             return all.Where(static p => p.Group == "beside").Take(2).Select(static p => p.Number);
         }
 

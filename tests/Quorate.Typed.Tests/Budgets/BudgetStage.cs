@@ -10,8 +10,7 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
 {
     private int _port;
 
-    public TypedStage Stage { get; } =
-        new(limits: new ServingLimits { Memory = new MemoryLimits(data, clients) }, gate: new AccessGate());
+    public TypedStage Stage { get; } = new(limits: new ServingLimits { Memory = new MemoryLimits(data, clients) }, gate: new AccessGate());
 
     public ClientMemory Clients => Stage[1].ZooKeeper.Shares.Memory;
 
@@ -36,8 +35,15 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
         {
             default(FenceMark).Write(w);
             w.Int32(changes);
-            new DataChange { Action = action, Condition = condition, Key = "k"u8, Value = new byte[valueBytes] }.Write(w);
-            for (int i = 1; i < changes; i++) new DataChange { Action = DataAction.Check }.Write(w);
+            new DataChange
+            {
+                Action = action,
+                Condition = condition,
+                Key = "k"u8,
+                Value = new byte[valueBytes],
+            }.Write(w);
+            for (int i = 1; i < changes; i++)
+                new DataChange { Action = DataAction.Check }.Write(w);
         };
 
     public void Send(RawClient client, Action<ByteWriter> change, long? confirmed = null) =>
@@ -69,7 +75,8 @@ internal sealed class BudgetStage(long data = MemoryLimits.Max, long clients = M
     public (AnswerCode Code, string Reason) Outcome(RawClient client)
     {
         Stage.Street.Until(() => client.Heard.Exists(static came => came.Kind is MemberFrame.Answer or MemberFrame.Refused));
-        if (client.Heard.Exists(static came => came.Kind == MemberFrame.Answer)) return (client.AwaitAnswer(Number), "");
+        if (client.Heard.Exists(static came => came.Kind == MemberFrame.Answer))
+            return (client.AwaitAnswer(Number), "");
         var refused = client.AwaitRefused();
         return (refused.Code, refused.Reason);
     }

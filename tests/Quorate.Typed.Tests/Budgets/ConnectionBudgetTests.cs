@@ -10,7 +10,8 @@ namespace Quorate.Typed.Tests.Budgets;
 /// <summary>What connections can make their own member hold (sessions.md §4.6).</summary>
 public sealed class ConnectionBudgetTests
 {
-    private const int Mebibyte = 1024 * 1024, Share = 16 * Mebibyte;
+    private const int Mebibyte = 1024 * 1024,
+        Share = 16 * Mebibyte;
 
     private static RawClient SendPart(BudgetStage stage, int bytes)
     {
@@ -23,16 +24,16 @@ public sealed class ConnectionBudgetTests
     }
 
     private static void Get(RawClient client, long id, bool newest = false) => client.Send(ClientFrame.Ask, w =>
-    {
-        w.Int64(id);
-        w.Int64(0);
-        w.Bool(newest);
-        w.Byte((byte)PrimitiveKind.Map);
-        w.Text("M");
-        w.Byte((byte)DataOperation.Get);
-        default(FenceMark).Write(w);
-        w.Text("k");
-    });
+        {
+            w.Int64(id);
+            w.Int64(0);
+            w.Bool(newest);
+            w.Byte((byte)PrimitiveKind.Map);
+            w.Text("M");
+            w.Byte((byte)DataOperation.Get);
+            default(FenceMark).Write(w);
+            w.Text("k");
+        });
 
     /// <summary>Prepares a transaction that locks the key, and returns the action that aborts it.</summary>
     private static Action Lock(BudgetStage stage)
@@ -40,21 +41,29 @@ public sealed class ConnectionBudgetTests
         var (client, change) = (stage.Connect(), new ByteWriter());
         var id = new TransactionId(client.Session, 1);
         Change(DataAction.Set)(change);
-        Assert.Equal(AnswerCode.Done, stage.Transact(client, TransactionOperation.Prepare, w =>
-        {
-            id.Write(w);
-            w.Bool(false);
-            w.Int32(1);
-            new TransactionPart
-            {
-                Kind = PrimitiveKind.Map, Name = "M"u8, Operation = (byte)DataOperation.Change, Arguments = change.Written,
-            }.Write(w);
-        }).Code);
+        Assert.Equal(
+            AnswerCode.Done,
+            stage
+                .Transact(client, TransactionOperation.Prepare, w =>
+                {
+                    id.Write(w);
+                    w.Bool(false);
+                    w.Int32(1);
+                    new TransactionPart
+                    {
+                        Kind = PrimitiveKind.Map,
+                        Name = "M"u8,
+                        Operation = (byte)DataOperation.Change,
+                        Arguments = change.Written,
+                    }.Write(w);
+                })
+                .Code
+        );
         return () => stage.Transact(client, TransactionOperation.Finish, w =>
-        {
-            id.Write(w);
-            w.Bool(false);
-        });
+            {
+                id.Write(w);
+                w.Bool(false);
+            });
     }
 
     private static List<RawClient> FillInput(BudgetStage stage)
@@ -70,7 +79,8 @@ public sealed class ConnectionBudgetTests
         var stage = new BudgetStage(clients: MemoryLimits.MinClients);
         var clients = FillInput(stage);
         Assert.NotNull(SendPart(stage, ClientMemory.ModestBytes + 1).Ended);
-        for (int i = 0; i < Share / 4 / ClientMemory.ModestBytes; i++) clients.Add(SendPart(stage, ClientMemory.ModestBytes));
+        for (int i = 0; i < Share / 4 / ClientMemory.ModestBytes; i++)
+            clients.Add(SendPart(stage, ClientMemory.ModestBytes));
         Assert.NotNull(SendPart(stage, ClientMemory.PrepaidInputBytes + 1).Ended);
         clients.Add(SendPart(stage, ClientMemory.PrepaidInputBytes));
         Assert.All(clients, static client => Assert.Null(client.Ended));
@@ -78,9 +88,11 @@ public sealed class ConnectionBudgetTests
         var reader = stage.Connect();
         Get(reader, 1, newest: true);
         reader.Await(MemberFrame.Reply, 1);
-        for (int id = 2; id < 60; id++) Get(reader, id, newest: true);
+        for (int id = 2; id < 60; id++)
+            Get(reader, id, newest: true);
         Assert.True(reader.AwaitRefused() is (ClientFrame.Ask, _, AnswerCode.Busy, ClientMemory.InputFull));
-        foreach (var client in clients) client.Break();
+        foreach (var client in clients)
+            client.Break();
         stage.Stage.Street.Until(() => stage.Clients.Input == 0);
     }
 
@@ -91,12 +103,14 @@ public sealed class ConnectionBudgetTests
         FillInput(stage);
         var abort = Lock(stage);
         var reader = stage.Connect();
-        for (int id = 1; id <= 400; id++) Get(reader, id);
+        for (int id = 1; id <= 400; id++)
+            Get(reader, id);
         long first = reader.AwaitRefused().Id;
         stage.Stage.Street.Run(20);
         Assert.InRange(stage.Clients.Input - Share, ClientMemory.ModestBytes - 256, ClientMemory.ModestBytes);
         abort();
-        for (int id = 1; id < first; id++) reader.Await(MemberFrame.Reply, id);
+        for (int id = 1; id < first; id++)
+            reader.Await(MemberFrame.Reply, id);
         Assert.Equal(Share, stage.Clients.Input);
     }
 
@@ -107,7 +121,8 @@ public sealed class ConnectionBudgetTests
         var reader = stage.Connect();
         stage.Do(reader, Change(DataAction.Set, 100_000));
         var abort = Lock(stage);
-        for (int id = 1; id <= 100; id++) Get(reader, id);
+        for (int id = 1; id <= 100; id++)
+            Get(reader, id);
         stage.Stage.Street.Run(10);
         abort();
         stage.Stage.Street.Until(() => reader.Heard.Count == 100);
@@ -118,7 +133,8 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void A_large_change_reaches_many_watchers_over_several_turns()
     {
-        const int Watchers = 200, ValueBytes = 100_000;
+        const int Watchers = 200,
+            ValueBytes = 100_000;
         var stage = new BudgetStage(clients: MemoryLimits.MinClients);
         var watchers = Enumerable.Range(0, Watchers).Select(_ => stage.Connect()).ToList();
         foreach (var watcher in watchers)
@@ -150,7 +166,8 @@ public sealed class ConnectionBudgetTests
         Assert.Contains(stage.Stage[1].Closings, static line => line.Contains(ClientMemory.ConnectionsFull, StringComparison.Ordinal));
         clients[0].Break();
         stage.Resume(clients[0]);
-        for (int i = 0; i < ClientMemory.LocalConnections; i++) Assert.True(IsAccepted("127.0.0.1"));
+        for (int i = 0; i < ClientMemory.LocalConnections; i++)
+            Assert.True(IsAccepted("127.0.0.1"));
         Assert.False(IsAccepted("127.0.0.1"));
 
         bool IsAccepted(string host)
@@ -167,7 +184,8 @@ public sealed class ConnectionBudgetTests
         var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Max, 2 * Mebibyte) }, release: "test");
         var (greedy, modest) = (stage.Typed(GateStage.Admin), stage.Typed(GateStage.Admin));
         const ulong Fitting = 384 * 1024 / ClientMemory.SubscriptionBytes;
-        for (ulong number = 1; number <= Fitting; number++) Assert.Equal(AnswerCode.Done, Subscribe(greedy, number).Code);
+        for (ulong number = 1; number <= Fitting; number++)
+            Assert.Equal(AnswerCode.Done, Subscribe(greedy, number).Code);
         Assert.Equal(ClientMemory.WatchesFull, Subscribe(greedy, Fitting + 1).Reason);
         Assert.Equal(AnswerCode.Done, Subscribe(greedy, 1).Code); // it exists already
         greedy.Ask(MessageLimits.Kind, "t", (byte)MessageOperation.Leave, static w => w.UInt64(1));
@@ -177,12 +195,12 @@ public sealed class ConnectionBudgetTests
         stage.Until(() => stage.Stage[1].ZooKeeper.Shares.Memory.Watches == ClientMemory.SubscriptionBytes);
 
         static Outcome Subscribe(GateClient client, ulong number) => client.Ask(MessageLimits.Kind, "t", (byte)MessageOperation.Take, w =>
-        {
-            w.UInt64(number);
-            w.Byte((byte)TopicRole.Subscriber);
-            w.Bool(true);
-            w.Int32(1);
-        });
+            {
+                w.UInt64(number);
+                w.Byte((byte)TopicRole.Subscriber);
+                w.Bool(true);
+                w.Int32(1);
+            });
     }
 
     [Fact]

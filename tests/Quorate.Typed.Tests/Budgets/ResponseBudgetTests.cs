@@ -16,7 +16,8 @@ public sealed class ResponseBudgetTests
         var stage = new BudgetStage();
         var client = stage.Connect();
         stage.Do(client, Change(DataAction.Set, 100_000));
-        for (int i = 0; i < 20; i++) Assert.Equal(AnswerCode.No, stage.Do(client, s_failing, confirmed: 0).Code);
+        for (int i = 0; i < 20; i++)
+            Assert.Equal(AnswerCode.No, stage.Do(client, s_failing, confirmed: 0).Code);
         Assert.InRange(stage.Stage[1].Machine.Memory.Coordination, 0, 1_000);
         var again = stage.Resume(client);
         Assert.Equal((21L, 1L), (again.LastNumber, Assert.Single(again.Unconfirmed).Key));
@@ -29,7 +30,8 @@ public sealed class ResponseBudgetTests
         var client = stage.Connect();
         stage.Do(client, Change(DataAction.Set, 100_000));
         var street = stage.Stage.Street;
-        for (int i = 0; i < 60; i++) stage.Send(client, s_failing);
+        for (int i = 0; i < 60; i++)
+            stage.Send(client, s_failing);
         street.Run(1);
         street.Hold(client.Door, stage.Stage[1].Clients);
         street.Run(1_000);
@@ -37,7 +39,8 @@ public sealed class ResponseBudgetTests
         street.Until(() => client.Heard.Count == 60);
         int answered = client.Heard.Count(static came => came.Kind == MemberFrame.Answer);
         Assert.Equal(Limits.MaxAheadBytes / 100_000 + 1, answered);
-        for (int i = answered; i < 60; i++) Assert.True(client.AwaitRefused() is (ClientFrame.Command, _, AnswerCode.Locked, ""));
+        for (int i = answered; i < 60; i++)
+            Assert.True(client.AwaitRefused() is (ClientFrame.Command, _, AnswerCode.Locked, ""));
         client.Heard.Clear();
         Assert.Equal(AnswerCode.No, stage.Do(client, s_failing).Code);
     }
@@ -48,7 +51,8 @@ public sealed class ResponseBudgetTests
         var stage = new BudgetStage();
         var client = stage.Connect();
         var large = Change(DataAction.Set, changes: 8_175); // 32 of these responses leave room for less than a small one
-        for (int i = 0; i < 32; i++) Assert.Equal(AnswerCode.Done, stage.Do(client, large, confirmed: 0).Code);
+        for (int i = 0; i < 32; i++)
+            Assert.Equal(AnswerCode.Done, stage.Do(client, large, confirmed: 0).Code);
         long applied = stage.Stage[1].Member.Sessions.LastZxid;
         Assert.Equal(AnswerCode.Busy, stage.Do(client, Change(DataAction.Set), confirmed: 0).Code);
 
@@ -77,7 +81,8 @@ public sealed class ResponseBudgetTests
         var client = stage.Connect();
         stage.Exhaust();
         long before = stage.Number;
-        for (int i = 0; i < 4; i++) Assert.Equal(AnswerCode.Done, stage.Do(client, Change(DataAction.Remove), before).Code);
+        for (int i = 0; i < 4; i++)
+            Assert.Equal(AnswerCode.Done, stage.Do(client, Change(DataAction.Remove), before).Code);
         Assert.Equal((AnswerCode.Locked, ""), stage.Do(client, Change(DataAction.Remove), before));
         Assert.Equal(AnswerCode.Done, stage.Do(client, Change(DataAction.Remove), before + 1).Code);
 
@@ -106,7 +111,8 @@ public sealed class ResponseBudgetTests
     {
         const int Cost = UnconfirmedResponses.MaxBytes / 64;
         var responses = new UnconfirmedResponses();
-        for (int number = 1; number <= 63; number++) responses.Add(number, Cost);
+        for (int number = 1; number <= 63; number++)
+            responses.Add(number, Cost);
         Assert.Null(responses.Check(Cost, hasReserve: true));
         Assert.NotNull(responses.Check(Cost + 1, hasReserve: true));
         for (int number = 1; number < 63; number++)

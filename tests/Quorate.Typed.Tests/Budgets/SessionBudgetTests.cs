@@ -13,7 +13,8 @@ public sealed class SessionBudgetTests
     {
         var client = stage.Dial(host);
         client.Hello(timeoutMillis: 40_000);
-        if (client.AwaitWelcome() == HandshakeResult.Welcome) return client;
+        if (client.AwaitWelcome() == HandshakeResult.Welcome)
+            return client;
         Assert.Contains("no new sessions: the memory budget of member 1 and its reserve", client.Reason, StringComparison.Ordinal);
         return null;
     }
@@ -30,7 +31,8 @@ public sealed class SessionBudgetTests
         stage.Stage.Street.Until(() => spare[0]!.Ended is not null);
         Assert.NotNull(TryOpen(stage, "app"));
 
-        for (int i = SpareSessions.ForAnyClient; i < SpareSessions.ForOperators; i++) Assert.NotNull(TryOpen(stage, "127.0.0.1"));
+        for (int i = SpareSessions.ForAnyClient; i < SpareSessions.ForOperators; i++)
+            Assert.NotNull(TryOpen(stage, "127.0.0.1"));
         Assert.Null(TryOpen(stage, "127.0.0.1"));
 
         stage.Resume(holder).Bye();
@@ -63,7 +65,8 @@ public sealed class SessionBudgetTests
         var stage = new GateStage(new ServingLimits { Memory = new MemoryLimits(MemoryLimits.Mebibyte, MemoryLimits.Max) });
         stage.Users.With("app", Proof.Password, ("app/", Right.Read | Right.Write));
         int opened = 0;
-        while (stage.Typed("app").IsWelcome) Assert.True(++opened < 1_000, "no session was refused");
+        while (stage.Typed("app").IsWelcome)
+            Assert.True(++opened < 1_000, "no session was refused");
         Assert.Equal(MemoryLevel.Exhausted, stage.Stage[1].Member.Memory.Level);
         Assert.True(stage.Typed(GateStage.Admin).IsWelcome);
     }

@@ -54,9 +54,11 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
             _micros += micros;
             Client.BeginTurn(Now);
             Port.BeginReading();
-            foreach (var socket in _sockets) socket.Read(IsErratic ? Below(SocketBytes) : SocketBytes);
+            foreach (var socket in _sockets)
+                socket.Read(IsErratic ? Below(SocketBytes) : SocketBytes);
             if (IsErratic)
-                foreach (var echo in Echoes) echo.Connection.Reading |= Below(4) == 0;
+                foreach (var echo in Echoes)
+                    echo.Connection.Reading |= Below(4) == 0;
             Shares.Poll(Now);
             Port.Poll(Now);
             Client.Poll();
@@ -65,7 +67,8 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
 
     public void Until(Func<bool> isDone)
     {
-        for (int turn = 0; turn < 100_000 && !isDone(); turn++) Run(1);
+        for (int turn = 0; turn < 100_000 && !isDone(); turn++)
+            Run(1);
         Assert.True(isDone());
     }
 
@@ -122,12 +125,17 @@ internal sealed class Echo(ChannelBench bench, Connection channel) : IConnection
 
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
-        int used = !channel.Reading ? 0 : bench.IsErratic ? bench.Below(bytes.Length + 1) : bytes.Length;
+        int used =
+            !channel.Reading ? 0
+            : bench.IsErratic ? bench.Below(bytes.Length + 1)
+            : bytes.Length;
         (Consumed, MostInput) = (Consumed + used, Math.Max(MostInput, bytes.Length));
         channel.Output.Bytes(bytes[..used]);
         channel.Flush();
-        if (used < bytes.Length && channel.Reading && bench.Below(2) == 0) channel.Again();
-        else if (used < bytes.Length) channel.Reading = false;
+        if (used < bytes.Length && channel.Reading && bench.Below(2) == 0)
+            channel.Again();
+        else if (used < bytes.Length)
+            channel.Reading = false;
         return used;
     }
 
@@ -138,8 +146,10 @@ internal sealed class Echo(ChannelBench bench, Connection channel) : IConnection
     public void End(bool isOrderly)
     {
         bench.Echoes.Remove(this);
-        if (isOrderly) channel.Close();
-        else channel.Abort();
+        if (isOrderly)
+            channel.Close();
+        else
+            channel.Abort();
     }
 }
 
@@ -152,7 +162,8 @@ internal sealed class Caller : IConnectionOwner
     {
         int salt = bench.Below(251);
         _pattern = new byte[bytes];
-        for (int i = 0; i < bytes; i++) _pattern[i] = (byte)((salt + i) % 251);
+        for (int i = 0; i < bytes; i++)
+            _pattern[i] = (byte)((salt + i) % 251);
         Connection = bench.Client.Connect("member:1", this);
     }
 
@@ -186,7 +197,9 @@ internal sealed class Caller : IConnectionOwner
 internal sealed class BenchSocket : Connection
 {
     private readonly ByteWriter _unread = new();
-    private bool _isClosing, _hasEnded, _isDue;
+    private bool _isClosing,
+        _hasEnded,
+        _isDue;
 
     public BenchSocket Other { get; set; } = null!;
     public bool IsDialing { get; set; }
@@ -217,11 +230,15 @@ internal sealed class BenchSocket : Connection
 
     public void Read(int most)
     {
-        if (IsDialing) Owner?.OnConnected(this);
+        if (IsDialing)
+            Owner?.OnConnected(this);
         IsDialing = false;
-        if (Other._hasEnded || (Other._isClosing && Other.Unsent == 0)) Reset();
-        int count = _isDue || !Reading ? 0 : Math.Min(most, Other.Unsent), skipped = Math.Min(Skipped, count);
-        if (Owner is null || (count == 0 && !_isDue)) return;
+        if (Other._hasEnded || (Other._isClosing && Other.Unsent == 0))
+            Reset();
+        int count = _isDue || !Reading ? 0 : Math.Min(most, Other.Unsent),
+            skipped = Math.Min(Skipped, count);
+        if (Owner is null || (count == 0 && !_isDue))
+            return;
         _unread.Bytes(Other.Output.Written[skipped..count]);
         Other.Output.Consume(count);
         (_isDue, Skipped) = (false, Skipped - skipped);

@@ -18,20 +18,26 @@ public sealed class MultiplexerTests
         for (int turn = 0; turn < 10_000; turn++)
         {
             completed += callers.Count(static caller => caller.IsComplete);
-            foreach (var caller in callers.Where(static caller => caller.IsComplete)) caller.Connection.Close();
+            foreach (var caller in callers.Where(static caller => caller.IsComplete))
+                caller.Connection.Close();
             callers.RemoveAll(static caller => caller.IsComplete || ((ChannelConnection)caller.Connection).HasEnded);
-            if (callers.Count < 6) callers.Add(bench.Open(4 + bench.Below(5 * window)));
+            if (callers.Count < 6)
+                callers.Add(bench.Open(4 + bench.Below(5 * window)));
             bench.Run(1, micros: 10);
             Assert.All(bench.Echoes, echo => Assert.InRange(echo.MostInput, 0, window + Multiplexer.MaxOpenBytes));
-            if (bench.Below(100) == 0) callers[bench.Below(callers.Count)].Connection.Abort();
-            if (bench.Below(100) == 0 && bench.Echoes.Count > 0) bench.Echoes[bench.Below(bench.Echoes.Count)].End(bench.Below(2) == 0);
+            if (bench.Below(100) == 0)
+                callers[bench.Below(callers.Count)].Connection.Abort();
+            if (bench.Below(100) == 0 && bench.Echoes.Count > 0)
+                bench.Echoes[bench.Below(bench.Echoes.Count)].End(bench.Below(2) == 0);
             bool isMultiplexed = callers.Exists(static caller => caller is { Received: > 0, Connection.Owner: not null });
-            if (isMultiplexed && bench.Below(1_000) == 0) (bench.Below(2) == 0 ? bench.Socket : bench.Socket.Other).Reset();
+            if (isMultiplexed && bench.Below(1_000) == 0)
+                (bench.Below(2) == 0 ? bench.Socket : bench.Socket.Other).Reset();
         }
         bench.Until(() => callers.TrueForAll(static caller => caller.IsComplete || ((ChannelConnection)caller.Connection).HasEnded));
         Assert.True(completed > 30, $"{completed} streams were completed");
         Assert.Empty(bench.Lines);
-        foreach (var caller in callers) caller.Connection.Abort();
+        foreach (var caller in callers)
+            caller.Connection.Abort();
         bench.Run(200);
         bench.AssertNothingIsHeld();
     }
@@ -204,7 +210,8 @@ public sealed class MultiplexerTests
     public void Opening_channels_uses_the_budget_of_the_turn()
     {
         var bench = new ChannelBench(limits: new() { TurnBytes = 20 * ClientMemory.ConnectionBytes });
-        for (int i = 0; i < 50; i++) bench.Open(10);
+        for (int i = 0; i < 50; i++)
+            bench.Open(10);
         bench.Until(() => bench.Echoes.Count > 0);
         Assert.Equal(20, bench.Echoes.Count);
         bench.Shares.Turns.Spend(20 * ClientMemory.ConnectionBytes);
@@ -217,13 +224,15 @@ public sealed class MultiplexerTests
     public void A_short_response_of_an_idle_channel_goes_first_and_a_closing_channel_is_charged()
     {
         var bench = new ChannelBench();
-        for (int i = 0; i < 10; i++) OpenPaused(bench, 0);
+        for (int i = 0; i < 10; i++)
+            OpenPaused(bench, 0);
         bench.SocketBytes = 0;
         foreach (var echo in bench.Echoes)
         {
             echo.Connection.Output.Take(echo == bench.Echoes[^1] ? Multiplexer.UrgentBytes : Window);
             echo.Connection.Flush();
-            if (echo == bench.Echoes[^2]) bench.Run(1); // fills the socket
+            if (echo == bench.Echoes[^2])
+                bench.Run(1); // fills the socket
         }
         var idle = (ChannelConnection)bench.Echoes[^1].Connection;
         bench.Echoes[^1].End(isOrderly: true);

@@ -7,7 +7,8 @@ public sealed class ResponseBatchTests
 {
     private readonly ResponseBatch.Load _load = new() { Writes = ResponseBatch.BusyWrites };
     private readonly ResponseBatch _batch;
-    private readonly Session _fast, _slow;
+    private readonly Session _fast,
+        _slow;
 
     public ResponseBatchTests()
     {

@@ -24,7 +24,8 @@ public sealed class SharedConnectionTests
         stage.Street.Run(14_000); // beyond the handshake deadline
         Assert.Equal((7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
 
-        foreach (var core in client.Cores.Values) core.Close();
+        foreach (var core in client.Cores.Values)
+            core.Close();
         stage.Street.Until(() => client.Door.Wires.Count == 0 && stage.Members[0].ClientMemory.Connections == 0);
         Assert.Equal(0, stage.Members[0].Member.Sessions.ConnectionCount);
     }
@@ -54,7 +55,14 @@ public sealed class SharedConnectionTests
     [Fact]
     public void Sessions_beyond_the_channels_of_a_new_connection_are_served_on_their_next_attempt()
     {
-        var stage = SharingClient.Start(1, new() { Partitions = 20, Frontend = new() { MaxClientCnxns = 2 } });
+        var stage = SharingClient.Start(
+            1,
+            new()
+            {
+                Partitions = 20,
+                Frontend = new() { MaxClientCnxns = 2 },
+            }
+        );
         var client = new SharingClient(stage);
         client.UseAll();
         Assert.Equal((1, 0), (client.Door.Wires.Count, client.Disconnects));
@@ -67,12 +75,14 @@ public sealed class SharedConnectionTests
         var client = new SharingClient(stage);
         var (first, second, third) = (stage.Members[0].Peers, stage.Members[1].Peers, stage.Members[2].Peers);
         var links = new[] { (first, second), (first, third), (second, third) };
-        foreach (var (one, other) in links) stage.Street.Hold(one, other); // no session can be opened
+        foreach (var (one, other) in links)
+            stage.Street.Hold(one, other); // no session can be opened
         client.BeginAll();
         stage.Street.Run(50);
         Assert.Equal((true, 2), (client.Cores[0].IsServed, client.Door.Wires.Count));
 
-        foreach (var (one, other) in links) stage.Street.Mend(one, other);
+        foreach (var (one, other) in links)
+            stage.Street.Mend(one, other);
         stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
         Assert.DoesNotContain(client.Door.Wires, static wire => wire.Owner is Client.Core.ClientCore);
     }
@@ -96,7 +106,8 @@ public sealed class SharedConnectionTests
         int dials = 0;
         client.Resolve = address =>
         {
-            if (address[0] == 'm') return null; // the reported addresses are unreachable, so the sessions search all others
+            if (address[0] == 'm')
+                return null; // the reported addresses are unreachable, so the sessions search all others
             dials++;
             return "m" + address[5..];
         };
@@ -186,7 +197,8 @@ public sealed class SharedConnectionTests
         Assert.Equal((4, 2), (failing.Length, healthy.Length));
         stage.Members[2].Peers.Stopped = stage.Members[2].Clients.Stopped = true;
         foreach (int partition in failing)
-            for (int i = 0; i < 500; i++) client.Increment(partition, padding: 30); // more than a window
+            for (int i = 0; i < 500; i++)
+                client.Increment(partition, padding: 30); // more than a window
 
         for (int round = 1; round <= 70; round++)
         {
@@ -211,7 +223,8 @@ public sealed class SharedConnectionTests
             stage.Members[member].Member.Groups!.All.First(p => first.Member.Groups!.Find(p.Number) is not null).Number;
         var (recovering, silent) = (SharedWith(1), SharedWith(2));
         stage.Street.Until(() => client.Cores[silent] is { IsServed: true, Server: "m1:2181" });
-        foreach (var other in stage.Members[1..]) stage.Street.Hold(first.Peers, other.Peers);
+        foreach (var other in stage.Members[1..])
+            stage.Street.Hold(first.Peers, other.Peers);
         stage.Street.Run(650);
         client.Increment(silent);
         stage.Street.Run(5);
@@ -226,7 +239,15 @@ public sealed class SharedConnectionTests
     [Theory, InlineData(1UL, 16), InlineData(2UL, 200), InlineData(3UL, Limits.ChannelWindowBytes)]
     public void Writes_take_effect_once_and_no_session_outlives_its_expiry_under_faults(ulong seed, int window)
     {
-        var stage = SharingClient.Start(3, new() { Partitions = 4, WindowBytes = window, OldMembers = seed == 2 ? [3] : [] });
+        var stage = SharingClient.Start(
+            3,
+            new()
+            {
+                Partitions = 4,
+                WindowBytes = window,
+                OldMembers = seed == 2 ? [3] : [],
+            }
+        );
         var (client, chance) = (new SharingClient(stage, seed), new Prng(seed));
         client.UseAll();
         var writes = client.Cores.Keys.ToDictionary(static partition => partition, static _ => new List<Increment>());
@@ -235,18 +256,24 @@ public sealed class SharedConnectionTests
             int partition = client.Cores.Keys[(int)chance.Below(client.Cores.Count)];
             writes[partition].Add(client.Increment(partition, (int)chance.Below(4)));
             var member = stage.Members[(int)chance.Below(3)].Clients;
-            if (chance.Chance(0.05)) stage.Street.Cut(client.Door, member);
-            if (chance.Chance(0.01)) stage.Street.Hold(client.Door, member);
-            else if (chance.Chance(0.05)) stage.Street.Mend(client.Door, member);
+            if (chance.Chance(0.05))
+                stage.Street.Cut(client.Door, member);
+            if (chance.Chance(0.01))
+                stage.Street.Hold(client.Door, member);
+            else if (chance.Chance(0.05))
+                stage.Street.Mend(client.Door, member);
             stage.Street.Run(chance.Below(15));
         }
-        foreach (var member in stage.Members) stage.Street.Mend(client.Door, member.Clients);
+        foreach (var member in stage.Members)
+            stage.Street.Mend(client.Door, member.Clients);
         stage.Street.Until(() => writes.Values.All(static list => list.TrueForAll(static write => write.Value > 0)));
-        foreach (var list in writes.Values) Assert.Equal(Enumerable.Range(1, list.Count), list.Select(static w => (int)w.Value).Order());
+        foreach (var list in writes.Values)
+            Assert.Equal(Enumerable.Range(1, list.Count), list.Select(static w => (int)w.Value).Order());
         Assert.True(client.Disconnects > 10 && client.Losses == 0, $"{client.Disconnects} disconnects, {client.Losses} losses");
 
         var sessions = client.Cores.ToDictionary(static core => core.Key, static core => core.Value.SessionId);
-        foreach (var member in stage.Members) stage.Street.Hold(client.Door, member.Clients);
+        foreach (var member in stage.Members)
+            stage.Street.Hold(client.Door, member.Clients);
         stage.Street.Until(() => sessions.Any(one => stage.Members.Exists(m => !SessionsOf(m, one.Key).Knows(one.Value))));
         Assert.Equal(sessions.Count, client.Losses);
     }

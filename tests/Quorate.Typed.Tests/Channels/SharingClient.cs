@@ -76,12 +76,14 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     public void BeginTurn(Instant now)
     {
         _shared.BeginTurn(now);
-        foreach (var core in Cores.Values) core.BeginTurn(now);
+        foreach (var core in Cores.Values)
+            core.BeginTurn(now);
     }
 
     public void Pump(Instant now)
     {
-        foreach (var core in Cores.Values) core.Poll(now);
+        foreach (var core in Cores.Values)
+            core.Poll(now);
         _shared.Poll();
         Packets += Door.Wires.Count(static wire => wire.Unsent > 0);
     }
@@ -96,15 +98,32 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (kind == LogEvent.ClientDisconnected) Disconnects++;
-        if (kind == LogEvent.ClientLost) Losses++;
+        if (kind == LogEvent.ClientDisconnected)
+            Disconnects++;
+        if (kind == LogEvent.ClientLost)
+            Losses++;
     }
 
-    private void Add(int partition) => Cores.Add(partition, new ClientCore(_shared, new ClientSettings
-    {
-        Servers = partition == 0 ? _servers : Cores[0].Servers.All, Partition = partition, Identity = _identity, Seed = _seeds.Next(),
-        Root = partition == 0 ? null : Cores[0].Servers, SessionTimeoutMillis = 6_000,
-    }, this) { OnBroken = ContainsFailures ? Failures.Add : null });
+    private void Add(int partition) =>
+        Cores.Add(
+            partition,
+            new ClientCore(
+                _shared,
+                new ClientSettings
+                {
+                    Servers = partition == 0 ? _servers : Cores[0].Servers.All,
+                    Partition = partition,
+                    Identity = _identity,
+                    Seed = _seeds.Next(),
+                    Root = partition == 0 ? null : Cores[0].Servers,
+                    SessionTimeoutMillis = 6_000,
+                },
+                this
+            )
+            {
+                OnBroken = ContainsFailures ? Failures.Add : null,
+            }
+        );
 }
 
 /// <summary>Adds 1 to a counter. The padding makes the request larger than a small window.</summary>
@@ -122,12 +141,14 @@ internal sealed class Increment(int padding) : Command(PrimitiveKind.Counter, "n
         default(FenceMark).Write(into);
         into.Int32(1 + padding);
         new DataChange { Action = DataAction.Add, Value = BitConverter.GetBytes(1L) }.Write(into);
-        for (int i = 0; i < padding; i++) new DataChange { Action = DataAction.Check }.Write(into);
+        for (int i = 0; i < padding; i++)
+            new DataChange { Action = DataAction.Check }.Write(into);
     }
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
-        if (Throws) throw new InvalidOperationException("planted");
+        if (Throws)
+            throw new InvalidOperationException("planted");
         Assert.Equal(AnswerCode.Done, code);
         Value = rest.Int64();
     }

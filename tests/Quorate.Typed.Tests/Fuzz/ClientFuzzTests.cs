@@ -9,27 +9,63 @@ public class ClientFuzzTests
     /// <summary>Arguments that operations take, as <see cref="Fields.Write"/> reads them. A leading 0 is an absent fence.</summary>
     private static readonly string[] s_layouts =
     [
-        "", "l", "ll", "t", "lb", "iibbt", "11bbt", "01bblttlb", "01bblttlb", "btl1bblttlb", "btl", "0", "0t", "0tt", "0ttbbi", "0blt",
-        "0ll", "1btbt", "lli1i",
-        "0lll", "0b", "0l", "0i", "0it", "0blil", "0lt", "ttiitb", "tb", "lli", "tl", "tll", "litttb", "lbbi", "lit", "lbt",
+        "",
+        "l",
+        "ll",
+        "t",
+        "lb",
+        "iibbt",
+        "11bbt",
+        "01bblttlb",
+        "01bblttlb",
+        "btl1bblttlb",
+        "btl",
+        "0",
+        "0t",
+        "0tt",
+        "0ttbbi",
+        "0blt",
+        "0ll",
+        "1btbt",
+        "lli1i",
+        "0lll",
+        "0b",
+        "0l",
+        "0i",
+        "0it",
+        "0blil",
+        "0lt",
+        "ttiitb",
+        "tb",
+        "lli",
+        "tl",
+        "tll",
+        "litttb",
+        "lbbi",
+        "lit",
+        "lbt",
     ];
 
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void Typed_frames(ulong seed)
     {
         var (stage, fields) = (new FuzzStage(1), new Fields(seed));
-        var rows = OperationTable.All.Where(static row => row.Path is RequestPath.Command or RequestPath.Ask or RequestPath.Watch)
+        var rows = OperationTable
+            .All.Where(static row => row.Path is RequestPath.Command or RequestPath.Ask or RequestPath.Watch)
             .ToArray();
         var client = stage.ConnectTyped();
-        int closed = 0, answered = 0;
+        int closed = 0,
+            answered = 0;
         for (int number = 1; number <= 12_000; number++)
         {
             var row = rows[fields.Below(rows.Length)];
             int before = client.Frames;
             SendTyped(client, fields, row, number);
             FuzzStage.Bounded($"seed {seed}, frame {number} ({row.Name})", () => stage.Street.Run(4));
-            if (!client.IsClosed) answered += Math.Min(1, client.Frames - before);
-            else (client, closed) = (stage.ConnectTyped(), closed + 1);
+            if (!client.IsClosed)
+                answered += Math.Min(1, client.Frames - before);
+            else
+                (client, closed) = (stage.ConnectTyped(), closed + 1);
         }
         Assert.True(closed > 100 && answered > 6_000, $"{closed} closed, {answered} answered");
         client.Connection.Abort();
@@ -40,28 +76,51 @@ public class ClientFuzzTests
 
     private static void SendTyped(FuzzClient client, Fields fields, Operation row, long number)
     {
-        var frame = fields.OneIn(50) ? (ClientFrame)fields.Below(12) : row.Path switch
-        {
-            RequestPath.Command => ClientFrame.Command,
-            RequestPath.Ask => ClientFrame.Ask,
-            _ => fields.OneIn(3) ? ClientFrame.Unwatch : fields.OneIn(2) ? ClientFrame.Watch : ClientFrame.Follow,
-        };
+        var frame = fields.OneIn(50)
+            ? (ClientFrame)fields.Below(12)
+            : row.Path switch
+            {
+                RequestPath.Command => ClientFrame.Command,
+                RequestPath.Ask => ClientFrame.Ask,
+                _ => fields.OneIn(3) ? ClientFrame.Unwatch
+                : fields.OneIn(2) ? ClientFrame.Watch
+                : ClientFrame.Follow,
+            };
         client.Send((byte)frame, w =>
         {
             w.Int64(frame == ClientFrame.Command ? number : number % 16);
-            if (frame == ClientFrame.Unwatch) return;
-            w.Int64(fields.OneIn(50) ? fields.Number() : frame == ClientFrame.Command ? number - 1 : 0);
-            fields.Write(w, frame switch { ClientFrame.Ask => "0", ClientFrame.Follow => "l", _ => "" });
+            if (frame == ClientFrame.Unwatch)
+                return;
+            w.Int64(
+                fields.OneIn(50) ? fields.Number()
+                : frame == ClientFrame.Command ? number - 1
+                : 0
+            );
+            fields.Write(
+                w,
+                frame switch
+                {
+                    ClientFrame.Ask => "0",
+                    ClientFrame.Follow => "l",
+                    _ => "",
+                }
+            );
             w.Byte((byte)row.Kind);
-            if (row.Kind == PrimitiveKind.Transaction) w.Sized(TransactionLog.Key);
-            else fields.Text(w, isPlain: true);
-            if (frame is ClientFrame.Command or ClientFrame.Ask) w.Byte(row.Code);
-            fields.Write(w, frame switch
-            {
-                ClientFrame.Watch => "t",
-                ClientFrame.Follow => "tt",
-                _ => fields.OneIn(5) ? fields.AnyLayout() : s_layouts[fields.Below(s_layouts.Length)],
-            });
+            if (row.Kind == PrimitiveKind.Transaction)
+                w.Sized(TransactionLog.Key);
+            else
+                fields.Text(w, isPlain: true);
+            if (frame is ClientFrame.Command or ClientFrame.Ask)
+                w.Byte(row.Code);
+            fields.Write(
+                w,
+                frame switch
+                {
+                    ClientFrame.Watch => "t",
+                    ClientFrame.Follow => "tt",
+                    _ => fields.OneIn(5) ? fields.AnyLayout() : s_layouts[fields.Below(s_layouts.Length)],
+                }
+            );
         });
     }
 
@@ -72,10 +131,12 @@ public class ClientFuzzTests
         var (stage, fields) = (new FuzzStage(1), new Fields(seed));
         stage.AwaitGroups();
         var client = stage.ConnectGossip();
-        int closed = 0, answered = 0;
+        int closed = 0,
+            answered = 0;
         for (int number = 1; number <= 5_000; number++)
         {
-            int kind = fields.OneIn(20) ? fields.Below(layouts.Length) : 2 + fields.Below(6), before = client.Frames;
+            int kind = fields.OneIn(20) ? fields.Below(layouts.Length) : 2 + fields.Below(6),
+                before = client.Frames;
             client.Send((byte)kind, w =>
             {
                 fields.Write(w, "lb");
@@ -83,8 +144,10 @@ public class ClientFuzzTests
                 fields.Write(w, "t" + (fields.OneIn(10) ? fields.AnyLayout() : layouts[kind]));
             });
             FuzzStage.Bounded($"seed {seed}, frame {number} of kind {kind}", () => stage.Street.Run(3));
-            if (!client.IsClosed) answered += Math.Min(1, client.Frames - before);
-            else (client, closed) = (stage.ConnectGossip(), closed + 1);
+            if (!client.IsClosed)
+                answered += Math.Min(1, client.Frames - before);
+            else
+                (client, closed) = (stage.ConnectGossip(), closed + 1);
         }
         Assert.True(closed > 50 && answered > 2_500, $"{closed} closed, {answered} answered");
         client.Connection.Abort();
@@ -97,11 +160,17 @@ public class ClientFuzzTests
     {
         var (stage, fields) = (new FuzzStage(1), new Fields(1));
         stage.AwaitGroups();
-        byte[][] words = [[.. TypedFrames.Magic], [.. GossipWire.Magic], [.. TypedFrames.PartitionMagic]];
+        byte[][] words =
+        [
+            [.. TypedFrames.Magic],
+            [.. GossipWire.Magic],
+            [.. TypedFrames.PartitionMagic],
+        ];
         for (int number = 0; number < 1_500; number++)
         {
             var client = stage.Dial(1, words[number % 3]);
-            if (number % 3 == 2) fields.Write(client.Connection.Output, "i");
+            if (number % 3 == 2)
+                fields.Write(client.Connection.Output, "i");
             client.Send((byte)fields.Below(12), w => fields.Write(w, fields.OneIn(2) ? "10lllilt" : "l" + fields.AnyLayout()));
             FuzzStage.Bounded($"connection {number}", () => stage.Street.Run(4));
             client.Connection.Abort();
@@ -117,17 +186,29 @@ public class ClientFuzzTests
         var (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), 0, 0);
         for (int number = 0; number < 2_000; number++)
         {
-            var kind = (ChannelFrame)(fields.OneIn(40) ? fields.Below(6) : opened == 0 || fields.OneIn(3) ? 1 : fields.OneIn(5) ? 4 : 2);
+            var kind = (ChannelFrame)(
+                fields.OneIn(40) ? fields.Below(6)
+                : opened == 0 || fields.OneIn(3) ? 1
+                : fields.OneIn(5) ? 4
+                : 2
+            );
             var (w, body) = (client.Connection.Output, new ByteWriter());
-            if (kind == ChannelFrame.Open) body.Bytes(fields.OneIn(2) ? TypedFrames.Magic : [.. TypedFrames.PartitionMagic, 1, 0, 0, 0]);
-            if (kind == ChannelFrame.Data) fields.Write(body, fields.OneIn(2) ? "ib" : fields.AnyLayout());
+            if (kind == ChannelFrame.Open)
+                body.Bytes(fields.OneIn(2) ? TypedFrames.Magic : [.. TypedFrames.PartitionMagic, 1, 0, 0, 0]);
+            if (kind == ChannelFrame.Data)
+                fields.Write(body, fields.OneIn(2) ? "ib" : fields.AnyLayout());
             w.Byte((byte)kind);
-            w.Int32(fields.OneIn(60) ? (int)fields.Number() : kind == ChannelFrame.Open ? ++opened : 1 + fields.Below(Math.Max(1, opened)));
+            w.Int32(
+                fields.OneIn(60) ? (int)fields.Number()
+                : kind == ChannelFrame.Open ? ++opened
+                : 1 + fields.Below(Math.Max(1, opened))
+            );
             w.Int32(fields.OneIn(60) ? (int)fields.Number() : body.Length);
             w.Bytes(body.Written);
             client.Connection.Flush();
             FuzzStage.Bounded($"frame {number} of kind {kind}", () => stage.Street.Run(3));
-            if (client.IsClosed) (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), closed + 1, 0);
+            if (client.IsClosed)
+                (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), closed + 1, 0);
         }
         Assert.InRange(closed, 30, 1_000);
         client.Connection.Abort();
@@ -149,7 +230,8 @@ public class ClientFuzzTests
             w.Byte((byte)PeerOperation.Say);
             w.UInt64(1 << 20);
             w.UInt32(1);
-            for (int i = 0; i < 3; i++) w.Text(new string('é', 200_000));
+            for (int i = 0; i < 3; i++)
+                w.Text(new string('é', 200_000));
             w.Byte(0);
         });
         FuzzStage.Bounded("long labels", () => stage.Street.Until(() => client.Frames == 2));

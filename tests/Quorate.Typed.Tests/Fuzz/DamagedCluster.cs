@@ -89,7 +89,8 @@ internal sealed class DamagedCluster : IMemberWorld
     {
         foreach (var member in _members)
         {
-            if (!member.Alive) continue;
+            if (!member.Alive)
+                continue;
             member.Kill();
             Run(1_000_000);
             member.Start();
@@ -100,12 +101,13 @@ internal sealed class DamagedCluster : IMemberWorld
     /// <summary>Runs the cluster in short steps, each of which must cost little memory and processor time.</summary>
     public void Run(long micros)
     {
-        for (long end = Schedule.NowMicros + micros; Schedule.NowMicros < end;)
+        for (long end = Schedule.NowMicros + micros; Schedule.NowMicros < end; )
         {
             long until = Schedule.NowMicros + 50_000;
             FuzzStage.Bounded($"seed {_seed} at {until} us", () =>
             {
-                for (bool isBusy = true; isBusy;) isBusy = Step(until);
+                for (bool isBusy = true; isBusy; )
+                    isBusy = Step(until);
             });
         }
     }
@@ -145,7 +147,8 @@ internal sealed class DamagedCluster : IMemberWorld
         Assert.True(member == Misquoted, $"seed {_seed}: member {member.Number} closed partition {partition}: {broken}");
         Schedule.After(1, () =>
         {
-            if (!member.Alive) return;
+            if (!member.Alive)
+                return;
             member.Kill();
             member.Start();
         });
@@ -165,8 +168,7 @@ internal sealed class DamagedCluster : IMemberWorld
         }
     }
 
-    private SimMember MemberAt(string address) =>
-        _members.First(m => m.PeerAddress.Split(':')[0] == address.Split(':')[0]);
+    private SimMember MemberAt(string address) => _members.First(m => m.PeerAddress.Split(':')[0] == address.Split(':')[0]);
 
     private static SimClock NewClock() => new(1_000_000, 0, 1_700_000_000_000);
 
@@ -176,7 +178,8 @@ internal sealed class DamagedCluster : IMemberWorld
         {
             var result = caller.Change(partition, s_map, new MapChange(DataAction.Set, MapChange.KeyOf(i % 8), new byte[300]));
             yield return result.IsOver;
-            if (result.IsDone) Writes++;
+            if (result.IsDone)
+                Writes++;
             yield return caller.Pause(30_000);
         }
     }

@@ -4,7 +4,22 @@ namespace Quorate.Typed.Tests.Fuzz;
 internal sealed class Fields(ulong seed)
 {
     private static readonly long[] s_edges =
-        [0, 1, -1, 2, 255, 256, 65_535, 65_536, 1 << 24, int.MaxValue, int.MinValue, int.MaxValue / 8, long.MaxValue, long.MinValue];
+    [
+        0,
+        1,
+        -1,
+        2,
+        255,
+        256,
+        65_535,
+        65_536,
+        1 << 24,
+        int.MaxValue,
+        int.MinValue,
+        int.MaxValue / 8,
+        long.MaxValue,
+        long.MinValue,
+    ];
 
     private static readonly int[] s_lengths = [0, 255, 256, 512, 513, 4_096, 4_097, 70_000, 240_000];
     private Prng _chance = new(seed);
@@ -30,12 +45,24 @@ internal sealed class Fields(ulong seed)
         {
             switch (OneIn(60) ? "bilt"[Below(4)] : field)
             {
-                case 'b': into.Byte((byte)Number()); break;
-                case 'i': into.Int32((int)Number()); break;
-                case 'l': into.Int64(Number()); break;
-                case '0': into.Byte(0); break;
-                case '1': into.Int32(1); break;
-                default: Text(into); break;
+                case 'b':
+                    into.Byte((byte)Number());
+                    break;
+                case 'i':
+                    into.Int32((int)Number());
+                    break;
+                case 'l':
+                    into.Int64(Number());
+                    break;
+                case '0':
+                    into.Byte(0);
+                    break;
+                case '1':
+                    into.Int32(1);
+                    break;
+                default:
+                    Text(into);
+                    break;
             }
         }
     }
@@ -49,11 +76,16 @@ internal sealed class Fields(ulong seed)
         byte[] damaged = [.. frame];
         for (int left = 1 + Below(3); left > 0 && damaged.Length > 0; left--)
         {
-            int at = Below(damaged.Length), how = Below(12);
-            if (how < 4) damaged[at] = (byte)(OneIn(2) ? Number() : Below(256));
-            else if (how < 10) Overwrite(damaged.AsSpan(at), how < 7 ? sizeof(int) : sizeof(long));
-            else if (how == 10) damaged = damaged[..at];
-            else damaged = [.. damaged, .. damaged[at..]];
+            int at = Below(damaged.Length),
+                how = Below(12);
+            if (how < 4)
+                damaged[at] = (byte)(OneIn(2) ? Number() : Below(256));
+            else if (how < 10)
+                Overwrite(damaged.AsSpan(at), how < 7 ? sizeof(int) : sizeof(long));
+            else if (how == 10)
+                damaged = damaged[..at];
+            else
+                damaged = [.. damaged, .. damaged[at..]];
         }
         return damaged;
     }

@@ -23,7 +23,8 @@ internal sealed class FuzzStage
     public const string GossipGroup = "rumors";
 
     /// <summary>Far above what any input needs, and far below what a length taken on trust or a quadratic loop costs.</summary>
-    private const long MostAllocatedBytes = 32 * MemoryLimits.Mebibyte, MostProcessorMicros = 2_000_000;
+    private const long MostAllocatedBytes = 32 * MemoryLimits.Mebibyte,
+        MostProcessorMicros = 2_000_000;
 
     private readonly Door _clients;
 
@@ -38,34 +39,41 @@ internal sealed class FuzzStage
     public List<FuzzedMember> Members { get; }
 
     public void AwaitGroups() =>
-        Street.Until(() => Members.TrueForAll(static m => m.Member.Groups is { All: [{ Sessions.Serving: true }] }
-            && ((GossipGroups)m.Member.Groups.Gossip!).Find(GossipGroup) is not null), 60_000);
+        Street.Until(
+            () =>
+                Members.TrueForAll(static m =>
+                    m.Member.Groups is { All: [{ Sessions.Serving: true }] }
+                    && ((GossipGroups)m.Member.Groups.Gossip!).Find(GossipGroup) is not null
+                ),
+            60_000
+        );
 
     /// <summary>Runs one input, and fails if it costs the members too much memory or processor time.</summary>
     public static void Bounded(string input, Action run)
     {
-        long allocated = GC.GetAllocatedBytesForCurrentThread(), worked = BootClock.ThreadMicros();
+        long allocated = GC.GetAllocatedBytesForCurrentThread(),
+            worked = BootClock.ThreadMicros();
         run();
         (allocated, worked) = (GC.GetAllocatedBytesForCurrentThread() - allocated, BootClock.ThreadMicros() - worked);
         Assert.True(allocated < MostAllocatedBytes && worked < MostProcessorMicros, $"{input}: {allocated} bytes, {worked} microseconds");
     }
 
     public FuzzClient ConnectTyped(int member = 1) => Connect(member, TypedFrames.Magic, (byte)ClientFrame.Hello, static w =>
-    {
-        w.UInt16(TypedFrames.Version);
-        w.Bytes(new byte[8 + 16]); // no session yet, and no password
-        w.Int32(4_000);
-        w.Int64(0);
-        w.Text("fuzz");
-    });
+        {
+            w.UInt16(TypedFrames.Version);
+            w.Bytes(new byte[8 + 16]); // no session yet, and no password
+            w.Int32(4_000);
+            w.Int64(0);
+            w.Text("fuzz");
+        });
 
     public FuzzClient ConnectGossip(int member = 1) => Connect(member, GossipWire.Magic, (byte)GossipFrame.Hello, static w =>
-    {
-        w.Int64(0);
-        w.Text(GossipGroup);
-        w.Text("");
-        w.Text("");
-    });
+        {
+            w.Int64(0);
+            w.Text(GossipGroup);
+            w.Text("");
+            w.Text("");
+        });
 
     public FuzzClient Dial(int member, ReadOnlySpan<byte> word)
     {
@@ -120,7 +128,8 @@ internal sealed class FuzzClient : IConnectionOwner
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int used = 0;
-        for (; TypedFrames.Next(bytes[used..], out _) is { IsEmpty: false } frame; used += 4 + frame.Length) Frames++;
+        for (; TypedFrames.Next(bytes[used..], out _) is { IsEmpty: false } frame; used += 4 + frame.Length)
+            Frames++;
         return used;
     }
 
@@ -131,7 +140,8 @@ internal sealed class FuzzClient : IConnectionOwner
 internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
-    private readonly Door _peers, _clients;
+    private readonly Door _peers,
+        _clients;
     private readonly FuzzSettings _settings;
     private ClientResources? _shares;
     private Prng _chance;
@@ -142,23 +152,39 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         _chance = new Prng(id);
         (_peers, _clients) = (street.Open($"m{id}:1", new Beginning(this)), street.Open($"m{id}:2181", new Ending(this)));
         var agreement = new AgreementOptions { MaxEntryBytes = EntryBytes };
-        Member = new Member(new MemberOptions
-        {
-            Self = new ReplicaId(id), Members = [.. Enumerable.Range(1, members).Select(i => (new ReplicaId((byte)i), $"m{i}:1"))],
-            PeerAddress = members == 1 ? null : $"m{id}:1", ClientAddress = $"m{id}:2181", Release = "fuzz", Agreement = agreement,
-            Storage = new StorageOptions
+        Member = new Member(
+            new MemberOptions
             {
-                DataDirectory = "/data", Self = new ReplicaId(id), Level = StorageLevel.Memory, SegmentBytes = 4 * 1024 * 1024,
-                MaxEntryBytes = EntryBytes, SnapshotDueBytes = 16 * 1024 * 1024, RecentBytes = 1024 * 1024,
+                Self = new ReplicaId(id),
+                Members = [.. Enumerable.Range(1, members).Select(i => (new ReplicaId((byte)i), $"m{i}:1"))],
+                PeerAddress = members == 1 ? null : $"m{id}:1",
+                ClientAddress = $"m{id}:2181",
+                Release = "fuzz",
+                Agreement = agreement,
+                Storage = new StorageOptions
+                {
+                    DataDirectory = "/data",
+                    Self = new ReplicaId(id),
+                    Level = StorageLevel.Memory,
+                    SegmentBytes = 4 * 1024 * 1024,
+                    MaxEntryBytes = EntryBytes,
+                    SnapshotDueBytes = 16 * 1024 * 1024,
+                    RecentBytes = 1024 * 1024,
+                },
+                Protocol = GroupProtocol.Find(protocol, agreement)!,
+                Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
+                Groups =
+                [
+                    new("shop") { Partitions = _settings.Partitions, Replicas = _settings.Replicas },
+                    new(FuzzStage.GossipGroup) { Protocol = GroupRow.Gossip },
+                ],
             },
-            Protocol = GroupProtocol.Find(protocol, agreement)!,
-            Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
-            Groups =
-            [
-                new("shop") { Partitions = _settings.Partitions, Replicas = _settings.Replicas },
-                new(FuzzStage.GossipGroup) { Protocol = GroupRow.Gossip },
-            ],
-        }, new SimDisk(id), this, this, this, this);
+            new SimDisk(id),
+            this,
+            this,
+            this,
+            this
+        );
         Member.Start(street.Now);
     }
 
@@ -174,9 +200,10 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
 
     public Connection Connect(string address, IConnectionOwner owner) => _peers.Connect(address, owner);
 
-    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => address == _clients.Address
-        ? _clients.Listen(address, accept)
-        : _peers.Listen(address, link => accept(link) is { } mesh ? new Tap(mesh, Received) : null);
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
+        address == _clients.Address
+            ? _clients.Listen(address, accept)
+            : _peers.Listen(address, link => accept(link) is { } mesh ? new Tap(mesh, Received) : null);
 
     public void Log(LogEvent kind, int level, string text)
     {
@@ -185,7 +212,8 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
 
     public void Fill(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_chance.Next();
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)_chance.Next();
     }
 
     public IStateMachine CreateMachine() => new PartitionStateMachine();
@@ -199,8 +227,12 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
     public void OnBroken(int partition, Exception broken) => Assert.Fail($"partition {partition} failed: {broken}");
 
     public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>
-        new TypedFrontend(((PartitionStateMachine)machine).Store, sessions, _shares!,
-            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys });
+        new TypedFrontend(
+            ((PartitionStateMachine)machine).Store,
+            sessions,
+            _shares!,
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys }
+        );
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
@@ -209,7 +241,8 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         var typed = new TypedFrontend(both.Store, sessions, _shares = face.Shares, new ClusterView(member, this));
         List<(byte[], IFrontend)> others =
         [
-            (TypedFrames.Magic.ToArray(), typed), (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (TypedFrames.Magic.ToArray(), typed),
+            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (BackupWire.Magic.ToArray(), Backups = new BackupFrontend(member, typed.Gate, face.Shares)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)),
         ];
@@ -248,7 +281,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
         {
             int used = mesh.OnBytes(connection, bytes);
-            for (var rest = bytes[..used]; Frame.Read(rest, Limits.MaxFrameBytes, out var kind, out var body, out int size) == default;)
+            for (var rest = bytes[..used]; Frame.Read(rest, Limits.MaxFrameBytes, out var kind, out var body, out int size) == default; )
             {
                 received.Add((kind, body.ToArray()));
                 rest = rest[size..];

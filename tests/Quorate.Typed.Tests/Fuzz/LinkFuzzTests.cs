@@ -32,8 +32,10 @@ public class LinkFuzzTests
             {
                 if (frame.Type == "Partition Protocol" && groupProtocol == "primary-backup")
                     backups.Decode(fields.Damage(frame.Body[(sizeof(int) + 1)..]), chunks, default);
-                if (frame.IsOfProtocol || frame.Kind is FrameKind.Facts or FrameKind.Hello or FrameKind.Welcome) return null;
-                if (frame.HasRequests ? frame.From != cluster.Misquoted || !fields.OneIn(3) : !fields.OneIn(10)) return null;
+                if (frame.IsOfProtocol || frame.Kind is FrameKind.Facts or FrameKind.Hello or FrameKind.Welcome)
+                    return null;
+                if (frame.HasRequests ? frame.From != cluster.Misquoted || !fields.OneIn(3) : !fields.OneIn(10))
+                    return null;
                 damaged.Add(frame.Type);
                 return fields.Damage(frame.Body);
             };
@@ -67,7 +69,8 @@ public class LinkFuzzTests
         cluster.Filter = frame => frame.From == liar && frame.Type == "Pulse" ? Overwritten(frame.Body, serveMicrosAt, serveMicros) : null;
         cluster.Run(1_000_000);
         Assert.NotNull(honest.Table.Find(session));
-        foreach (var each in cluster.Clients) each.PausedUntil = long.MaxValue / 2;
+        foreach (var each in cluster.Clients)
+            each.PausedUntil = long.MaxValue / 2;
         cluster.RunUntil(() => honest.Table.Find(session) is null);
     }
 
@@ -82,15 +85,19 @@ public class LinkFuzzTests
         HashSet<int> lengths = [];
         cluster.Filter = frame =>
         {
-            if (frame.Type != type || (frame.HasRequests && frame.From != (cluster.Misquoted ??= frame.From))) return null;
+            if (frame.Type != type || (frame.HasRequests && frame.From != (cluster.Misquoted ??= frame.From)))
+                return null;
             // The longest frames have all fields, but a damaged run makes the receiver ignore the shorter ones after them.
-            if (frame.Body.Length < ShortestOf(type) || !lengths.Add(frame.Body.Length)) return null;
+            if (frame.Body.Length < ShortestOf(type) || !lengths.Add(frame.Body.Length))
+                return null;
             for (int at = frame.Body.Length - 1; at >= 0; at--) // the header last, for the same reason
-                foreach (long extreme in s_extremes) frame.Deliver(Overwritten(frame.Body, at, extreme));
+                foreach (long extreme in s_extremes)
+                    frame.Deliver(Overwritten(frame.Body, at, extreme));
             return null;
         };
         cluster.Run(500_000);
-        if (lengths.Count == 0) cluster.RestartEach();
+        if (lengths.Count == 0)
+            cluster.RestartEach();
         Assert.NotEmpty(lengths);
     }
 
@@ -103,7 +110,8 @@ public class LinkFuzzTests
             var (cluster, fields) = (new DamagedCluster("raft", seed), new Fields(seed));
             cluster.Filter = frame =>
             {
-                if (frame.Kind is not (FrameKind.Hello or FrameKind.Welcome or FrameKind.Formation) || !fields.OneIn(3)) return null;
+                if (frame.Kind is not (FrameKind.Hello or FrameKind.Welcome or FrameKind.Formation) || !fields.OneIn(3))
+                    return null;
                 damaged.Add(frame.Kind);
                 return fields.Damage(frame.Body);
             };
@@ -131,7 +139,8 @@ public class LinkFuzzTests
             {
                 FuzzStage.Bounded($"{codec}, round {round}", () =>
                 {
-                    for (int i = 0; i < 1_000; i++) decoded += codec.Decode(AnyMessage(fields), chunks, default) is null ? 0 : 1;
+                    for (int i = 0; i < 1_000; i++)
+                        decoded += codec.Decode(AnyMessage(fields), chunks, default) is null ? 0 : 1;
                 });
             }
             Assert.True(decoded > 0, $"{codec} decoded nothing");
@@ -147,7 +156,13 @@ public class LinkFuzzTests
     }
 
     /// <summary>Gets the length from which a report has a keep-alive.</summary>
-    private static int ShortestOf(string type) => type switch { "Report" => 75, "Pulse" => 100, _ => 0 };
+    private static int ShortestOf(string type) =>
+        type switch
+        {
+            "Report" => 75,
+            "Pulse" => 100,
+            _ => 0,
+        };
 
     private static IEnumerable<ulong> Seeds(ulong usual, ulong full) =>
         Enumerable.Range(1, (int)Amounts.Seeds(usual, full)).Select(static i => (ulong)i);

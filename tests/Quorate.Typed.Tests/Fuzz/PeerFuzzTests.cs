@@ -15,7 +15,8 @@ public class PeerFuzzTests
     public void Frames_of_a_protocol(string protocol)
     {
         var (stage, fields, chunks) = (new FuzzStage(3, protocol), new Fields(1), new PayloadChunks());
-        for (int member = 1; member <= 3; member++) stage.ConnectTyped(member);
+        for (int member = 1; member <= 3; member++)
+            stage.ConnectTyped(member);
         var samples = Samples(stage, static kind => kind == FrameKind.Protocol);
         var codec = GroupProtocol.Find(protocol, new AgreementOptions())!.MakeCodec();
         int decoded = 0;
@@ -24,7 +25,8 @@ public class PeerFuzzTests
             FuzzStage.Bounded($"round {round}", () =>
             {
                 for (int i = 0; i < 100; i++)
-                    if (codec.Decode(fields.Damage(Draw(samples, fields).Body), chunks, default) is not null) decoded++;
+                    if (codec.Decode(fields.Damage(Draw(samples, fields).Body), chunks, default) is not null)
+                        decoded++;
             });
         }
         Assert.InRange(decoded, 100, 19_900);
@@ -39,18 +41,21 @@ public class PeerFuzzTests
         var samples = Samples(stage, static kind => kind is >= FrameKind.Facts and not FrameKind.Partition);
         Assert.Superset(
             new HashSet<FrameKind> { FrameKind.Facts, FrameKind.Load, FrameKind.Peers, FrameKind.Convergent, FrameKind.Messages },
-            samples.Select(static group => group[0].Kind).ToHashSet());
+            samples.Select(static group => group[0].Kind).ToHashSet()
+        );
         var (sender, target) = (stage.Members[1].Member, stage.Members[0].Member);
         var from = new Sender(sender.Options.Self, sender.Store.Identity.Directory);
         int refused = 0;
         for (int number = 0; number < 10_000; number++)
         {
             var (kind, body) = Draw(samples, fields);
-            if (fields.OneIn(10)) kind = FrameKind.Reports + (byte)fields.Below(10); // also kinds of which there is no sample
+            if (fields.OneIn(10))
+                kind = FrameKind.Reports + (byte)fields.Below(10); // also kinds of which there is no sample
             byte[] damaged = fields.Damage(body);
             FuzzStage.Bounded($"seed {seed}, frame {number} of kind {kind}", () =>
             {
-                if (!target.OnFrame(from, kind, damaged)) refused++;
+                if (!target.OnFrame(from, kind, damaged))
+                    refused++;
                 stage.Street.Run(1);
             });
         }
@@ -75,13 +80,16 @@ public class PeerFuzzTests
     private static void MakeTraffic(FuzzStage stage)
     {
         stage.Members[1].Member.Measured(new(1, 2, 3, "m2:8080"));
-        stage.ConnectGossip(2).Send((byte)GossipFrame.Write, static w =>
-        {
-            w.Int64(1);
-            w.Byte((byte)PrimitiveKind.Map);
-            foreach (string text in (string[])["name", "key", "value"]) w.Text(text);
-            w.Bytes(new byte[1 + 4]);
-        });
+        stage
+            .ConnectGossip(2)
+            .Send((byte)GossipFrame.Write, static w =>
+            {
+                w.Int64(1);
+                w.Byte((byte)PrimitiveKind.Map);
+                foreach (string text in (string[])["name", "key", "value"])
+                    w.Text(text);
+                w.Bytes(new byte[1 + 4]);
+            });
         Message(1, MessageOperation.Take, [1, 0, 0, 0, 0, 0, 0, 0, (byte)TopicRole.Subscriber, 1, 1, 0, 0, 0]);
         Message(2, MessageOperation.Publish, [1, 2, 3]);
         Message(2, MessageOperation.Send, new byte[12]);
@@ -89,25 +97,30 @@ public class PeerFuzzTests
 
         void Message(int member, MessageOperation operation, byte[] rest)
         {
-            stage.ConnectTyped(member).Send((byte)ClientFrame.Ask, w =>
-            {
-                w.Int64(1);
-                w.Bytes(new byte[8 + 1]);
-                w.Byte((byte)MessageLimits.Kind);
-                w.Text("topic");
-                w.Byte((byte)operation);
-                w.Bytes(rest);
-            });
+            stage
+                .ConnectTyped(member)
+                .Send((byte)ClientFrame.Ask, w =>
+                {
+                    w.Int64(1);
+                    w.Bytes(new byte[8 + 1]);
+                    w.Byte((byte)MessageLimits.Kind);
+                    w.Text("topic");
+                    w.Byte((byte)operation);
+                    w.Bytes(rest);
+                });
             stage.Street.Run(50);
         }
     }
 
     /// <summary>Groups the received frames by kind and first byte, so that rare messages are drawn as often as heartbeats.</summary>
     private static (FrameKind Kind, byte[] Body)[][] Samples(FuzzStage stage, Func<FrameKind, bool> isWanted) =>
-    [
-        .. stage.Members.SelectMany(static m => m.Received).Where(frame => isWanted(frame.Kind) && frame.Body.Length > 0)
-            .GroupBy(static frame => (frame.Kind, frame.Body[0])).Select(static group => group.ToArray()),
-    ];
+        [
+            .. stage
+                .Members.SelectMany(static m => m.Received)
+                .Where(frame => isWanted(frame.Kind) && frame.Body.Length > 0)
+                .GroupBy(static frame => (frame.Kind, frame.Body[0]))
+                .Select(static group => group.ToArray()),
+        ];
 
     private static (FrameKind Kind, byte[] Body) Draw((FrameKind Kind, byte[] Body)[][] samples, Fields fields)
     {

@@ -13,7 +13,8 @@ internal sealed class GossipCluster
     public GossipCluster(int members, GossipLimits? limits = null, bool isLegacy = false)
     {
         (Limits, IsLegacy) = (limits ?? GossipLimits.Default, isLegacy);
-        for (byte id = 1; id <= members; id++) Members.Add(new GossipMember(this, id));
+        for (byte id = 1; id <= members; id++)
+            Members.Add(new GossipMember(this, id));
         Run();
     }
 
@@ -36,7 +37,8 @@ internal sealed class GossipCluster
     public void Send(byte from, byte to, GossipMessage kind, byte[] frame)
     {
         LargestFrame = Math.Max(LargestFrame, frame.Length);
-        if (Network(kind, frame) is { } sent) _frames.Enqueue((from, to, sent));
+        if (Network(kind, frame) is { } sent)
+            _frames.Enqueue((from, to, sent));
     }
 
     /// <summary>Advances the time, and then runs until no member has anything to send. No time passes meanwhile.</summary>
@@ -46,10 +48,11 @@ internal sealed class GossipCluster
         do
         {
             while (_frames.TryDequeue(out var one))
-                if (!this[one.To].Groups.OnFrame(new ReplicaId(one.From), one.Frame)) Unreadable++;
-            foreach (var member in Members) member.Groups.Poll(new Instant(Now, Now / 1000));
-        }
-        while (_frames.Count > 0 || Members.Exists(m => m.Groups.NextWake <= Now));
+                if (!this[one.To].Groups.OnFrame(new ReplicaId(one.From), one.Frame))
+                    Unreadable++;
+            foreach (var member in Members)
+                member.Groups.Poll(new Instant(Now, Now / 1000));
+        } while (_frames.Count > 0 || Members.Exists(m => m.Groups.NextWake <= Now));
     }
 }
 
@@ -81,15 +84,33 @@ internal sealed class GossipMember : IGossipHost, IEventLog
         var (request, answer) = (new ByteWriter(), new ByteWriter());
         arguments?.Invoke(request);
         var r = new ByteReader(request.Written);
-        Assert.True(Groups.Execute(group, new GossipRequest { Kind = kind, Key = key, ScopeBytes = 3 }, ref r, answer));
+        Assert.True(
+            Groups.Execute(
+                group,
+                new GossipRequest
+                {
+                    Kind = kind,
+                    Key = key,
+                    ScopeBytes = 3,
+                },
+                ref r,
+                answer
+            )
+        );
         return ((AnswerCode)answer.Written[0], answer.Written[1..].ToArray());
     }
 
-    public AnswerCode Write(byte[] key, int bytes, IReadOnlyList<Dot>? over = null, string group = "a") => Ask(GossipFrame.Write, key, w =>
-    {
-        w.Sized(new byte[bytes]);
-        WriteReplaced(w, over);
-    }, group).Code;
+    public AnswerCode Write(byte[] key, int bytes, IReadOnlyList<Dot>? over = null, string group = "a") =>
+        Ask(
+            GossipFrame.Write,
+            key,
+            w =>
+            {
+                w.Sized(new byte[bytes]);
+                WriteReplaced(w, over);
+            },
+            group
+        ).Code;
 
     public AnswerCode Remove(byte[] key, IReadOnlyList<Dot>? over = null) => Ask(GossipFrame.Remove, key, w => WriteReplaced(w, over)).Code;
 
@@ -99,13 +120,16 @@ internal sealed class GossipMember : IGossipHost, IEventLog
 
     public IReadOnlyList<(string Name, uint Epoch)>? TakeChangedGroups()
     {
-        if (_knowsGroups) return null;
+        if (_knowsGroups)
+            return null;
         _knowsGroups = true;
         return [("a", 1), ("b", 1)];
     }
 
-    public void ListPeers(List<GossipPeer> into) => into.AddRange(
-        _cluster.Members.Where(m => m != this && !m.IsCutOff && !IsCutOff).Select(m => new GossipPeer(m.Self.Value, _cluster.IsLegacy)));
+    public void ListPeers(List<GossipPeer> into) =>
+        into.AddRange(
+            _cluster.Members.Where(m => m != this && !m.IsCutOff && !IsCutOff).Select(m => new GossipPeer(m.Self.Value, _cluster.IsLegacy))
+        );
 
     public bool IsBusy(byte peer) => HasFullLinks;
 

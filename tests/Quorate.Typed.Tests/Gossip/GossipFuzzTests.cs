@@ -14,7 +14,19 @@ public sealed class GossipFuzzTests
     private const int Header = 9;
 
     private static readonly long[] s_edges =
-        [0, 1, -1, 127, 128, 16_384, int.MaxValue, int.MinValue, long.MaxValue, long.MinValue, 1L << 62];
+    [
+        0,
+        1,
+        -1,
+        127,
+        128,
+        16_384,
+        int.MaxValue,
+        int.MinValue,
+        long.MaxValue,
+        long.MinValue,
+        1L << 62,
+    ];
 
     [Fact]
     public void Damaged_peer_frames_close_no_group_and_use_bounded_memory()
@@ -27,9 +39,11 @@ public sealed class GossipFuzzTests
             var cluster = new GossipCluster(3, new GossipLimits { PageBytes = 256 << (int)prng.Below(6) }, isLegacy: seed % 3 == 0);
             cluster.Network = (kind, frame) =>
             {
-                if (!prng.Chance(0.2)) return kind == GossipMessage.Changes && prng.Chance(0.5) ? null : frame;
+                if (!prng.Chance(0.2))
+                    return kind == GossipMessage.Changes && prng.Chance(0.5) ? null : frame;
                 damaged.Add(kind);
-                if (prng.Chance(0.1)) frame[Header - 1]++; // another epoch, which is answered with Absent
+                if (prng.Chance(0.1))
+                    frame[Header - 1]++; // another epoch, which is answered with Absent
                 return Damage(frame, ref prng);
             };
             for (int step = 0; step < 60; step++)
@@ -38,11 +52,15 @@ public sealed class GossipFuzzTests
                 member.Write(GossipCluster.Key(PrimitiveKind.Map, (int)prng.Below(20)), (int)prng.Below(200), prng.Chance(0.5) ? [] : null);
                 member.Remove(GossipCluster.Key(PrimitiveKind.Map, (int)prng.Below(20)));
                 member.Add(GossipCluster.Key(PrimitiveKind.Counter, 0), 1);
-                if (prng.Chance(0.05)) member.Restart();
-                if (step == 55) cluster[1].Groups.Retire();
+                if (prng.Chance(0.05))
+                    member.Restart();
+                if (step == 55)
+                    cluster[1].Groups.Retire();
                 cluster.Run(500_000);
-                Assert.True(cluster.Members.TrueForAll(static m => m.LogLines.Count == 0 && m.Groups.Memory.Live < 1_000_000),
-                    $"seed {seed}: {string.Join('\n', cluster.Members.SelectMany(static m => m.LogLines))}");
+                Assert.True(
+                    cluster.Members.TrueForAll(static m => m.LogLines.Count == 0 && m.Groups.Memory.Live < 1_000_000),
+                    $"seed {seed}: {string.Join('\n', cluster.Members.SelectMany(static m => m.LogLines))}"
+                );
             }
             unreadable += cluster.Unreadable;
         }
@@ -61,13 +79,24 @@ public sealed class GossipFuzzTests
             var kind = (GossipFrame)prng.Below(9);
             valid.Clear();
             valid.Bytes(new byte[Header]);
-            if (kind != GossipFrame.Remove) valid.Sized(new byte[4]);
+            if (kind != GossipFrame.Remove)
+                valid.Sized(new byte[4]);
             valid.Bool(prng.Chance(0.5));
             Dot.WriteList(valid, [new Dot(member.State.Replica, prng.Below(i))]);
             var r = new ByteReader(Damage(valid.Written.ToArray(), ref prng).AsSpan(Header));
             answer.Clear();
             byte[] key = GossipCluster.Key(prng.Chance(0.5) ? PrimitiveKind.Counter : PrimitiveKind.Map, (int)prng.Below(3));
-            bool isRead = member.Groups.Execute("a", new GossipRequest { Kind = kind, Key = key, ScopeBytes = 3 }, ref r, answer);
+            bool isRead = member.Groups.Execute(
+                "a",
+                new GossipRequest
+                {
+                    Kind = kind,
+                    Key = key,
+                    ScopeBytes = 3,
+                },
+                ref r,
+                answer
+            );
             Assert.Equal(isRead, answer.Length > 0);
             Assert.Empty(member.LogLines);
         }
@@ -80,11 +109,19 @@ public sealed class GossipFuzzTests
         byte[] edge = BitConverter.GetBytes(s_edges[prng.Below(s_edges.Length)]);
         switch (prng.Below(5))
         {
-            case 0: return damaged[..at];
-            case 1: return [.. damaged[..at], .. damaged[Header..]];
-            case 2: damaged[at] ^= (byte)(1 << (int)prng.Below(8)); break;
-            case 3: damaged[Header] = (byte)prng.Below(17); break;
-            default: edge.AsSpan(0, Math.Min(prng.Chance(0.5) ? 4 : 8, frame.Length - at)).CopyTo(damaged.AsSpan(at)); break;
+            case 0:
+                return damaged[..at];
+            case 1:
+                return [.. damaged[..at], .. damaged[Header..]];
+            case 2:
+                damaged[at] ^= (byte)(1 << (int)prng.Below(8));
+                break;
+            case 3:
+                damaged[Header] = (byte)prng.Below(17);
+                break;
+            default:
+                edge.AsSpan(0, Math.Min(prng.Chance(0.5) ? 4 : 8, frame.Length - at)).CopyTo(damaged.AsSpan(at));
+                break;
         }
         return damaged;
     }

@@ -28,7 +28,8 @@ public sealed class GossipLimitTests
     public void Concurrent_additions_beyond_the_range_read_as_its_bound()
     {
         var cluster = new GossipCluster(2);
-        foreach (var member in cluster.Members) member.Add(s_counter, long.MaxValue);
+        foreach (var member in cluster.Members)
+            member.Add(s_counter, long.MaxValue);
         cluster.Run();
         Assert.Equal(long.MaxValue, GossipCounters.Value(cluster[1].Read(s_counter)));
         Assert.Equal(AnswerCode.Done, cluster[1].Add(s_counter, -long.MaxValue));
@@ -49,7 +50,8 @@ public sealed class GossipLimitTests
     public void A_write_may_fill_an_entry_to_its_limit_and_no_further()
     {
         var member = new GossipCluster(1)[1];
-        for (int i = 0; i < 3; i++) Assert.Equal(AnswerCode.Done, member.Write(s_entry, MiB, []));
+        for (int i = 0; i < 3; i++)
+            Assert.Equal(AnswerCode.Done, member.Write(s_entry, MiB, []));
         int rest = GossipLimits.Default.EntryBytes - 3 * MiB - 4 * Sibling.HeaderBytes;
         Assert.Equal(AnswerCode.Invalid, member.Write(s_entry, rest + 1, []));
         Assert.Equal(AnswerCode.Done, member.Write(s_entry, rest, []));
@@ -61,7 +63,8 @@ public sealed class GossipLimitTests
     {
         var cluster = new GossipCluster(3) { Network = GossipCluster.DropChanges };
         foreach (var member in cluster.Members)
-            for (int i = 0; i < 3; i++) member.Write(s_entry, MiB, []);
+            for (int i = 0; i < 3; i++)
+                member.Write(s_entry, MiB, []);
         cluster.Run(2_000_000);
         Assert.All(cluster.Members, static m => Assert.Equal(9, Sibling.DotsOf(m.State.Find(s_entry)).Count));
         Assert.InRange(cluster.LargestFrame, MiB, MiB + 1_000);

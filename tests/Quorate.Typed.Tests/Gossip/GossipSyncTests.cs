@@ -17,7 +17,8 @@ public sealed class GossipSyncTests
     public void A_restarted_member_catches_up_without_waiting_for_a_timer(bool isLegacy)
     {
         var cluster = new GossipCluster(3, new GossipLimits { PageBytes = 32 * 1024, ContextBytes = 1024 }, isLegacy);
-        for (int i = 0; i < 6_000; i++) cluster[1].Write(Entry(i), 100);
+        for (int i = 0; i < 6_000; i++)
+            cluster[1].Write(Entry(i), 100);
         cluster.Run();
         cluster[2].Restart();
         Assert.False(cluster[2].Groups.IsCaughtUp("a"));
@@ -31,12 +32,14 @@ public sealed class GossipSyncTests
     public void A_context_loses_its_gaps_although_the_members_are_never_equal()
     {
         var cluster = new GossipCluster(2);
-        for (int i = 0; i < 2_000; i++) cluster[1].Write(Entry(i % 2 == 0 ? i : -1), 1); // every other dot is replaced
+        for (int i = 0; i < 2_000; i++)
+            cluster[1].Write(Entry(i % 2 == 0 ? i : -1), 1); // every other dot is replaced
         cluster.Run();
         cluster[2].Restart();
         cluster.Network = (kind, frame) =>
         {
-            if (kind != GossipMessage.Changes) cluster[1].Write(Entry(-1), 1);
+            if (kind != GossipMessage.Changes)
+                cluster[1].Write(Entry(-1), 1);
             return GossipCluster.DropChanges(kind, frame);
         };
         cluster.Run();
@@ -146,8 +149,10 @@ public sealed class GossipSyncTests
         Assert.False(cluster[2].Groups.HoldsUnsharedData("a"));
 
         cluster.Network = static (kind, frame) => kind == GossipMessage.Page ? null : frame;
-        if (restarts) cluster[1].Restart();
-        else cluster[1].IsCutOff = true;
+        if (restarts)
+            cluster[1].Restart();
+        else
+            cluster[1].IsCutOff = true;
         cluster.Run();
         Assert.True(cluster[2].Groups.HoldsUnsharedData("a"));
 
@@ -172,7 +177,8 @@ public sealed class GossipSyncTests
         cluster.Run(2 * Second);
         Assert.Equal(500, cluster[2].State.Count);
         long before = groups.Memory.Live;
-        for (int i = 0; i < 500; i++) cluster[1].Remove(Entry(i));
+        for (int i = 0; i < 500; i++)
+            cluster[1].Remove(Entry(i));
         Assert.InRange(before - groups.Memory.Live, 500_000, 700_000);
     }
 
@@ -206,7 +212,12 @@ public sealed class GossipSyncTests
         var cluster = new GossipCluster(1);
         var answer = new ByteWriter();
         var reader = new ByteReader(new byte[sizeof(int)]);
-        var beyondItsKey = new GossipRequest { Kind = GossipFrame.List, Key = Entry(1), ScopeBytes = 100 };
+        var beyondItsKey = new GossipRequest
+        {
+            Kind = GossipFrame.List,
+            Key = Entry(1),
+            ScopeBytes = 100,
+        };
         Assert.True(cluster[1].Groups.Execute("a", beyondItsKey, ref reader, answer));
         Assert.Equal((byte)AnswerCode.Busy, answer.Written[0]);
         Assert.Equal((true, false), (cluster[1].Groups.CloseReasonOf("a") is not null, cluster[1].Groups.CloseReasonOf("b") is not null));

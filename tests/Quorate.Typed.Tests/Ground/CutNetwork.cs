@@ -49,7 +49,8 @@ internal sealed class CutClient : IResident, INetwork, IEventLog
                 int length = 4 + frame.Length;
                 owner.OnBytes(connection, bytes.Slice(used, length));
                 used += length;
-                if (!client._chance.Chance(client.Cuts)) continue;
+                if (!client._chance.Chance(client.Cuts))
+                    continue;
                 client.CutCount++;
                 connection.Abort();
                 owner.OnClosed(connection, "cut");

@@ -12,8 +12,10 @@ internal sealed class PlainRows : IPrimitive
         for (int left = arguments.Int32(); left > 0; left--)
         {
             var change = DataChange.Read(ref arguments);
-            if (change.Action == DataAction.Remove) rows.Delete(change.Key);
-            else rows.Put(change.Key, change.Value, change.IsOwned ? rows.Session : 0);
+            if (change.Action == DataAction.Remove)
+                rows.Delete(change.Key);
+            else
+                rows.Put(change.Key, change.Value, change.IsOwned ? rows.Session : 0);
             answer.Int64(0);
         }
         return AnswerCode.Done;
@@ -28,7 +30,8 @@ internal sealed class PlainRows : IPrimitive
         arguments.Bool();
         arguments.Bool();
         arguments.Int32();
-        int at = answer.Length, count = 0;
+        int at = answer.Length,
+            count = 0;
         answer.Int32(0);
         bool isThere = rows.TryGetFrom(from, out var row);
         for (; isThere && count < 3 && (to.IsEmpty || row.Key.SequenceCompareTo(to) < 0); count++)
@@ -43,7 +46,5 @@ internal sealed class PlainRows : IPrimitive
         return AnswerCode.Done;
     }
 
-    public void Ended(in Row row, Rows rows)
-    {
-    }
+    public void Ended(in Row row, Rows rows) { }
 }

@@ -152,14 +152,14 @@ internal sealed class RawClient : IConnectionOwner
         Command(number, confirmed, PrimitiveKind.Lock, name, (byte)WaitQueueOperation.Leave, w => w.Int64(joined));
 
     public void Ask(long id, string name = "L", bool newest = true, long zxid = 0) => Send(ClientFrame.Ask, w =>
-    {
-        w.Int64(id);
-        w.Int64(zxid);
-        w.Bool(newest);
-        w.Byte((byte)PrimitiveKind.Lock);
-        w.Text(name);
-        w.Byte((byte)WaitQueueOperation.Holders);
-    });
+        {
+            w.Int64(id);
+            w.Int64(zxid);
+            w.Bool(newest);
+            w.Byte((byte)PrimitiveKind.Lock);
+            w.Text(name);
+            w.Byte((byte)WaitQueueOperation.Holders);
+        });
 
     public void Watch(long id, ReadOnlySpan<byte> key, string name = "L", long zxid = 0)
     {
@@ -196,8 +196,10 @@ internal sealed class RawClient : IConnectionOwner
             {
                 new DataChange
                 {
-                    Action = value is null ? DataAction.Remove : DataAction.Set, Key = Encoding.UTF8.GetBytes(key),
-                    Value = Encoding.UTF8.GetBytes(value ?? ""), IsOwned = value?.StartsWith('~') == true,
+                    Action = value is null ? DataAction.Remove : DataAction.Set,
+                    Key = Encoding.UTF8.GetBytes(key),
+                    Value = Encoding.UTF8.GetBytes(value ?? ""),
+                    IsOwned = value?.StartsWith('~') == true,
                 }.Write(w);
             }
         });

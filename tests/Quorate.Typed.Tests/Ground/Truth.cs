@@ -22,7 +22,8 @@ internal sealed class Truth : IRowWatcher
     public void Changed(in RowChange change)
     {
         _next.Changed(change);
-        if (change.Kind != PrimitiveKind.Map || !change.Name.SequenceEqual("M"u8)) return;
+        if (change.Kind != PrimitiveKind.Map || !change.Name.SequenceEqual("M"u8))
+            return;
         _changes.Add((change.Version, Encoding.UTF8.GetString(change.Key), change.Exists ? Encoding.UTF8.GetString(change.Value) : null));
     }
 
@@ -32,9 +33,12 @@ internal sealed class Truth : IRowWatcher
         var rows = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var (changed, key, value) in _changes)
         {
-            if (changed > version) break;
-            if (value is null) rows.Remove(key);
-            else rows[key] = value;
+            if (changed > version)
+                break;
+            if (value is null)
+                rows.Remove(key);
+            else
+                rows[key] = value;
         }
         return Shown(rows.Where(r => string.CompareOrdinal(r.Key, from) >= 0 && (to.Length == 0 || string.CompareOrdinal(r.Key, to) < 0)));
     }
@@ -63,12 +67,17 @@ internal sealed class HeardFollow(string from, string to)
     {
         string name = Encoding.UTF8.GetString(key);
         Changes++;
-        if (_versions.GetValueOrDefault(name) >= version) Wrong.Add($"{name} at {version} after {_versions[name]}");
-        if (HasBegun && version < _last) Wrong.Add($"{name} at {version} after another at {_last}");
-        if (!isThere && !_rows.ContainsKey(name)) Wrong.Add($"{name} is gone at {version}, and was not there");
+        if (_versions.GetValueOrDefault(name) >= version)
+            Wrong.Add($"{name} at {version} after {_versions[name]}");
+        if (HasBegun && version < _last)
+            Wrong.Add($"{name} at {version} after another at {_last}");
+        if (!isThere && !_rows.ContainsKey(name))
+            Wrong.Add($"{name} is gone at {version}, and was not there");
         _versions[name] = _last = version;
-        if (isThere) _rows[name] = Encoding.UTF8.GetString(value);
-        else _rows.Remove(name);
+        if (isThere)
+            _rows[name] = Encoding.UTF8.GetString(value);
+        else
+            _rows.Remove(name);
     }
 
     protected internal override void OnConsistent(long version)

@@ -20,7 +20,8 @@ namespace Quorate.Typed.Tests.Ground;
 internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSource, IFrontendFactory
 {
     private const int EntryBytes = 256 * 1024;
-    private readonly Door _peers, _clients;
+    private readonly Door _peers,
+        _clients;
     private readonly bool _knowsTyped;
     private readonly AccessGate _gate;
 
@@ -30,7 +31,15 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 
     // Only a member that names its release passes messages on.
     public TypedMember(
-        Street street, byte id, int members, ServingLimits limits, bool knowsTyped, int recentBytes, AccessGate? gate, string release = "")
+        Street street,
+        byte id,
+        int members,
+        ServingLimits limits,
+        bool knowsTyped,
+        int recentBytes,
+        AccessGate? gate,
+        string release = ""
+    )
     {
         _gate = gate ?? new AccessGate();
         _isWhole = gate is not null;
@@ -42,19 +51,35 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
         _chance = new Prng(id);
         _peers = street.Open($"m{id}:1", new Beginning(this));
         _clients = street.Open($"m{id}:2181", this);
-        Member = new Member(new MemberOptions
-        {
-            Self = new ReplicaId(id), Members = [.. Enumerable.Range(1, members).Select(i => (new ReplicaId((byte)i), $"m{i}:1"))],
-            PeerAddress = members == 1 ? null : $"m{id}:1", ClientAddress = $"m{id}:2181", CheckInvariants = true,
-            Storage = new StorageOptions
+        Member = new Member(
+            new MemberOptions
             {
-                DataDirectory = "nowhere", Self = new ReplicaId(id), Level = StorageLevel.Memory, SegmentBytes = 2 * 1024 * 1024,
-                MaxEntryBytes = EntryBytes, SnapshotDueBytes = 2 * 1024 * 1024, RecentBytes = 1024 * 1024,
+                Self = new ReplicaId(id),
+                Members = [.. Enumerable.Range(1, members).Select(i => (new ReplicaId((byte)i), $"m{i}:1"))],
+                PeerAddress = members == 1 ? null : $"m{id}:1",
+                ClientAddress = $"m{id}:2181",
+                CheckInvariants = true,
+                Storage = new StorageOptions
+                {
+                    DataDirectory = "nowhere",
+                    Self = new ReplicaId(id),
+                    Level = StorageLevel.Memory,
+                    SegmentBytes = 2 * 1024 * 1024,
+                    MaxEntryBytes = EntryBytes,
+                    SnapshotDueBytes = 2 * 1024 * 1024,
+                    RecentBytes = 1024 * 1024,
+                },
+                Memory = limits.Memory,
+                Release = release,
+                Protocol = GroupProtocol.Raft(new RaftOptions { MaxEntryBytes = EntryBytes }),
+                Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
             },
-            Memory = limits.Memory, Release = release,
-            Protocol = GroupProtocol.Raft(new RaftOptions { MaxEntryBytes = EntryBytes }),
-            Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
-        }, new SimDisk(id), this, this, this, this);
+            new SimDisk(id),
+            this,
+            this,
+            this,
+            this
+        );
         Member.Start(street.Now);
     }
 
@@ -101,7 +126,8 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 
     public void Fill(Span<byte> bytes)
     {
-        for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)_chance.Next();
+        for (int i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)_chance.Next();
     }
 
     private static Dictionary<PrimitiveKind, IPrimitive> Primitives()
@@ -121,19 +147,31 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
-        ZooKeeper = new ZooKeeperFrontend(Machine.Tree, sessions, new FrontendOptions
-        {
-            MaxClientCnxns = Limits.MaxClientCnxns, MaxAheadBytes = Limits.MaxAheadBytes, MaxParkedBytes = Limits.MaxParkedBytes,
-            Memory = Limits.Memory,
-        }, this);
+        ZooKeeper = new ZooKeeperFrontend(
+            Machine.Tree,
+            sessions,
+            new FrontendOptions
+            {
+                MaxClientCnxns = Limits.MaxClientCnxns,
+                MaxAheadBytes = Limits.MaxAheadBytes,
+                MaxParkedBytes = Limits.MaxParkedBytes,
+                Memory = Limits.Memory,
+            },
+            this
+        );
         Face = new TypedFrontend(Machine.Store, sessions, ZooKeeper.Shares, new ClusterView(member, this))
         {
-            Recent = Recent, Gate = _gate,
+            Recent = Recent,
+            Gate = _gate,
         };
-        return new ClientPort(ZooKeeper, sessions, (TypedFrames.Magic.ToArray(), Face),
+        return new ClientPort(
+            ZooKeeper,
+            sessions,
+            (TypedFrames.Magic.ToArray(), Face),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (BackupWire.Magic.ToArray(), new BackupFrontend(member, _gate, ZooKeeper.Shares)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, ZooKeeper.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, ZooKeeper.Shares))
+        );
     }
 
     private sealed class Beginning(TypedMember member) : IResident
@@ -151,8 +189,13 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
 internal sealed class TypedStage
 {
     public TypedStage(
-        int members = 1, ServingLimits? limits = null, byte old = 0, int recentBytes = 64 * 1024, AccessGate? gate = null,
-        string release = "")
+        int members = 1,
+        ServingLimits? limits = null,
+        byte old = 0,
+        int recentBytes = 64 * 1024,
+        AccessGate? gate = null,
+        string release = ""
+    )
     {
         for (byte id = 1; id <= members; id++)
             Members.Add(new TypedMember(Street, id, members, limits ?? new ServingLimits(), id != old, recentBytes, gate, release));

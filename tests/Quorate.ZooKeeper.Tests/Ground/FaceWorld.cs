@@ -8,8 +8,13 @@ internal sealed class FaceWorld : IEventLog
     private readonly List<RawClient> _clients = [];
     private long _numbers;
 
-    public FaceWorld(FrontendOptions? options = null, TreeOptions? tree = null, bool atOnce = true, IEnsemble? ensemble = null,
-        Runtime.Frontends.IAudit? audit = null)
+    public FaceWorld(
+        FrontendOptions? options = null,
+        TreeOptions? tree = null,
+        bool atOnce = true,
+        IEnsemble? ensemble = null,
+        Runtime.Frontends.IAudit? audit = null
+    )
     {
         Tree = new DataTree(tree ?? new TreeOptions());
         Sessions = new FakeSessions(Tree) { AtOnce = atOnce };
@@ -28,7 +33,8 @@ internal sealed class FaceWorld : IEventLog
     public void Log(LogEvent kind, int level, string text)
     {
         Lines.Add(text);
-        if (kind == LogEvent.ConnectionClosed) Closings.Add($"{level} {text}");
+        if (kind == LogEvent.ConnectionClosed)
+            Closings.Add($"{level} {text}");
     }
 
     public RawClient Accept(string remote = "127.0.0.1:40000")
@@ -36,7 +42,8 @@ internal sealed class FaceWorld : IEventLog
         var connection = new FakeConnection(++_numbers, remote);
         var owner = Face.Accept(connection);
         connection.Owner = owner;
-        if (owner is null) connection.Close();
+        if (owner is null)
+            connection.Close();
         var client = new RawClient(this, connection);
         _clients.Add(client);
         return client;
@@ -47,7 +54,8 @@ internal sealed class FaceWorld : IEventLog
     {
         var client = Accept(remote);
         client.Send(RawClient.ConnectFrame());
-        if (!Sessions.AtOnce) Sessions.ApplyAll();
+        if (!Sessions.AtOnce)
+            Sessions.ApplyAll();
         client.Turn();
         client.TakeHandshake();
         return client;
@@ -57,8 +65,10 @@ internal sealed class FaceWorld : IEventLog
     public void Turn()
     {
         Face.Poll(Sessions.Now);
-        foreach (var client in _clients) client.Connection.Turn();
-        if (Sessions.AtOnce) Sessions.AnswerSyncs();
+        foreach (var client in _clients)
+            client.Connection.Turn();
+        if (Sessions.AtOnce)
+            Sessions.AnswerSyncs();
     }
 
     public void Pass(int millis) => Sessions.Now = new Instant(Sessions.Now.Micros + millis * 1000L, Sessions.Now.WallMillis + millis);

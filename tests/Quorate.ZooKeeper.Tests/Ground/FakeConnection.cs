@@ -20,8 +20,11 @@ internal sealed class FakeConnection : Connection
     public bool Over => Closed || Aborted;
 
     public override void Flush() => Flushed = true;
+
     public override void Again() => AskedAgain = true;
+
     public override void Close() => Closed = true;
+
     public override void Abort() => Aborted = true;
 
     /// <summary>Bytes come in from the network (into the socket's buffer, when it is not read).</summary>
@@ -30,7 +33,8 @@ internal sealed class FakeConnection : Connection
     /// <summary>What a door does in a turn.</summary>
     public void Turn()
     {
-        if (Over || !(AskedAgain || (Reading && _input.Length > 0))) return;
+        if (Over || !(AskedAgain || (Reading && _input.Length > 0)))
+            return;
         AskedAgain = false;
         int used = Owner!.OnBytes(this, _input.Written);
         _input.Consume(used);
@@ -48,7 +52,8 @@ internal sealed class FakeConnection : Connection
     public byte[] TakeOutput()
     {
         byte[] bytes = Output.Written.ToArray();
-        if (bytes.Length > 0) Assert.True(Flushed, "bytes were written and never flushed");
+        if (bytes.Length > 0)
+            Assert.True(Flushed, "bytes were written and never flushed");
         Output.Clear();
         Flushed = false;
         return bytes;

@@ -5,7 +5,8 @@ internal sealed class FakeNetwork : INetwork
 {
     private readonly Dictionary<string, FaceWorld> _servers = [];
     private readonly List<(FakeConnection Client, FakeConnection? Server, FaceWorld? World)> _pairs = [];
-    private readonly List<FakeConnection> _toConnect = [], _toRefuse = [];
+    private readonly List<FakeConnection> _toConnect = [],
+        _toRefuse = [];
     private readonly Dictionary<FakeConnection, string> _wanted = [];
     private long _numbers;
 
@@ -31,22 +32,28 @@ internal sealed class FakeNetwork : INetwork
         Down.Add(address);
         foreach (var (client, server, world) in _pairs.ToList())
         {
-            if (world != _servers[address]) continue;
+            if (world != _servers[address])
+                continue;
             _pairs.RemoveAll(p => p.Client == client);
-            if (!server!.Over) server.Owner!.OnClosed(server, "killed");
-            if (!client.Over) client.Owner!.OnClosed(client, "reset");
+            if (!server!.Over)
+                server.Owner!.OnClosed(server, "killed");
+            if (!client.Over)
+                client.Owner!.OnClosed(client, "reset");
         }
     }
 
     public void Turn()
     {
-        foreach (var c in _toRefuse.ToList()) if (!c.Over) c.Owner!.OnClosed(c, "refused");
+        foreach (var c in _toRefuse.ToList())
+            if (!c.Over)
+                c.Owner!.OnClosed(c, "refused");
         _toRefuse.Clear();
         var connecting = _toConnect.ToList();
         _toConnect.Clear();
         foreach (var c in connecting)
         {
-            if (c.Over) continue;
+            if (c.Over)
+                continue;
             var world = _servers[_wanted[c]];
             _pairs.Add((c, world.Accept("127.0.0.1:" + c.Number).Connection, world));
             c.Owner!.OnConnected(c);
@@ -60,16 +67,19 @@ internal sealed class FakeNetwork : INetwork
                 server.Owner!.OnClosed(server, "closed");
             }
         }
-        foreach (var world in _servers.Values) world.Turn();
+        foreach (var world in _servers.Values)
+            world.Turn();
         foreach (var (client, server, _) in _pairs.ToList())
         {
             if (!client.Over)
             {
                 client.Arrive(server!.Aborted ? [] : server.TakeOutput());
                 client.Turn();
-                if (server.Over && !client.Over) client.Owner!.OnClosed(client, "closed");
+                if (server.Over && !client.Over)
+                    client.Owner!.OnClosed(client, "closed");
             }
-            if (server!.Over || client.Over) _pairs.RemoveAll(p => p.Client == client);
+            if (server!.Over || client.Over)
+                _pairs.RemoveAll(p => p.Client == client);
         }
     }
 }

@@ -6,16 +6,32 @@ namespace Quorate.ZooKeeper.Tests.Ground;
 /// <summary>The sessions of one lonely member over a real tree: what is numbered is prepared at once and applied when the test says so (or at once).</summary>
 internal sealed class FakeSessions(DataTree tree) : ISessions
 {
-    private enum Kind { Open, Attach, Write, Close }
+    private enum Kind
+    {
+        Open,
+        Attach,
+        Write,
+        Close,
+    }
 
-    private sealed record Numbered(Kind Kind, SessionConnection Connection, long Session, byte[] Body, int Timeout, byte[] Transaction, long Sequence);
+    private sealed record Numbered(
+        Kind Kind,
+        SessionConnection Connection,
+        long Session,
+        byte[] Body,
+        int Timeout,
+        byte[] Transaction,
+        long Sequence
+    );
 
     private readonly Queue<Numbered> _log = new();
     private readonly Dictionary<long, (byte[] Password, SessionConnection? Holder)> _sessions = [];
     private readonly Dictionary<SessionConnection, long> _attached = [];
     private readonly List<(SessionConnection Connection, long Token)> _syncs = [];
     private readonly ByteWriter _result = new();
-    private long _sequence, _ids, _tokens;
+    private long _sequence,
+        _ids,
+        _tokens;
 
     public IFrontend Face { get; set; } = null!;
 
@@ -36,8 +52,11 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
     public int WindowSize { get; set; } = int.MaxValue;
     public long LastZxid { get; set; }
     public int SessionCount => _sessions.Count;
+
     public (long Id, int TimeoutMillis) SessionAt(int place) => (_sessions.Keys.Order().ElementAt(place), 10_000);
+
     public bool Knows(long session) => _sessions.ContainsKey(session);
+
     public (int Last, int Least, int Most) ProposalBytes => (30, 20, 40);
     public int MaxRequestBytes { get; set; } = 4 * 1024 * 1024 - 1024;
     public Instant Now { get; set; } = new(1_000_000, 1_700_000_000_000);
@@ -81,7 +100,8 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
         var due = _syncs.ToArray();
         _syncs.Clear();
         foreach (var (connection, token) in due)
-            if (!Left.Contains(connection)) connection.OnSynced(token);
+            if (!Left.Contains(connection))
+                connection.OnSynced(token);
     }
 
     /// <summary>Keeps no list of touches, for those who count bytes.</summary>
@@ -89,7 +109,8 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
 
     public void Touch(SessionConnection connection)
     {
-        if (!Forgetful) Touched.Add(connection);
+        if (!Forgetful)
+            Touched.Add(connection);
     }
 
     /// <summary>No client of ZooKeeper's asks for it.</summary>
@@ -97,13 +118,16 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
 
     public void Gone(SessionConnection connection)
     {
-        if (!Left.Contains(connection)) Left.Add(connection);
-        if (_attached.Remove(connection, out long session) && _sessions.TryGetValue(session, out var s)) _sessions[session] = (s.Password, null);
+        if (!Left.Contains(connection))
+            Left.Add(connection);
+        if (_attached.Remove(connection, out long session) && _sessions.TryGetValue(session, out var s))
+            _sessions[session] = (s.Password, null);
     }
 
     public void ApplyAll()
     {
-        while (_log.Count > 0) ApplyOne();
+        while (_log.Count > 0)
+            ApplyOne();
     }
 
     public void ApplyOne()
@@ -119,22 +143,27 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
                 BitConverter.TryWriteBytes(password, id * 31);
                 password[15] = 7;
                 _sessions[id] = (password, null);
-                if (waits) Welcome(n, id, password);
+                if (waits)
+                    Welcome(n, id, password);
                 break;
             case Kind.Attach:
                 ApplyAttach(n, waits);
                 break;
             case Kind.Write:
-                if (waits) n.Connection.BeforeApply();
+                if (waits)
+                    n.Connection.BeforeApply();
                 _result.Clear();
                 tree.Apply(new ApplyContext(++_index, ++LastZxid, Now.WallMillis, n.Session, waits), n.Transaction, Face, _result);
                 tree.ReleasePending(n.Sequence);
-                if (waits && !Left.Contains(n.Connection)) n.Connection.OnApplied(LastZxid, _result.Written);
+                if (waits && !Left.Contains(n.Connection))
+                    n.Connection.OnApplied(LastZxid, _result.Written);
                 break;
             default:
-                if (waits) n.Connection.BeforeApply();
+                if (waits)
+                    n.Connection.BeforeApply();
                 End(n.Session);
-                if (waits && !Left.Contains(n.Connection)) n.Connection.OnApplied(LastZxid, default);
+                if (waits && !Left.Contains(n.Connection))
+                    n.Connection.OnApplied(LastZxid, default);
                 break;
         }
         Face.WindowOpened();
@@ -166,21 +195,36 @@ internal sealed class FakeSessions(DataTree tree) : ISessions
             Gone(older);
             older.Disconnect("moved");
         }
-        if (!waits) return;
-        if (right) Welcome(n, n.Session, s.Password);
-        else n.Connection.OnHandshake(new AttachResult { Status = known ? AttachStatus.WrongPassword : AttachStatus.UnknownSession, Zxid = LastZxid });
+        if (!waits)
+            return;
+        if (right)
+            Welcome(n, n.Session, s.Password);
+        else
+            n.Connection.OnHandshake(
+                new AttachResult { Status = known ? AttachStatus.WrongPassword : AttachStatus.UnknownSession, Zxid = LastZxid }
+            );
     }
 
     private void Welcome(Numbered n, long id, byte[] password)
     {
         _sessions[id] = (password, n.Connection);
         _attached[n.Connection] = id;
-        n.Connection.OnHandshake(new AttachResult { Status = AttachStatus.Attached, Session = id, Password = password, TimeoutMillis = n.Timeout, Zxid = LastZxid });
+        n.Connection.OnHandshake(
+            new AttachResult
+            {
+                Status = AttachStatus.Attached,
+                Session = id,
+                Password = password,
+                TimeoutMillis = n.Timeout,
+                Zxid = LastZxid,
+            }
+        );
     }
 
     private void Number(Numbered n)
     {
         _log.Enqueue(n);
-        if (AtOnce) ApplyAll();
+        if (AtOnce)
+            ApplyAll();
     }
 }

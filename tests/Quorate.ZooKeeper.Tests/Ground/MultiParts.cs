@@ -5,8 +5,13 @@ namespace Quorate.ZooKeeper.Tests.Ground;
 /// <summary>Encodes the operations of a multi request.</summary>
 internal static class MultiParts
 {
-    public static void MultiCreate(ByteWriter w, ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, int flags = 0,
-        IReadOnlyList<WireAcl>? acls = null)
+    public static void MultiCreate(
+        ByteWriter w,
+        ReadOnlySpan<byte> path,
+        ReadOnlySpan<byte> data,
+        int flags = 0,
+        IReadOnlyList<WireAcl>? acls = null
+    )
     {
         w.MultiHeader(OpCode.Create, false, -1);
         WireRequests.Create(w, path, data, acls ?? ZooKeeperClient.OpenAcl, flags);

@@ -23,7 +23,8 @@ internal sealed record Frame(int Xid, long Zxid, int Error, byte[] Body)
     /// <summary>`3(/v)` for an event, else xid and error.</summary>
     public override string ToString()
     {
-        if (Xid != -1) return $"{Xid}:{Error}";
+        if (Xid != -1)
+            return $"{Xid}:{Error}";
         var r = new JuteReader(Body);
         int type = r.Int();
         Assert.Equal(3, r.Int());
@@ -42,7 +43,15 @@ internal sealed class RawClient(FaceWorld world, FakeConnection connection)
     public int Timeout { get; private set; }
     public bool Over => Connection.Over;
 
-    public static byte[] ConnectFrame(int timeout = 10_000, long session = 0, byte[]? password = null, bool readOnlyByte = true, long seen = 0, int version = 0, bool nullPassword = false)
+    public static byte[] ConnectFrame(
+        int timeout = 10_000,
+        long session = 0,
+        byte[]? password = null,
+        bool readOnlyByte = true,
+        long seen = 0,
+        int version = 0,
+        bool nullPassword = false
+    )
     {
         var w = new ByteWriter();
         int frame = w.BeginFrame();
@@ -51,7 +60,8 @@ internal sealed class RawClient(FaceWorld world, FakeConnection connection)
         w.JuteInt(timeout);
         w.JuteLong(session);
         w.JuteBuffer(password ?? new byte[16], nullPassword);
-        if (readOnlyByte) w.JuteBool(false);
+        if (readOnlyByte)
+            w.JuteBool(false);
         w.EndFrame(frame);
         return w.Written.ToArray();
     }
@@ -112,7 +122,8 @@ internal sealed class RawClient(FaceWorld world, FakeConnection connection)
     public byte[] TakeHandshake()
     {
         byte[] bytes = TakeBytes();
-        if (bytes.Length == 0) return bytes;
+        if (bytes.Length == 0)
+            return bytes;
         var r = new JuteReader(bytes.AsSpan(4));
         Assert.Equal(bytes.Length - 4, BinaryPrimitives.ReadInt32BigEndian(bytes));
         r.Int();
@@ -135,49 +146,77 @@ internal sealed class RawClient(FaceWorld world, FakeConnection connection)
         Turn();
         var frames = TakeFrames();
         Assert.Single(frames);
-        if (op != OpCode.Ping) Assert.Equal(xid, frames[0].Xid);
+        if (op != OpCode.Ping)
+            Assert.Equal(xid, frames[0].Xid);
         return frames[0];
     }
 
-    public int PostCreate(string path, string? data = "", int flags = 0, int op = OpCode.Create, long? ttl = null, IReadOnlyList<WireAcl>? acls = null) =>
-        Post(op, CreateBody(path, data, flags, ttl, acls));
+    public int PostCreate(
+        string path,
+        string? data = "",
+        int flags = 0,
+        int op = OpCode.Create,
+        long? ttl = null,
+        IReadOnlyList<WireAcl>? acls = null
+    ) => Post(op, CreateBody(path, data, flags, ttl, acls));
 
-    public Frame Create(string path, string? data = "", int flags = 0, int op = OpCode.Create, long? ttl = null, IReadOnlyList<WireAcl>? acls = null) =>
-        Ask(op, CreateBody(path, data, flags, ttl, acls));
+    public Frame Create(
+        string path,
+        string? data = "",
+        int flags = 0,
+        int op = OpCode.Create,
+        long? ttl = null,
+        IReadOnlyList<WireAcl>? acls = null
+    ) => Ask(op, CreateBody(path, data, flags, ttl, acls));
 
-    public static Action<ByteWriter> CreateBody(string path, string? data = "", int flags = 0, long? ttl = null, IReadOnlyList<WireAcl>? acls = null) => w =>
-    {
-        w.JuteString(path);
-        w.JuteString(data);
-        WireRequests.Acls(w, acls ?? ZooKeeperClient.OpenAcl);
-        w.JuteInt(flags);
-        if (ttl is { } t) w.JuteLong(t);
-    };
+    public static Action<ByteWriter> CreateBody(
+        string path,
+        string? data = "",
+        int flags = 0,
+        long? ttl = null,
+        IReadOnlyList<WireAcl>? acls = null
+    ) =>
+        w =>
+        {
+            w.JuteString(path);
+            w.JuteString(data);
+            WireRequests.Acls(w, acls ?? ZooKeeperClient.OpenAcl);
+            w.JuteInt(flags);
+            if (ttl is { } t)
+                w.JuteLong(t);
+        };
 
     public static Action<ByteWriter> Path(string? path) => w => w.JuteString(path);
 
-    public static Action<ByteWriter> PathFlag(string? path, bool watch = false) => w =>
-    {
-        w.JuteString(path);
-        w.JuteBool(watch);
-    };
+    public static Action<ByteWriter> PathFlag(string? path, bool watch = false) =>
+        w =>
+        {
+            w.JuteString(path);
+            w.JuteBool(watch);
+        };
 
-    public static Action<ByteWriter> PathInt(string? path, int number) => w =>
-    {
-        w.JuteString(path);
-        w.JuteInt(number);
-    };
+    public static Action<ByteWriter> PathInt(string? path, int number) =>
+        w =>
+        {
+            w.JuteString(path);
+            w.JuteInt(number);
+        };
 
-    public static Action<ByteWriter> Set(string path, string? data, int version = -1) => w =>
-    {
-        w.JuteString(path);
-        w.JuteString(data);
-        w.JuteInt(version);
-    };
+    public static Action<ByteWriter> Set(string path, string? data, int version = -1) =>
+        w =>
+        {
+            w.JuteString(path);
+            w.JuteString(data);
+            w.JuteInt(version);
+        };
 
     public Frame GetData(string? path, bool watch = false) => Ask(OpCode.GetData, PathFlag(path, watch));
+
     public Frame Exists(string? path, bool watch = false) => Ask(OpCode.Exists, PathFlag(path, watch));
+
     public Frame GetChildren(string? path, bool watch = false) => Ask(OpCode.GetChildren, PathFlag(path, watch));
+
     public Frame SetData(string path, string? data, int version = -1) => Ask(OpCode.SetData, Set(path, data, version));
+
     public Frame Delete(string path, int version = -1) => Ask(OpCode.Delete, PathInt(path, version));
 }

@@ -15,7 +15,8 @@ internal static class Slices
     {
         var world = new FaceWorld(options);
         world.Connect().Create("/p");
-        for (int i = 0; i < children; i++) world.Plant("/p/" + NameOf(backwards ? children - 1 - i : i));
+        for (int i = 0; i < children; i++)
+            world.Plant("/p/" + NameOf(backwards ? children - 1 - i : i));
         return world;
     }
 
@@ -35,15 +36,19 @@ internal static class Slices
     public static (byte[] Bytes, int Turns, int Largest) Collect(this FaceWorld world, RawClient client, Action? turn = null)
     {
         var bytes = new List<byte>();
-        int turns = 0, largest = 0;
+        int turns = 0,
+            largest = 0;
         for (; turns < 20_000; turns++)
         {
             byte[] slice = client.TakeBytes();
             largest = Math.Max(largest, slice.Length);
             bytes.AddRange(slice);
-            if (world.Face.Long.Count == 0 && slice.Length == 0 && turns > 0) break;
-            if (turn is null) world.Turn();
-            else turn();
+            if (world.Face.Long.Count == 0 && slice.Length == 0 && turns > 0)
+                break;
+            if (turn is null)
+                world.Turn();
+            else
+                turn();
         }
         return ([.. bytes], turns, largest);
     }
@@ -51,7 +56,7 @@ internal static class Slices
     public static List<Frame> Cut(byte[] bytes)
     {
         var frames = new List<Frame>();
-        for (int at = 0; at < bytes.Length;)
+        for (int at = 0; at < bytes.Length; )
         {
             var r = new JuteReader(bytes.AsSpan(at));
             int length = r.Int();

@@ -12,8 +12,10 @@ namespace Quorate.Cli.Export;
 /// <summary>Converts the entries of one primitive to lines and back, in their order.</summary>
 internal sealed class EntryLines(PrimitiveHeading primitive)
 {
-    private readonly KeyFormat<string> _keys = primitive.Kind == PrimitiveKind.Tree ? PathKeys.Instance
-        : TextKeys.Of(primitive.Family.IsKnown ? primitive.Family : KeyFamily.String);
+    private readonly KeyFormat<string> _keys =
+        primitive.Kind == PrimitiveKind.Tree
+            ? PathKeys.Instance
+            : TextKeys.Of(primitive.Family.IsKnown ? primitive.Family : KeyFamily.String);
 
     /// <summary>Gets whether a key is a JSON number or array instead of a string.</summary>
     private readonly bool _hasJsonKeys = primitive.Family.Parts is [KeyPart.Integer] or { Count: > 1 };
@@ -41,56 +43,79 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
     public void Write(ExportEntry entry, ExportWriter file)
     {
         file.BeginEntry();
-        if (primitive.Kind == PrimitiveKind.Log) WriteRecord(entry, file);
-        else if (primitive.IsSequence) WriteItem(entry, file);
-        else WriteRow(entry, file);
+        if (primitive.Kind == PrimitiveKind.Log)
+            WriteRecord(entry, file);
+        else if (primitive.IsSequence)
+            WriteItem(entry, file);
+        else
+            WriteRow(entry, file);
         file.EndLine();
     }
 
     public ExportEntry Read(JsonFields line)
     {
-        var entry = primitive.Kind == PrimitiveKind.Log ? ReadRecord(line) : primitive.IsSequence ? ReadItem(line) : ReadRow(line);
+        var entry =
+            primitive.Kind == PrimitiveKind.Log ? ReadRecord(line)
+            : primitive.IsSequence ? ReadItem(line)
+            : ReadRow(line);
         if (entry.Key.Length > RowKeys.MaxKeyBytes)
             throw new FormatException($"the key has {entry.Key.Length} bytes. The limit is {RowKeys.MaxKeyBytes}");
-        return entry.Bytes <= ExportEntry.MaxBytes ? entry
+        return entry.Bytes <= ExportEntry.MaxBytes
+            ? entry
             : throw new FormatException($"the entry has {entry.Bytes} bytes. The limit is {ExportEntry.MaxBytes}");
     }
 
     private void WriteRow(ExportEntry entry, ExportWriter file)
     {
-        if (primitive.HasKeys) WriteKey(entry.Key, file.Json);
-        else if (entry.Key.Length > 0) file.Json.WriteBase64String("keyBase64", entry.Key);
+        if (primitive.HasKeys)
+            WriteKey(entry.Key, file.Json);
+        else if (entry.Key.Length > 0)
+            file.Json.WriteBase64String("keyBase64", entry.Key);
         if (HasNumbers && (entry.Value.Length == sizeof(long) || primitive.Kind == PrimitiveKind.Countdown))
             file.Json.WriteNumber("value", new ByteReader(entry.Value).Int64());
-        else if (HasNumbers) file.Json.WriteBase64String("base64", entry.Value);
-        else if (HasValues || entry.Value.Length > 0) file.WriteValue(entry.Value);
-        if (entry.TtlMillis == 0) return;
+        else if (HasNumbers)
+            file.Json.WriteBase64String("base64", entry.Value);
+        else if (HasValues || entry.Value.Length > 0)
+            file.WriteValue(entry.Value);
+        if (entry.TtlMillis == 0)
+            return;
         file.Json.WriteNumber("ttlMs", entry.TtlMillis);
         file.Json.WriteNumber("remainingMs", entry.RemainingMillis);
     }
 
     private ExportEntry ReadRow(JsonFields line)
     {
-        byte[] key = primitive.HasKeys && line.Find("key") is { } text ? ReadKey(text)
-            : line.Base64("keyBase64") ?? (primitive.HasKeys ? throw JsonFields.Missing("key") : []);
+        byte[] key =
+            primitive.HasKeys && line.Find("key") is { } text
+                ? ReadKey(text)
+                : line.Base64("keyBase64") ?? (primitive.HasKeys ? throw JsonFields.Missing("key") : []);
         byte[] value = (HasNumbers ? ReadNumber(line) : line.Value()) ?? (HasValues ? throw JsonFields.Missing("value") : []);
         long ttl = primitive.Kind == PrimitiveKind.IdGenerator ? 0 : line.Number("ttlMs", 1, ExportEntry.MaxMillis) ?? 0;
         long remaining = ttl == 0 ? 0 : line.Number("remainingMs", 1, ttl) ?? ttl;
-        return new() { Key = key, Value = value, TtlMillis = ttl, RemainingMillis = remaining };
+        return new()
+        {
+            Key = key,
+            Value = value,
+            TtlMillis = ttl,
+            RemainingMillis = remaining,
+        };
     }
 
     /// <summary>A countdown also stores a version, which has no meaning in another partition.</summary>
-    private byte[]? ReadNumber(JsonFields line) => primitive.Kind switch
-    {
-        PrimitiveKind.Countdown => line.Number("value", 0) is { } count ? [.. Encode(count), .. Encode(0)] : null,
-        PrimitiveKind.IdGenerator => line.Number("value", 0) is { } id ? Encode(id) : null,
-        _ => line.Number("value") is { } number ? Encode(number) : line.Base64("base64"),
-    };
+    private byte[]? ReadNumber(JsonFields line) =>
+        primitive.Kind switch
+        {
+            PrimitiveKind.Countdown => line.Number("value", 0) is { } count ? [.. Encode(count), .. Encode(0)] : null,
+            PrimitiveKind.IdGenerator => line.Number("value", 0) is { } id ? Encode(id) : null,
+            _ => line.Number("value") is { } number ? Encode(number) : line.Base64("base64"),
+        };
 
     private void WriteKey(byte[] key, Utf8JsonWriter json)
     {
-        if (TextOf(key) is not { } text) json.WriteBase64String("keyBase64", key);
-        else if (!_hasJsonKeys) json.WriteString("key", text);
+        if (TextOf(key) is not { } text)
+            json.WriteBase64String("keyBase64", key);
+        else if (!_hasJsonKeys)
+            json.WriteString("key", text);
         else
         {
             json.WritePropertyName("key");
@@ -113,7 +138,8 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
     /// <summary>Gets a key as text, or null unless that text encodes to the same bytes. Older clients can write keys of any type.</summary>
     private string? TextOf(byte[] key)
     {
-        if (_keys.Family == KeyFamily.String) return Utf8.IsValid(key) ? Encoding.UTF8.GetString(key) : null;
+        if (_keys.Family == KeyFamily.String)
+            return Utf8.IsValid(key) ? Encoding.UTF8.GetString(key) : null;
         try
         {
             string text = _keys.Read(key);
@@ -128,24 +154,32 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
     private static void WriteItem(ExportEntry item, ExportWriter file)
     {
         file.WriteValue(item.Value);
-        if (item.IsDeadLetter) file.Json.WriteBoolean("deadLetter", true);
-        if (item.Attempts > 0) file.Json.WriteNumber("attempts", item.Attempts);
-        if (item.RemainingMillis > 0) file.Json.WriteNumber("delayMs", item.RemainingMillis);
-        if (!Utf8.IsValid(item.Error)) file.Json.WriteBase64String("errorBase64", item.Error);
-        else if (item.Error.Length > 0) file.Json.WriteString("error", item.Error);
+        if (item.IsDeadLetter)
+            file.Json.WriteBoolean("deadLetter", true);
+        if (item.Attempts > 0)
+            file.Json.WriteNumber("attempts", item.Attempts);
+        if (item.RemainingMillis > 0)
+            file.Json.WriteNumber("delayMs", item.RemainingMillis);
+        if (!Utf8.IsValid(item.Error))
+            file.Json.WriteBase64String("errorBase64", item.Error);
+        else if (item.Error.Length > 0)
+            file.Json.WriteString("error", item.Error);
     }
 
     private ExportEntry ReadItem(JsonFields line)
     {
         var item = new ExportEntry { Value = line.Value() ?? throw JsonFields.Missing("value") };
-        if (!primitive.IsQueue) return item;
+        if (!primitive.IsQueue)
+            return item;
         byte[] error = line.Base64("errorBase64") ?? Encoding.UTF8.GetBytes(line.Text("error") ?? "");
         if (error.Length > QueueLimits.MaxErrorBytes)
             throw new FormatException($"the error has {error.Length} bytes. The limit is {QueueLimits.MaxErrorBytes}");
         return item with
         {
-            IsDeadLetter = line.Flag("deadLetter"), Attempts = (int)(line.Number("attempts", 0, ExportEntry.MaxAttempts) ?? 0),
-            RemainingMillis = line.Number("delayMs", 0, ExportEntry.MaxMillis) ?? 0, Error = error,
+            IsDeadLetter = line.Flag("deadLetter"),
+            Attempts = (int)(line.Number("attempts", 0, ExportEntry.MaxAttempts) ?? 0),
+            RemainingMillis = line.Number("delayMs", 0, ExportEntry.MaxMillis) ?? 0,
+            Error = error,
         };
     }
 
@@ -164,9 +198,10 @@ internal sealed class EntryLines(PrimitiveHeading primitive)
         file.WriteValue(row.Value.AsSpan(sizeof(long)));
     }
 
-    private long PositionOf(ExportEntry row) => row is { Key: [1, ..] and { Length: 1 + sizeof(long) }, Value.Length: >= sizeof(long) }
-        ? BinaryPrimitives.ReadInt64BigEndian(row.Key.AsSpan(1))
-        : throw new FormatException($"Cannot export {primitive}: its row 0x{Convert.ToHexString(row.Key)} is not a record.");
+    private long PositionOf(ExportEntry row) =>
+        row is { Key: [1, ..] and { Length: 1 + sizeof(long) }, Value.Length: >= sizeof(long) }
+            ? BinaryPrimitives.ReadInt64BigEndian(row.Key.AsSpan(1))
+            : throw new FormatException($"Cannot export {primitive}: its row 0x{Convert.ToHexString(row.Key)} is not a record.");
 
     private ExportEntry ReadRecord(JsonFields line)
     {

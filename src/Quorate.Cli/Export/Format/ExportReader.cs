@@ -26,10 +26,12 @@ internal sealed class ExportReader(Stream file) : IDisposable
         _lines?.Dispose();
         (_lines, Entries, Skipped) = (new LineReader(file), 0, 0);
         var header = Next() ?? throw new FormatException("the file is empty");
-        if (header.Text("format") != ExportWriter.Format) throw NotAnExport();
+        if (header.Text("format") != ExportWriter.Format)
+            throw NotAnExport();
         if ((header.Number("version", 1) ?? throw JsonFields.Missing("version")) is > ExportWriter.Version and var version)
             throw new FormatException($"the file has format version {version}. Load it with a newer release of quorate");
-        string? path = header.Text("path"), group = path is null ? header.Text("group") ?? throw JsonFields.Missing("group") : null;
+        string? path = header.Text("path"),
+            group = path is null ? header.Text("group") ?? throw JsonFields.Missing("group") : null;
         _secret = path is null ? null : header.Text("secret");
         header.ThrowIfUnread();
         return (group, path);
@@ -38,7 +40,8 @@ internal sealed class ExportReader(Stream file) : IDisposable
     /// <summary>Gets the secret in the header, or hashes a file that has none. Call it after a complete pass.</summary>
     public string ReadSecret()
     {
-        if (_secret is { Length: > 0 }) return _secret;
+        if (_secret is { Length: > 0 })
+            return _secret;
         file.Position = 0;
         return Convert.ToHexString(SHA256.HashData(file));
     }
@@ -59,7 +62,8 @@ internal sealed class ExportReader(Stream file) : IDisposable
                 Skipped++;
                 continue;
             }
-            if (!line.Has("kind")) Entries++;
+            if (!line.Has("kind"))
+                Entries++;
             yield return line;
             line.ThrowIfUnread();
         }
@@ -72,18 +76,24 @@ internal sealed class ExportReader(Stream file) : IDisposable
         _lines?.Dispose();
     }
 
-    private static FormatException NotAnExport() => new($"an export begins with {{\"format\":\"{ExportWriter.Format}\",...}}, and has one "
-        + "JSON object per line. Decompress a compressed file first, and use `quorate restore` for a backup");
+    private static FormatException NotAnExport() =>
+        new(
+            $"an export begins with {{\"format\":\"{ExportWriter.Format}\",...}}, and has one "
+                + "JSON object per line. Decompress a compressed file first, and use `quorate restore` for a backup"
+        );
 
     private void CheckEnd(JsonFields end)
     {
         if (end.Number("entries", 0) is { } expected && expected != Entries)
         {
-            throw new FormatException($"the export had {expected} entries, but the file has {Entries}. "
-                + "If you added or removed lines on purpose, remove \"entries\" from this line");
+            throw new FormatException(
+                $"the export had {expected} entries, but the file has {Entries}. "
+                    + "If you added or removed lines on purpose, remove \"entries\" from this line"
+            );
         }
         end.ThrowIfUnread();
-        if (!_lines!.Read().IsEmpty) throw new FormatException("this line follows the end of the export. Load each export separately");
+        if (!_lines!.Read().IsEmpty)
+            throw new FormatException("this line follows the end of the export. Load each export separately");
     }
 
     private JsonFields? Next()
@@ -91,9 +101,12 @@ internal sealed class ExportReader(Stream file) : IDisposable
         _line?.Dispose();
         bool isFirst = _lines!.Number == 0;
         var bytes = _lines.Read();
-        if (bytes.IsEmpty) return null;
-        if (isFirst && bytes.Span is not [(byte)'{', _, ..]) throw NotAnExport();
-        if (!Utf8.IsValid(bytes.Span)) throw new FormatException("the line is truncated or is not valid UTF-8. Save the file as UTF-8");
+        if (bytes.IsEmpty)
+            return null;
+        if (isFirst && bytes.Span is not [(byte)'{', _, ..])
+            throw NotAnExport();
+        if (!Utf8.IsValid(bytes.Span))
+            throw new FormatException("the line is truncated or is not valid UTF-8. Save the file as UTF-8");
         try
         {
             _line = JsonDocument.Parse(bytes, s_options);

@@ -13,11 +13,13 @@ namespace Quorate.Cli.Export;
 internal sealed partial class ExportWriter : IDisposable
 {
     public const string Format = "quorate-export";
-    public const int Version = 1, MaxDepth = 64;
+    public const int Version = 1,
+        MaxDepth = 64;
     private const int FlushBytes = 64 * 1024;
 
-    private static readonly SearchValues<byte> s_binary =
-        SearchValues.Create([.. Enumerable.Range(0, ' ').Where(static c => c is not ('\t' or '\n' or '\r')).Select(static c => (byte)c)]);
+    private static readonly SearchValues<byte> s_binary = SearchValues.Create([
+        .. Enumerable.Range(0, ' ').Where(static c => c is not ('\t' or '\n' or '\r')).Select(static c => (byte)c),
+    ]);
 
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly Stream _output;
@@ -32,7 +34,8 @@ internal sealed partial class ExportWriter : IDisposable
         Json.WriteString("format", Format);
         Json.WriteNumber("version", Version);
         Json.WriteString(scope, name);
-        if (scope == "path") Json.WriteString("secret", RandomNumberGenerator.GetHexString(32));
+        if (scope == "path")
+            Json.WriteString("secret", RandomNumberGenerator.GetHexString(32));
         EndLine();
     }
 
@@ -54,14 +57,17 @@ internal sealed partial class ExportWriter : IDisposable
         Json.Flush();
         Json.Reset();
         _buffer.Write("\n"u8);
-        if (_buffer.WrittenCount >= FlushBytes) Flush();
+        if (_buffer.WrittenCount >= FlushBytes)
+            Flush();
     }
 
     /// <summary>Writes bytes in the most readable form that preserves all of them.</summary>
     public void WriteValue(ReadOnlySpan<byte> value)
     {
-        if (!IsText(value)) Json.WriteBase64String("base64", value);
-        else if (!IsJson(value)) Json.WriteString("text", value);
+        if (!IsText(value))
+            Json.WriteBase64String("base64", value);
+        else if (!IsJson(value))
+            Json.WriteString("text", value);
         else
         {
             Json.WritePropertyName("value");
@@ -76,7 +82,8 @@ internal sealed partial class ExportWriter : IDisposable
         Json.WriteStartObject();
         Json.WriteString("skipped", kind);
         Json.WriteString("name", name);
-        if (key is not null) Json.WriteString("key", key);
+        if (key is not null)
+            Json.WriteString("key", key);
         Json.WriteString("reason", reason);
         EndLine();
         _notes.WriteLine(DataOutput.Sanitize($"skipped: {kind} \"{name}\"{(key is null ? "" : $", key \"{key}\"")}: {reason}"));
@@ -106,7 +113,8 @@ internal sealed partial class ExportWriter : IDisposable
     {
         if (text is not ([(byte)'{', .., (byte)'}'] or [(byte)'[', .., (byte)']'] or [(byte)'"', .., (byte)'"']))
             return text.Length <= 40 && Scalar().IsMatch(Encoding.UTF8.GetString(text));
-        if (text.ContainsAny((byte)'\n', (byte)'\r')) return false;
+        if (text.ContainsAny((byte)'\n', (byte)'\r'))
+            return false;
         try
         {
             var reader = new Utf8JsonReader(text, new JsonReaderOptions { MaxDepth = MaxDepth });

@@ -9,43 +9,50 @@ internal sealed class JsonFields(JsonElement fields)
 {
     private readonly List<string> _read = [];
 
-    private readonly int _count = fields.ValueKind == JsonValueKind.Object ? fields.GetPropertyCount()
-        : throw new FormatException("a JSON object is expected");
+    private readonly int _count =
+        fields.ValueKind == JsonValueKind.Object ? fields.GetPropertyCount() : throw new FormatException("a JSON object is expected");
 
     public bool Has(string name) => fields.TryGetProperty(name, out _);
 
     public JsonElement? Find(string name)
     {
-        if (_read.Count == _count || !fields.TryGetProperty(name, out var value)) return null;
+        if (_read.Count == _count || !fields.TryGetProperty(name, out var value))
+            return null;
         _read.Add(name);
         return value;
     }
 
     public string? Text(string name) => Find(name) is { } value ? TextOf(value, name) : null;
 
-    public long? Number(string name, long min = long.MinValue, long max = long.MaxValue) => Find(name) is not { } value ? null
+    public long? Number(string name, long min = long.MinValue, long max = long.MaxValue) =>
+        Find(name) is not { } value ? null
         : value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long number) && number >= min && number <= max ? number
         : throw new FormatException($"\"{name}\" must be an integer from {min} to {max}");
 
-    public bool Flag(string name) => Find(name)?.ValueKind switch
-    {
-        JsonValueKind.True => true,
-        JsonValueKind.False or null => false,
-        _ => throw new FormatException($"\"{name}\" must be true or false"),
-    };
+    public bool Flag(string name) =>
+        Find(name)?.ValueKind switch
+        {
+            JsonValueKind.True => true,
+            JsonValueKind.False or null => false,
+            _ => throw new FormatException($"\"{name}\" must be true or false"),
+        };
 
-    public byte[]? Base64(string name) => Find(name) is not { } value ? null
+    public byte[]? Base64(string name) =>
+        Find(name) is not { } value ? null
         : value.ValueKind == JsonValueKind.String && value.TryGetBytesFromBase64(out byte[]? bytes) ? bytes
         : throw new FormatException($"\"{name}\" must be a Base64 string");
 
     /// <summary>Reads what <see cref="ExportWriter.WriteValue"/> wrote.</summary>
-    public byte[]? Value() => Find("value") is { } json ? JsonMarshal.GetRawUtf8Value(json).ToArray()
-        : Text("text") is { } text ? Encoding.UTF8.GetBytes(text) : Base64("base64");
+    public byte[]? Value() =>
+        Find("value") is { } json ? JsonMarshal.GetRawUtf8Value(json).ToArray()
+        : Text("text") is { } text ? Encoding.UTF8.GetBytes(text)
+        : Base64("base64");
 
     /// <summary>Checks that each field was read, so that a misspelled one does not lose data.</summary>
     public void ThrowIfUnread()
     {
-        if (_read.Count == _count) return;
+        if (_read.Count == _count)
+            return;
         string name = fields.EnumerateObject().First(field => !_read.Remove(field.Name)).Name;
         throw new FormatException($"the field \"{name}\" is unknown, repeated or not allowed here");
     }

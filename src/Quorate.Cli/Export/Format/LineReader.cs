@@ -11,7 +11,8 @@ internal sealed class LineReader : IDisposable
     private readonly Stream _input;
     private readonly Stream? _transcoder;
     private byte[] _buffer = new byte[256 * 1024];
-    private int _start, _end;
+    private int _start,
+        _end;
 
     public LineReader(Stream file)
     {
@@ -37,10 +38,13 @@ internal sealed class LineReader : IDisposable
             int length = FindLineEnd();
             ReadOnlyMemory<byte> line = _buffer.AsMemory(_start, length);
             _start += length;
-            if (_start < _end && _buffer[_start++] == '\r' && _start < _end && _buffer[_start] == '\n') _start++;
-            while (line.Span.StartsWith(Encoding.UTF8.Preamble)) line = line[Encoding.UTF8.Preamble.Length..];
+            if (_start < _end && _buffer[_start++] == '\r' && _start < _end && _buffer[_start] == '\n')
+                _start++;
+            while (line.Span.StartsWith(Encoding.UTF8.Preamble))
+                line = line[Encoding.UTF8.Preamble.Length..];
             line = line.Trim(" \t"u8);
-            if (!line.IsEmpty) return line;
+            if (!line.IsEmpty)
+                return line;
         }
         return default;
     }
@@ -50,12 +54,14 @@ internal sealed class LineReader : IDisposable
     /// <summary>Gets the length of the next line. It also buffers the byte after a line break, which may be the rest of a CRLF.</summary>
     private int FindLineEnd()
     {
-        for (int length = 0; ;)
+        for (int length = 0; ; )
         {
             int found = _buffer.AsSpan((_start + length).._end).IndexOfAny((byte)'\n', (byte)'\r');
             length = found < 0 ? _end - _start : length + found;
-            if (length > MaxBytes) throw new FormatException($"the line is longer than {MaxBytes} bytes");
-            if (_start + length + 1 < _end || !Fill()) return length;
+            if (length > MaxBytes)
+                throw new FormatException($"the line is longer than {MaxBytes} bytes");
+            if (_start + length + 1 < _end || !Fill())
+                return length;
         }
     }
 
@@ -63,7 +69,8 @@ internal sealed class LineReader : IDisposable
     {
         _buffer.AsSpan(_start.._end).CopyTo(_buffer);
         (_start, _end) = (0, _end - _start);
-        if (_end == _buffer.Length) Array.Resize(ref _buffer, Math.Min(2 * _end, MaxBytes + 2));
+        if (_end == _buffer.Length)
+            Array.Resize(ref _buffer, Math.Min(2 * _end, MaxBytes + 2));
         try
         {
             int count = _input.Read(_buffer.AsSpan(_end));

@@ -14,11 +14,21 @@ internal sealed record PrimitiveHeading(PrimitiveKind Kind, string Name, KeyFami
     /// <summary>The names of the kinds in files. They never change.</summary>
     private static readonly Dictionary<PrimitiveKind, string> s_names = new()
     {
-        [PrimitiveKind.Map] = "map", [PrimitiveKind.Set] = "set", [PrimitiveKind.Multimap] = "multimap", [PrimitiveKind.Tree] = "tree",
-        [PrimitiveKind.Variable] = "variable", [PrimitiveKind.Counter] = "counter", [PrimitiveKind.CounterMap] = "counter-map",
-        [PrimitiveKind.IdGenerator] = "id-generator", [PrimitiveKind.Countdown] = "countdown", [PrimitiveKind.List] = "list",
-        [PrimitiveKind.Queue] = "queue", [PrimitiveKind.WorkQueue] = "work-queue", [PrimitiveKind.Log] = "log",
-        [PrimitiveKind.Own] = "custom", [Flag] = "flag",
+        [PrimitiveKind.Map] = "map",
+        [PrimitiveKind.Set] = "set",
+        [PrimitiveKind.Multimap] = "multimap",
+        [PrimitiveKind.Tree] = "tree",
+        [PrimitiveKind.Variable] = "variable",
+        [PrimitiveKind.Counter] = "counter",
+        [PrimitiveKind.CounterMap] = "counter-map",
+        [PrimitiveKind.IdGenerator] = "id-generator",
+        [PrimitiveKind.Countdown] = "countdown",
+        [PrimitiveKind.List] = "list",
+        [PrimitiveKind.Queue] = "queue",
+        [PrimitiveKind.WorkQueue] = "work-queue",
+        [PrimitiveKind.Log] = "log",
+        [PrimitiveKind.Own] = "custom",
+        [Flag] = "flag",
     };
 
     public string KindName => s_names[Kind];
@@ -32,14 +42,17 @@ internal sealed record PrimitiveHeading(PrimitiveKind Kind, string Name, KeyFami
 
     public static PrimitiveHeading Read(JsonFields line)
     {
-        string kindName = line.Text("kind")!, name = line.Text("name") ?? throw JsonFields.Missing("name");
+        string kindName = line.Text("kind")!,
+            name = line.Text("name") ?? throw JsonFields.Missing("name");
         var kind = s_names.FirstOrDefault(pair => pair.Value == kindName).Key;
-        if (kind == default) throw new FormatException($"the kind \"{kindName}\" is unknown. Use {string.Join(", ", s_names.Values)}");
+        if (kind == default)
+            throw new FormatException($"the kind \"{kindName}\" is unknown. Use {string.Join(", ", s_names.Values)}");
         if (!RowKeys.IsName(Encoding.UTF8.GetBytes(name)))
             throw new FormatException($"a name must have 1 to {PrimitiveRequest.MaxNameBytes} bytes, and no zero byte");
         string? keyType = kind is PrimitiveKind.Map or PrimitiveKind.CounterMap ? line.Text("keyType") : null;
         var family = keyType is null ? default : TextKeys.Of(keyType).Family;
-        return keyType is null || family.IsKnown ? new(kind, name, family)
+        return keyType is null || family.IsKnown
+            ? new(kind, name, family)
             : throw new FormatException("for binary keys, remove \"keyType\" and use \"keyBase64\"");
     }
 
@@ -48,7 +61,8 @@ internal sealed record PrimitiveHeading(PrimitiveKind Kind, string Name, KeyFami
         file.Json.WriteStartObject();
         file.Json.WriteString("kind", KindName);
         file.Json.WriteString("name", Name);
-        if (Family.IsKnown) file.Json.WriteString("keyType", Family.ToString());
+        if (Family.IsKnown)
+            file.Json.WriteString("keyType", Family.ToString());
         file.EndLine();
     }
 

@@ -28,15 +28,18 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
     public static Znode Read(JsonFields line)
     {
         string path = line.Text("path") ?? throw JsonFields.Missing("path");
-        if (!IsPath(path)) throw new FormatException($"\"{path}\" is not a valid path");
+        if (!IsPath(path))
+            throw new FormatException($"\"{path}\" is not a valid path");
         byte[]? data = line.Value();
         if (data?.Length > Limits.MaxJuteBufferBytes)
             throw new FormatException($"the data has {data.Length} bytes. The limit is {Limits.MaxJuteBufferBytes}");
         return new(path, data, line.Find("acl") is { } acl ? ReadAcl(acl) : [ZnodeAcl.Open])
         {
             Sequence = (int)(line.Number("sequence", 0, int.MaxValue) ?? 0),
-            Owner = line.Flag("container") ? NodeOwner.Container
-                : line.Number("ttlMs", 1, NodeOwner.MaxTtl) is { } ttl ? NodeOwner.OfTtl(ttl) : NodeOwner.None,
+            Owner =
+                line.Flag("container") ? NodeOwner.Container
+                : line.Number("ttlMs", 1, NodeOwner.MaxTtl) is { } ttl ? NodeOwner.OfTtl(ttl)
+                : NodeOwner.None,
         };
     }
 
@@ -45,11 +48,16 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
         var json = file.Json;
         file.BeginEntry();
         json.WriteString("path", Path);
-        if (Data is not null) file.WriteValue(Data);
-        if (Sequence > 0) json.WriteNumber("sequence", Sequence);
-        if (Owner == NodeOwner.Container) json.WriteBoolean("container", true);
-        if (NodeOwner.IsTtl(Owner)) json.WriteNumber("ttlMs", NodeOwner.Ttl(Owner));
-        if (Acl is not [var only] || only != ZnodeAcl.Open) ZnodeAcl.Write(json, Acl);
+        if (Data is not null)
+            file.WriteValue(Data);
+        if (Sequence > 0)
+            json.WriteNumber("sequence", Sequence);
+        if (Owner == NodeOwner.Container)
+            json.WriteBoolean("container", true);
+        if (NodeOwner.IsTtl(Owner))
+            json.WriteNumber("ttlMs", NodeOwner.Ttl(Owner));
+        if (Acl is not [var only] || only != ZnodeAcl.Open)
+            ZnodeAcl.Write(json, Acl);
         file.EndLine();
     }
 
@@ -76,7 +84,12 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
         int permissions = (int)(fields.Number("perms", int.MinValue, int.MaxValue) ?? throw JsonFields.Missing("perms"));
         fields.ThrowIfUnread();
         return AccessRules.IsSatisfiable(
-            Encoding.UTF8.GetBytes(scheme), Encoding.UTF8.GetBytes(id), IdentitySource.ClientSignature, AclSchemes.All)
-            ? new(permissions, scheme, id) : throw new FormatException($"\"{scheme}:{id}\" is not a valid identity for an ACL");
+            Encoding.UTF8.GetBytes(scheme),
+            Encoding.UTF8.GetBytes(id),
+            IdentitySource.ClientSignature,
+            AclSchemes.All
+        )
+            ? new(permissions, scheme, id)
+            : throw new FormatException($"\"{scheme}:{id}\" is not a valid identity for an ACL");
     }
 }

@@ -8,10 +8,13 @@ namespace Quorate.Cli.Export;
 /// </summary>
 internal sealed class EntryBatches(GroupData group)
 {
-    private const int MaxPending = 256, MaxPendingBytes = 8 * BatchBytes;
+    private const int MaxPending = 256,
+        MaxPendingBytes = 8 * BatchBytes;
 
     /// <summary>The limits of a batch keep it within the members' row budget (primitives.md §2), and its buffers small.</summary>
-    private const int BatchRows = 1_000, BatchItems = 250, BatchBytes = 80 * 1024;
+    private const int BatchRows = 1_000,
+        BatchItems = 250,
+        BatchBytes = 80 * 1024;
 
     private readonly Queue<(Task Done, int Bytes)> _pending = new();
     private readonly Dictionary<int, Lane> _lanes = [];
@@ -20,38 +23,48 @@ internal sealed class EntryBatches(GroupData group)
 
     public async ValueTask AddAsync(PrimitiveHeading primitive, ExportEntry entry)
     {
-        if (!ReferenceEquals(primitive, _primitive)) await SendAllAsync();
+        if (!ReferenceEquals(primitive, _primitive))
+            await SendAllAsync();
         _primitive = primitive;
-        int partition = group.KeyPartitions == 0 || !KeySlots.IsKeyed(primitive.Kind) ? 0
-            : GroupRow.PartitionOf(KeySlots.Of(GroupData.PlacedKeyOf(entry)), group.KeyPartitions);
-        if (!_lanes.TryGetValue(partition, out var lane)) _lanes[partition] = lane = new();
-        if (lane.Bytes + entry.Bytes > BatchBytes) await SendAsync(lane);
+        int partition =
+            group.KeyPartitions == 0 || !KeySlots.IsKeyed(primitive.Kind)
+                ? 0
+                : GroupRow.PartitionOf(KeySlots.Of(GroupData.PlacedKeyOf(entry)), group.KeyPartitions);
+        if (!_lanes.TryGetValue(partition, out var lane))
+            _lanes[partition] = lane = new();
+        if (lane.Bytes + entry.Bytes > BatchBytes)
+            await SendAsync(lane);
         lane.NeedsOrder |= primitive.IsSequence || group.IsGossip || entry.Key.AsSpan().SequenceCompareTo(lane.LastKey) <= 0;
         lane.LastKey = entry.Key;
         lane.Entries.Add(entry);
         lane.Bytes += entry.Bytes;
-        if (lane.Bytes >= BatchBytes || lane.Entries.Count == (primitive.IsSequence ? BatchItems : BatchRows)) await SendAsync(lane);
+        if (lane.Bytes >= BatchBytes || lane.Entries.Count == (primitive.IsSequence ? BatchItems : BatchRows))
+            await SendAsync(lane);
     }
 
     /// <summary>Completes when every entry is acknowledged.</summary>
     public async Task CompleteAsync()
     {
         await SendAllAsync();
-        foreach (var (done, _) in _pending) await done;
+        foreach (var (done, _) in _pending)
+            await done;
     }
 
     private async Task SendAllAsync()
     {
-        foreach (var lane in _lanes.Values) await SendAsync(lane);
+        foreach (var lane in _lanes.Values)
+            await SendAsync(lane);
         _lanes.Clear();
     }
 
     private async Task SendAsync(Lane lane)
     {
-        if (lane.Entries.Count == 0) return;
+        if (lane.Entries.Count == 0)
+            return;
         var write = WriteAfterAsync(lane.NeedsOrder ? lane.AllWrites : lane.OrderedWrite, _primitive!, lane.Entries);
         lane.AllWrites = Task.WhenAll(lane.AllWrites, write);
-        if (lane.NeedsOrder) lane.OrderedWrite = write;
+        if (lane.NeedsOrder)
+            lane.OrderedWrite = write;
         _pending.Enqueue((write, lane.Bytes));
         _pendingBytes += lane.Bytes;
         (lane.Entries, lane.Bytes, lane.NeedsOrder) = ([], 0, false);

@@ -8,7 +8,8 @@ namespace Quorate.Cli.Export;
 /// <summary>Reads and writes a gossip group, as one member sees it.</summary>
 internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : GroupData(group)
 {
-    private const int ConcurrentWrites = 128, DotBytes = 16;
+    private const int ConcurrentWrites = 128,
+        DotBytes = 16;
 
     /// <summary>A write's arguments may have 1 MiB, including the value's length, a flag and a count.</summary>
     private const int MaxValueBytes = (1 << 20) - 2 * sizeof(int) - 1;
@@ -20,7 +21,8 @@ internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : G
     public static void Check(PrimitiveHeading primitive, ExportEntry entry)
     {
         int maxKeyBytes = ConvergentState.MaxKeyBytes - Encoding.UTF8.GetByteCount(primitive.Name) - 2;
-        if (entry.TtlMillis > 0) throw new FormatException("a gossip group cannot store an entry with a time to live");
+        if (entry.TtlMillis > 0)
+            throw new FormatException("a gossip group cannot store an entry with a time to live");
         if (entry.Key.Length > maxKeyBytes || entry.Value.Length > MaxValueBytes)
             throw new FormatException($"in a gossip group, this key may have {maxKeyBytes} bytes, and its value {MaxValueBytes}");
     }
@@ -29,7 +31,8 @@ internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : G
     {
         await foreach (var (key, siblings) in RowsOf(primitive).ListAsync(default))
         {
-            yield return primitive.Kind != PrimitiveKind.Counter ? Newest(key, siblings)
+            yield return primitive.Kind != PrimitiveKind.Counter
+                ? Newest(key, siblings)
                 : new(default, [new() { Key = key, Value = EntryLines.Encode(GossipCounters.Value(siblings)) }]);
         }
     }
@@ -53,14 +56,15 @@ internal sealed class GossipData(QuorateGroup group, ConnectedGossip gossip) : G
     private static EntryPage Newest(byte[] key, byte[] siblings)
     {
         var values = new List<(long Stamp, byte[] Value)>();
-        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok;)
+        for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok; )
         {
             r.Bytes(DotBytes);
             values.Add((r.Int64(), r.Sized().ToArray()));
         }
         byte[] newest = values.MaxBy(static sibling => sibling.Stamp).Value;
         var page = new EntryPage(default, [new() { Key = key, Value = newest }]);
-        if (values.Exists(sibling => !sibling.Value.AsSpan().SequenceEqual(newest))) page.Conflicts.Add(key);
+        if (values.Exists(sibling => !sibling.Value.AsSpan().SequenceEqual(newest)))
+            page.Conflicts.Add(key);
         return page;
     }
 }

@@ -24,7 +24,8 @@ internal abstract class GroupData(QuorateGroup group)
     {
         var group = client.GetGroup(name) as ConnectedGroup ?? client.DefaultGroup;
         var row = await new ConnectedGroups(client).GetAsync(group.Name, default);
-        return row?.Protocol == GroupRow.Gossip ? new GossipData(group, new ConnectedGossip(client, group.Name))
+        return row?.Protocol == GroupRow.Gossip
+            ? new GossipData(group, new ConnectedGossip(client, group.Name))
             : new PartitionData(group) { KeyPartitions = row is { IsByKey: true } ? row.PartitionCount : 0 };
     }
 

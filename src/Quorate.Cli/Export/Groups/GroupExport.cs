@@ -13,9 +13,12 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
 
     public async Task ExportMapAsync(string name)
     {
-        if (await WriteAsync(Begin(new(PrimitiveKind.Map, name)))) return;
-        throw new CommandException($"the map \"{name}\" does not exist in the group \"{group.Name}\", or is empty "
-            + $"(see: quorate list --group {group.Name})", ClientCommandOptions.NotFound);
+        if (await WriteAsync(Begin(new(PrimitiveKind.Map, name))))
+            return;
+        throw new CommandException(
+            $"the map \"{name}\" does not exist in the group \"{group.Name}\", or is empty " + $"(see: quorate list --group {group.Name})",
+            ClientCommandOptions.NotFound
+        );
     }
 
     public async Task ExportAllAsync()
@@ -27,12 +30,19 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
                 begun.Enqueue(Begin(new(kind, listed.Name)));
             else
             {
-                file.Skip(KindNames.Of(listed.Kind), listed.Name, listed.Kind == QuoratePrimitiveKind.Topic
-                    ? "its messages are only for its current subscribers" : "it has only the holders and waiters of this group");
+                file.Skip(
+                    KindNames.Of(listed.Kind),
+                    listed.Name,
+                    listed.Kind == QuoratePrimitiveKind.Topic
+                        ? "its messages are only for its current subscribers"
+                        : "it has only the holders and waiters of this group"
+                );
             }
-            if (begun.Count == ConcurrentPrimitives) await WriteAsync(begun.Dequeue());
+            if (begun.Count == ConcurrentPrimitives)
+                await WriteAsync(begun.Dequeue());
         }
-        foreach (var reading in begun) await WriteAsync(reading);
+        foreach (var reading in begun)
+            await WriteAsync(reading);
         await ReportHiddenNamesAsync();
     }
 
@@ -59,7 +69,8 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
     private async Task<bool> WriteAsync(Reading reading)
     {
         await using var pages = reading.Pages;
-        if (!await reading.HasFirst) return false;
+        if (!await reading.HasFirst)
+            return false;
         var primitive = reading.Primitive with { Family = pages.Current.Family };
         var lines = new EntryLines(primitive);
         primitive.Write(file);
@@ -67,13 +78,16 @@ internal sealed class GroupExport(GroupData group, ExportWriter file)
         {
             foreach (var entry in pages.Current.Entries)
             {
-                if (lines.IsPastEnd(entry)) return true;
-                if (entry.IsOwned) Skip(entry.Key, "it ends with the session that registered it");
-                else lines.Write(entry, file);
+                if (lines.IsPastEnd(entry))
+                    return true;
+                if (entry.IsOwned)
+                    Skip(entry.Key, "it ends with the session that registered it");
+                else
+                    lines.Write(entry, file);
             }
-            foreach (byte[] key in pages.Current.Conflicts) Skip(key, "only the newest of its concurrent values is exported");
-        }
-        while (await pages.MoveNextAsync());
+            foreach (byte[] key in pages.Current.Conflicts)
+                Skip(key, "only the newest of its concurrent values is exported");
+        } while (await pages.MoveNextAsync());
         return true;
 
         void Skip(byte[] key, string reason) =>

@@ -8,7 +8,12 @@ namespace Quorate.Cli.Export;
 /// <param name="mapName">The new name of the file's only map, or null.</param>
 /// <param name="multimapKeys">The key types of multimaps by name, which the members do not record.</param>
 internal sealed class GroupLoad(
-    GroupData group, ExportReader file, ExistingData existing, string? mapName, Dictionary<string, KeyFormat[]> multimapKeys) : ILoad
+    GroupData group,
+    ExportReader file,
+    ExistingData existing,
+    string? mapName,
+    Dictionary<string, KeyFormat[]> multimapKeys
+) : ILoad
 {
     private const int ConcurrentPrimitives = 16;
     private readonly Dictionary<(PrimitiveKind, string), PrimitiveHeading> _primitives = [];
@@ -19,13 +24,15 @@ internal sealed class GroupLoad(
     public async Task CheckAsync()
     {
         foreach (var (primitive, entry) in ReadEntries())
-            if (group.IsGossip) GossipData.Check(primitive, entry);
+            if (group.IsGossip)
+                GossipData.Check(primitive, entry);
 
         // An id generator only advances, so it never conflicts and is never deleted.
         foreach (var some in _primitives.Values.Where(static one => one.Kind != PrimitiveKind.IdGenerator).Chunk(ConcurrentPrimitives))
         {
             foreach (var (primitive, first) in some.Zip(await Task.WhenAll(some.Select(one => group.PeekAsync(one).AsTask()))))
-                if (first is not null) CheckExisting(primitive, first.Family);
+                if (first is not null)
+                    CheckExisting(primitive, first.Family);
         }
     }
 
@@ -37,9 +44,11 @@ internal sealed class GroupLoad(
             foreach (var some in _primitives.Values.Chunk(ConcurrentPrimitives))
                 await Task.WhenAll(some.Select(one => group.WriteAsync(one, [])));
         }
-        foreach (var some in _replaced.Chunk(ConcurrentPrimitives)) await Task.WhenAll(some.Select(group.DeleteAsync));
+        foreach (var some in _replaced.Chunk(ConcurrentPrimitives))
+            await Task.WhenAll(some.Select(group.DeleteAsync));
         var batches = new EntryBatches(group);
-        foreach (var (primitive, entry) in ReadEntries()) await batches.AddAsync(primitive, entry);
+        foreach (var (primitive, entry) in ReadEntries())
+            await batches.AddAsync(primitive, entry);
         await batches.CompleteAsync();
     }
 
@@ -53,8 +62,10 @@ internal sealed class GroupLoad(
                 $"has keys of type {family}, but the file has keys of type {primitive.Family}. Use --replace",
             _ => null,
         };
-        if (problem is not null) throw new CommandException($"{primitive} in the group \"{group.Name}\" {problem}", 1);
-        if (existing == ExistingData.Replace) _replaced.Add(primitive);
+        if (problem is not null)
+            throw new CommandException($"{primitive} in the group \"{group.Name}\" {problem}", 1);
+        if (existing == ExistingData.Replace)
+            _replaced.Add(primitive);
     }
 
     private IEnumerable<(PrimitiveHeading Primitive, ExportEntry Entry)> ReadEntries()
@@ -64,9 +75,12 @@ internal sealed class GroupLoad(
         EntryLines? lines = null;
         foreach (var line in file.ReadLines())
         {
-            if (line.Has("kind")) lines = new EntryLines(primitive = Admit(PrimitiveHeading.Read(line)));
-            else if (primitive is null) throw new FormatException("an entry must follow a line with \"kind\" and \"name\"");
-            else yield return (primitive, Place(primitive, lines!.Read(line)));
+            if (line.Has("kind"))
+                lines = new EntryLines(primitive = Admit(PrimitiveHeading.Read(line)));
+            else if (primitive is null)
+                throw new FormatException("an entry must follow a line with \"kind\" and \"name\"");
+            else
+                yield return (primitive, Place(primitive, lines!.Read(line)));
         }
     }
 
@@ -77,22 +91,32 @@ internal sealed class GroupLoad(
         if (group.IsGossip ? !GossipData.Supports(primitive.Kind) : primitive.Kind == PrimitiveHeading.Flag)
             throw new FormatException($"{(group.IsGossip ? "a gossip group cannot" : "only a gossip group can")} store {primitive}");
         primitive = primitive with { Name = mapName ?? primitive.Name };
-        return _primitives.TryAdd((primitive.Kind, primitive.Name), primitive) ? primitive
+        return _primitives.TryAdd((primitive.Kind, primitive.Name), primitive)
+            ? primitive
             : throw new FormatException($"{primitive} appears a second time");
     }
 
     /// <summary>Finds where the key of a multimap's pair ends. The bytes are ambiguous, and a wrong guess would hide the pair.</summary>
     private ExportEntry Place(PrimitiveHeading primitive, ExportEntry entry)
     {
-        if (primitive.Kind != PrimitiveKind.Multimap || group.KeyPartitions == 0) return entry;
-        var parts = multimapKeys.GetValueOrDefault(primitive.Name) ?? multimapKeys.GetValueOrDefault("*") ?? throw new FormatException(
-            $"a group that is partitioned by key needs the key type of {primitive}. Add it, as in --multimap-key {primitive.Name}=string");
+        if (primitive.Kind != PrimitiveKind.Multimap || group.KeyPartitions == 0)
+            return entry;
+        var parts = multimapKeys.GetValueOrDefault(primitive.Name)
+            ?? multimapKeys.GetValueOrDefault("*")
+            ?? throw new FormatException(
+                $"a group that is partitioned by key needs the key type of {primitive}. Add it, as in --multimap-key {primitive.Name}=string"
+            );
         ReadOnlySpan<byte> rest = entry.Key;
         var key = new ByteWriter(rest.Length);
         try
         {
-            foreach (var part in parts) part.WriteBoxed(part.ReadBoxed(ref rest, isLast: false), key, isLast: false);
-            return entry.Key.AsSpan().StartsWith(key.Written) ? entry with { KeyLength = key.Length }
+            foreach (var part in parts)
+                part.WriteBoxed(part.ReadBoxed(ref rest, isLast: false), key, isLast: false);
+            return entry.Key.AsSpan().StartsWith(key.Written)
+                ? entry with
+                {
+                    KeyLength = key.Length,
+                }
                 : throw new FormatException("it has another encoding");
         }
         catch (FormatException otherType)

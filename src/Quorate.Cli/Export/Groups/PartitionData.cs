@@ -16,11 +16,12 @@ internal sealed class PartitionData : GroupData
     {
         foreach (var part in await RowsOf(primitive).SplitAsync(default))
         {
-            for (var next = ReadPageAsync(part, [], pageEntries); next is not null;)
+            for (var next = ReadPageAsync(part, [], pageEntries); next is not null; )
             {
                 var (page, cursor) = await next;
                 next = cursor.Length == 0 ? null : ReadPageAsync(part, cursor, pageEntries); // overlaps with the caller's work
-                if (page.Entries.Count > 0) yield return page;
+                if (page.Entries.Count > 0)
+                    yield return page;
             }
         }
     }
@@ -32,7 +33,8 @@ internal sealed class PartitionData : GroupData
         call.Arguments.Ensure(sizeof(long) + sizeof(int) + entries.Sum(static entry => entry.Bytes));
         call.Arguments.Int64(primitive.Family.Code);
         call.Arguments.Int32(entries.Count);
-        foreach (var entry in entries) entry.Write(call.Arguments);
+        foreach (var entry in entries)
+            entry.Write(call.Arguments);
         await call.Start((DataOperation)ExportOperation.Load, "load", default);
         End(rows, call);
     }
@@ -47,7 +49,8 @@ internal sealed class PartitionData : GroupData
         await call.Start((DataOperation)ExportOperation.Export, "export", default);
         var r = new ByteReader(call.Bytes.Written);
         var page = new EntryPage(KeyFamily.From(r.Int64()), []);
-        for (int left = r.Count(ExportEntry.FixedBytes); left > 0; left--) page.Entries.Add(ExportEntry.Read(ref r));
+        for (int left = r.Count(ExportEntry.FixedBytes); left > 0; left--)
+            page.Entries.Add(ExportEntry.Read(ref r));
         byte[] next = r.Sized().ToArray();
         End(rows, call);
         return r.Ok ? (page, next) : throw rows.Unreadable();

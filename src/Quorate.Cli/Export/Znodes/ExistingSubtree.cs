@@ -15,13 +15,15 @@ internal sealed class ExistingSubtree(ZnodeSession session, string root, bool re
     /// <summary>Deleting an ephemeral node could give a lock a second owner.</summary>
     public static void ThrowIfEphemeral(ZnodeRequest node)
     {
-        if (node.Stat().Owner != 0) throw new CommandException($"the znode {node.Path} is ephemeral. Stop the client that owns it", 1);
+        if (node.Stat().Owner != 0)
+            throw new CommandException($"the znode {node.Path} is ephemeral. Stop the client that owns it", 1);
     }
 
     public async Task CheckAsync(IEnumerable<List<Znode>> batches, List<string> warnings)
     {
         var surplus = new HashSet<string>();
-        if (replaces) await VisitAsync([root], paths => KeepProtectedAsync(paths, surplus));
+        if (replaces)
+            await VisitAsync([root], paths => KeepProtectedAsync(paths, surplus));
         string? unverified = null;
         foreach (var batch in batches)
         {
@@ -32,16 +34,18 @@ internal sealed class ExistingSubtree(ZnodeSession session, string root, bool re
             await CheckCreatesAsync(nodes.Where(static node => !node.Exists).Select(static node => node.Wanted.Path));
             unverified ??= staying.Find(static node => node.HidesDigests)?.Wanted.Path;
         }
-        if (surplus.FirstOrDefault() is { } extra) throw Denied(Znode.ParentOf(extra), $"replacing {extra}, which is not in the file");
+        if (surplus.FirstOrDefault() is { } extra)
+            throw Denied(Znode.ParentOf(extra), $"replacing {extra}, which is not in the file");
         if (unverified is not null)
             warnings.Add($"existing znodes such as {unverified} hide the digests in their ACLs, so only the user names were compared");
     }
 
     public Task DeleteAsync() => VisitAsync([root], async paths =>
-    {
-        foreach (var deleted in await session.SendAsync(paths.Where(path => !Stays(path)).Select(ZnodeRequest.Delete)))
-            if (deleted.Error != ErrorCode.NoNode) deleted.Checked();
-    });
+        {
+            foreach (var deleted in await session.SendAsync(paths.Where(path => !Stays(path)).Select(ZnodeRequest.Delete)))
+                if (deleted.Error != ErrorCode.NoNode)
+                    deleted.Checked();
+        });
 
     private bool Stays(string path) => !replaces || _kept.Contains(path);
 
@@ -51,16 +55,19 @@ internal sealed class ExistingSubtree(ZnodeSession session, string root, bool re
     private async Task CheckUpdatesAsync(List<ExistingZnode> nodes)
     {
         var data = nodes.Where(static node => !node.HasSameData).Select(static node => node.Wanted.Path);
-        if (await DeniedAsync(data, ZnodeRequest.ProbeWrite) is [var path, ..]) throw Denied(path, "writing its data");
+        if (await DeniedAsync(data, ZnodeRequest.ProbeWrite) is [var path, ..])
+            throw Denied(path, "writing its data");
         var acls = nodes.Where(static node => !node.HasSameAcl).Select(static node => node.Wanted.Path);
-        if (await DeniedAsync(acls, ZnodeRequest.ProbeAdmin) is [var other, ..]) throw Denied(other, "changing that ACL");
+        if (await DeniedAsync(acls, ZnodeRequest.ProbeAdmin) is [var other, ..])
+            throw Denied(other, "changing that ACL");
     }
 
     /// <summary>The admin permission is enough, because the load then admits its own identity.</summary>
     private async Task CheckCreatesAsync(IEnumerable<string> paths)
     {
         string[] closed = await DeniedAsync(await RestrictedParentsAsync(paths), ZnodeRequest.ProbeCreate);
-        if (await DeniedAsync(closed, ZnodeRequest.ProbeAdmin) is [var path, ..]) throw Denied(path, "creating children");
+        if (await DeniedAsync(closed, ZnodeRequest.ProbeAdmin) is [var path, ..])
+            throw Denied(path, "creating children");
     }
 
     private async Task KeepProtectedAsync(string[] paths, HashSet<string> found)
@@ -71,17 +78,19 @@ internal sealed class ExistingSubtree(ZnodeSession session, string root, bool re
         foreach (string path in paths.Where(path => closed.Contains(Znode.ParentOf(path))))
         {
             found.Add(path);
-            for (string kept = path; _kept.Add(kept);) kept = Znode.ParentOf(kept);
+            for (string kept = path; _kept.Add(kept); )
+                kept = Znode.ParentOf(kept);
         }
     }
 
     private async Task<string[]> RestrictedParentsAsync(IEnumerable<string> paths) =>
-    [
-        .. (await session.SendAsync(paths.Select(Znode.ParentOf).Distinct().Select(ZnodeRequest.GetAcl)))
-            .Where(static acl => acl.Error == ErrorCode.NoAuth
-                || (acl.Error != ErrorCode.NoNode && !acl.Acl(out _).Contains(ZnodeAcl.Open)))
-            .Select(static acl => acl.Path),
-    ];
+        [
+            .. (await session.SendAsync(paths.Select(Znode.ParentOf).Distinct().Select(ZnodeRequest.GetAcl)))
+                .Where(static acl =>
+                    acl.Error == ErrorCode.NoAuth || (acl.Error != ErrorCode.NoNode && !acl.Acl(out _).Contains(ZnodeAcl.Open))
+                )
+                .Select(static acl => acl.Path),
+        ];
 
     private async Task<string[]> DeniedAsync(IEnumerable<string> paths, Func<string, ZnodeRequest> probe) =>
         [.. (await session.SendAsync(paths.Select(probe))).Where(static reply => reply.IsDenied).Select(static reply => reply.AclPath)];
@@ -91,7 +100,8 @@ internal sealed class ExistingSubtree(ZnodeSession session, string root, bool re
     {
         await Task.Yield(); // a deep tree must not exhaust the stack
         var lists = await session.SendAsync(parents.Select(static path => ZnodeRequest.Read(OpCode.GetChildren2, path)));
-        var paths = lists.Where(static list => list.Error != ErrorCode.NoNode)
+        var paths = lists
+            .Where(static list => list.Error != ErrorCode.NoNode)
             .SelectMany(static list => list.Children().Select(name => Znode.Combine(list.Path, name)));
         foreach (string[] some in paths.Where(static path => !Znode.IsReserved(path)).Chunk(BatchNodes))
         {

@@ -17,7 +17,8 @@ internal sealed record ExistingZnode(Znode Wanted, bool Exists, bool HasSameData
         foreach (var some in nodes.Chunk(ConcurrentNodes))
         {
             var replies = await session.SendAsync(
-                some.SelectMany(static node => new[] { ZnodeRequest.Read(OpCode.GetData, node.Path), ZnodeRequest.GetAcl(node.Path) }));
+                some.SelectMany(static node => new[] { ZnodeRequest.Read(OpCode.GetData, node.Path), ZnodeRequest.GetAcl(node.Path) })
+            );
             found.AddRange(some.Select((node, i) => Compare(node, replies[2 * i], replies[2 * i + 1])));
         }
         return found;
@@ -25,9 +26,12 @@ internal sealed record ExistingZnode(Znode Wanted, bool Exists, bool HasSameData
 
     private static ExistingZnode Compare(Znode node, ZnodeRequest data, ZnodeRequest acl)
     {
-        if (data.Error == ErrorCode.NoNode || acl.Error == ErrorCode.NoNode) return new(node, false, false, []);
-        bool isSame = data.Error != ErrorCode.NoAuth
-            && new JuteReader(data.Checked()).Buffer(out bool isNull).SequenceEqual(node.Data) && isNull == (node.Data is null);
+        if (data.Error == ErrorCode.NoNode || acl.Error == ErrorCode.NoNode)
+            return new(node, false, false, []);
+        bool isSame =
+            data.Error != ErrorCode.NoAuth
+            && new JuteReader(data.Checked()).Buffer(out bool isNull).SequenceEqual(node.Data)
+            && isNull == (node.Data is null);
         return new(node, true, isSame, acl.Error == ErrorCode.NoAuth ? [] : acl.Acl(out _));
     }
 }

@@ -27,7 +27,8 @@ internal sealed class SubtreeExport(ZnodeSession session, ExportWriter file)
             if (node.HasChildren)
             {
                 var children = await session.SendAsync(ZnodeRequest.Read(OpCode.GetChildren2, node.Path));
-                if (children.Error == ErrorCode.NoNode) continue;
+                if (children.Error == ErrorCode.NoNode)
+                    continue;
                 node = node with { Sequence = children.Stat().Sequence }; // it must cover the children that were created meanwhile
                 levels.Push(ReadAsync(children.Children().Select(name => Znode.Combine(children.Path, name)).Where(IsExported)));
             }
@@ -39,7 +40,8 @@ internal sealed class SubtreeExport(ZnodeSession session, ExportWriter file)
 
     private bool IsExported(string path)
     {
-        if (Znode.IsReserved(path)) file.Skip("znode", path, "it holds the configuration and the quotas of this cluster");
+        if (Znode.IsReserved(path))
+            file.Skip("znode", path, "it holds the configuration and the quotas of this cluster");
         return !Znode.IsReserved(path);
     }
 
@@ -48,13 +50,17 @@ internal sealed class SubtreeExport(ZnodeSession session, ExportWriter file)
         foreach (string[] some in paths.Chunk(ConcurrentNodes))
         {
             var replies = await session.SendAsync(
-                some.SelectMany(static path => new[] { ZnodeRequest.Read(OpCode.GetData, path), ZnodeRequest.GetAcl(path) }));
+                some.SelectMany(static path => new[] { ZnodeRequest.Read(OpCode.GetData, path), ZnodeRequest.GetAcl(path) })
+            );
             for (int i = 0; i < replies.Length; i += 2)
             {
                 var (data, acl) = (replies[i], replies[i + 1]);
-                if (data.Error == ErrorCode.NoNode || acl.Error == ErrorCode.NoNode) continue; // it was deleted meanwhile
-                if (data.Stat().Owner != 0) file.Skip("znode", data.Path, "it is ephemeral");
-                else yield return Decode(data, acl);
+                if (data.Error == ErrorCode.NoNode || acl.Error == ErrorCode.NoNode)
+                    continue; // it was deleted meanwhile
+                if (data.Stat().Owner != 0)
+                    file.Skip("znode", data.Path, "it is ephemeral");
+                else
+                    yield return Decode(data, acl);
             }
         }
     }
@@ -64,13 +70,21 @@ internal sealed class SubtreeExport(ZnodeSession session, ExportWriter file)
         var acl = access.Acl(out var r);
         if (acl.Any(static entry => entry.IsHidden))
         {
-            throw new CommandException($"cannot export the ACL of the znode {data.Path}: its digests are hidden. "
-                + "Add --auth USER:PASSWORD with an identity that has the admin permission", 1);
+            throw new CommandException(
+                $"cannot export the ACL of the znode {data.Path}: its digests are hidden. "
+                    + "Add --auth USER:PASSWORD with an identity that has the admin permission",
+                1
+            );
         }
         r.Bytes(TreeStat.Size);
         _lacksOwners |= r.Remaining == 0;
         byte[] bytes = new JuteReader(data.Checked()).Buffer(out bool isNull).ToArray();
         var stat = data.Stat();
-        return new(data.Path, isNull ? null : bytes, acl) { Owner = r.Long(), Sequence = stat.Sequence, HasChildren = stat.Children > 0 };
+        return new(data.Path, isNull ? null : bytes, acl)
+        {
+            Owner = r.Long(),
+            Sequence = stat.Sequence,
+            HasChildren = stat.Children > 0,
+        };
     }
 }

@@ -9,7 +9,8 @@ namespace Quorate.Cli.Export;
 /// </summary>
 internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, string root, ExistingData existing, int maxSequenceGap) : ILoad
 {
-    private const int BatchNodes = 1_000, BatchBytes = 256 * 1024;
+    private const int BatchNodes = 1_000,
+        BatchBytes = 256 * 1024;
 
     /// <summary>Larger data is set separately, because a create is longer than the setData that may have written it.</summary>
     private const int InlineBytes = 64 * 1024;
@@ -22,31 +23,37 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
 
     public async Task CheckAsync()
     {
-        foreach (var _ in ReadNodes()) _hasNodes = true;
+        foreach (var _ in ReadNodes())
+            _hasNodes = true;
         string identity = "quorate-load:" + file.ReadSecret();
         session.AddIdentity(identity);
         _loader = new(ZnodeAcl.All, "digest", ZooKeeperConnection.DigestOf(identity));
         var target = await session.SendAsync(ZnodeRequest.Read(OpCode.Exists, root));
-        if (target.Error == ErrorCode.NoNode) return;
+        if (target.Error == ErrorCode.NoNode)
+            return;
         var stat = target.Stat();
         if (existing == ExistingData.Refuse && (stat.DataLength > 0 || stat.Children > (root == "/" ? 1 : 0)))
             throw new CommandException($"the znode {root} already has data or children. {LoadCommand.ExistingDataAdvice}", 1);
         ExistingSubtree.ThrowIfEphemeral(target);
         _target = new(session, root, existing == ExistingData.Replace);
-        if (_hasNodes) await _target.CheckAsync(Batches(ReadNodes()), Warnings);
+        if (_hasNodes)
+            await _target.CheckAsync(Batches(ReadNodes()), Warnings);
     }
 
     public async Task WriteAsync()
     {
-        if (!_hasNodes) return;
-        if (existing == ExistingData.Replace && _target is not null) await _target.DeleteAsync();
+        if (!_hasNodes)
+            return;
+        if (existing == ExistingData.Replace && _target is not null)
+            await _target.DeleteAsync();
         await CreateAncestorsAsync();
         foreach (var batch in Batches(ReadNodes()))
             await CreateAsync((_target is null ? batch : await UpdateAsync(batch)).ConvertAll(WithLoader));
         foreach (var batch in Batches(ReadNodes().Where(static node => node.Sequence > 0 || AdmitsLoader(node))))
         {
             var stats = await session.SendAsync(batch.Select(static node => ZnodeRequest.Read(OpCode.Exists, node.Path)));
-            foreach (var steps in batch.Zip(stats, AdvanceSequence).SelectMany(static steps => steps).Chunk(32)) await ChangeAsync(steps);
+            foreach (var steps in batch.Zip(stats, AdvanceSequence).SelectMany(static steps => steps).Chunk(32))
+                await ChangeAsync(steps);
             await ChangeUnlessFinishedAsync(batch.Where(AdmitsLoader).Select(ZnodeRequest.SetAcl));
         }
     }
@@ -65,7 +72,8 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
         {
             batch.Add(node);
             bytes += node.Path.Length + (node.Data?.Length ?? 0) + node.Acl.Sum(static entry => entry.Id.Length);
-            if (batch.Count < BatchNodes && bytes < BatchBytes) continue;
+            if (batch.Count < BatchNodes && bytes < BatchBytes)
+                continue;
             yield return batch;
             (batch, bytes) = ([], 0);
         }
@@ -83,25 +91,35 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
             var node = Znode.Read(line);
             string parent = Znode.ParentOf(node.Path);
             int depth = ancestors.Count;
-            while (ancestors.TryPeek(out string? last) && last != parent) ancestors.Pop();
-            if (previous is null && node.Path != source) throw new FormatException($"the first znode must be {source}");
+            while (ancestors.TryPeek(out string? last) && last != parent)
+                ancestors.Pop();
+            if (previous is null && node.Path != source)
+                throw new FormatException($"the first znode must be {source}");
             if (previous is not null && (ancestors.Count == 0 || node.Path == source))
                 throw new FormatException($"the znode {node.Path} must follow its parent, or a descendant of its parent");
-            if (previous is not null) yield return previous with { HasChildren = ancestors.Count == depth };
+            if (previous is not null)
+                yield return previous with
+                {
+                    HasChildren = ancestors.Count == depth,
+                };
             ancestors.Push(node.Path);
             previous = node with { Path = node.Path == source ? root : Znode.Combine(root, node.Path[source.Length..].TrimStart('/')) };
-            if (Znode.IsReserved(previous.Path)) throw new FormatException($"the path {previous.Path} is reserved. Use another --path");
+            if (Znode.IsReserved(previous.Path))
+                throw new FormatException($"the path {previous.Path} is reserved. Use another --path");
         }
-        if (previous is not null) yield return previous;
+        if (previous is not null)
+            yield return previous;
     }
 
     private async Task CreateAncestorsAsync()
     {
         for (int slash = root.IndexOf('/', 1); slash > 0; slash = root.IndexOf('/', slash + 1))
         {
-            if ((await session.SendAsync(ZnodeRequest.Read(OpCode.Exists, root[..slash]))).Error != ErrorCode.NoNode) continue;
+            if ((await session.SendAsync(ZnodeRequest.Read(OpCode.Exists, root[..slash]))).Error != ErrorCode.NoNode)
+                continue;
             var created = await session.SendAsync(ZnodeRequest.Create(new(root[..slash], [], [ZnodeAcl.Open])));
-            if (created.Error != ErrorCode.NodeExists) created.Checked();
+            if (created.Error != ErrorCode.NodeExists)
+                created.Checked();
         }
     }
 
@@ -113,9 +131,12 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
         var admissions = new List<ZnodeRequest>();
         foreach (var node in found.Where(static node => node.Exists))
         {
-            if (!node.HasSameData) updates.Add(ZnodeRequest.SetData(node.Wanted));
-            if (!node.HasSameAcl) updates.Add(ZnodeRequest.SetAcl(WithLoader(node.Wanted)));
-            else if (AdmitsLoader(node.Wanted)) admissions.Add(ZnodeRequest.SetAcl(WithLoader(node.Wanted)));
+            if (!node.HasSameData)
+                updates.Add(ZnodeRequest.SetData(node.Wanted));
+            if (!node.HasSameAcl)
+                updates.Add(ZnodeRequest.SetAcl(WithLoader(node.Wanted)));
+            else if (AdmitsLoader(node.Wanted))
+                admissions.Add(ZnodeRequest.SetAcl(WithLoader(node.Wanted)));
         }
         await ChangeAsync(updates);
         await ChangeUnlessFinishedAsync(admissions);
@@ -126,20 +147,25 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
     private async Task ChangeUnlessFinishedAsync(IEnumerable<ZnodeRequest> requests)
     {
         foreach (var request in await session.SendAsync(requests))
-            if (request.Error is not (ErrorCode.NoAuth or ErrorCode.NoNode)) request.Checked();
+            if (request.Error is not (ErrorCode.NoAuth or ErrorCode.NoNode))
+                request.Checked();
     }
 
     private async Task CreateAsync(List<Znode> nodes)
     {
         var replies = await session.SendAsync(
-            nodes.Select(static node => ZnodeRequest.Create(IsLarge(node) ? node with { Data = [] } : node)));
+            nodes.Select(static node => ZnodeRequest.Create(IsLarge(node) ? node with { Data = [] } : node))
+        );
         var updates = new List<ZnodeRequest>();
         foreach (var (node, created) in nodes.Zip(replies))
         {
-            if (created.Error != ErrorCode.NodeExists) created.Checked();
+            if (created.Error != ErrorCode.NodeExists)
+                created.Checked();
             bool existed = created.Error == ErrorCode.NodeExists && (!created.IsRepeated || existing == ExistingData.Merge);
-            if (existed || IsLarge(node)) updates.Add(ZnodeRequest.SetData(node));
-            if (existed) updates.Add(ZnodeRequest.SetAcl(node));
+            if (existed || IsLarge(node))
+                updates.Add(ZnodeRequest.SetData(node));
+            if (existed)
+                updates.Add(ZnodeRequest.SetAcl(node));
         }
         await ChangeAsync(updates);
     }
@@ -149,22 +175,28 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
         foreach (var request in await session.SendAsync(requests))
         {
             // The first attempt of a setACL may have removed the permission to repeat it. An empty container or TTL node may be gone.
-            bool isDone = request is { Operation: OpCode.SetAcl, Error: ErrorCode.NoAuth, IsRepeated: true }
-                or { Operation: OpCode.SetAcl, Error: ErrorCode.NoNode };
-            if (!isDone) request.Checked();
+            bool isDone =
+                request
+                is { Operation: OpCode.SetAcl, Error: ErrorCode.NoAuth, IsRepeated: true }
+                    or { Operation: OpCode.SetAcl, Error: ErrorCode.NoNode };
+            if (!isDone)
+                request.Checked();
         }
     }
 
     /// <summary>Creates and deletes a child as often as the counter is behind. ZooKeeper has no other way to advance it.</summary>
     private IEnumerable<ZnodeRequest> AdvanceSequence(Znode node, ZnodeRequest stat)
     {
-        if (stat.Error == ErrorCode.NoNode) yield break;
+        if (stat.Error == ErrorCode.NoNode)
+            yield break;
         int gap = node.Sequence - stat.Stat().Sequence;
         if (gap > maxSequenceGap)
         {
-            Warnings.Add($"the sequence counter of {node.Path} is {node.Sequence - gap} instead of {node.Sequence}, so new sequential "
-                + $"children can collide with loaded ones or sort before them. Load again with --merge --max-sequence-gap {gap}"
-                + (AdmitsLoader(node) ? ", to another --path if the ACL of that znode does not let you change it" : ""));
+            Warnings.Add(
+                $"the sequence counter of {node.Path} is {node.Sequence - gap} instead of {node.Sequence}, so new sequential "
+                    + $"children can collide with loaded ones or sort before them. Load again with --merge --max-sequence-gap {gap}"
+                    + (AdmitsLoader(node) ? ", to another --path if the ACL of that znode does not let you change it" : "")
+            );
             yield break;
         }
         string child = Znode.Combine(node.Path, ZnodeRequest.TemporaryChild);

@@ -10,12 +10,17 @@ internal sealed class ZnodeRequest
 {
     public const string TemporaryChild = ".quorate-load";
     public const string AuthAdvice = "If that ACL gives a digest identity the permission, add --auth USER:PASSWORD";
-    private const int EphemeralFlag = 1, ContainerFlag = 4, TtlFlag = 5, AnyVersion = -1, WrongVersion = -2;
+    private const int EphemeralFlag = 1,
+        ContainerFlag = 4,
+        TtlFlag = 5,
+        AnyVersion = -1,
+        WrongVersion = -2;
 
     private ZnodeRequest(int operation, string path)
     {
         (Operation, Path) = (operation, path);
-        if (operation is not (OpCode.Multi or OpCode.Auth or OpCode.CloseSession)) Body.JuteString(path);
+        if (operation is not (OpCode.Multi or OpCode.Auth or OpCode.CloseSession))
+            Body.JuteString(path);
     }
 
     public int Operation { get; }
@@ -55,53 +60,56 @@ internal sealed class ZnodeRequest
     public static ZnodeRequest Close() => new(OpCode.CloseSession, "/");
 
     public static ZnodeRequest Authenticate(string credentials) => Of(OpCode.Auth, "/", w =>
-    {
-        w.JuteInt(0);
-        w.JuteString("digest");
-        w.JuteString(credentials);
-    });
+        {
+            w.JuteInt(0);
+            w.JuteString("digest");
+            w.JuteString(credentials);
+        });
 
     public static ZnodeRequest Create(Znode node)
     {
-        var (operation, flags) = node.Owner == NodeOwner.Container ? (OpCode.CreateContainer, ContainerFlag)
-            : NodeOwner.IsTtl(node.Owner) ? (OpCode.CreateTtl, TtlFlag) : (OpCode.Create, 0);
+        var (operation, flags) =
+            node.Owner == NodeOwner.Container ? (OpCode.CreateContainer, ContainerFlag)
+            : NodeOwner.IsTtl(node.Owner) ? (OpCode.CreateTtl, TtlFlag)
+            : (OpCode.Create, 0);
         return Of(operation, node.Path, w =>
         {
             w.JuteBuffer(node.Data, node.Data is null);
             node.WriteAcl(w);
             w.JuteInt(flags);
-            if (flags == TtlFlag) w.JuteLong(NodeOwner.Ttl(node.Owner));
+            if (flags == TtlFlag)
+                w.JuteLong(NodeOwner.Ttl(node.Owner));
         });
     }
 
     public static ZnodeRequest CreateEphemeral(Znode node) => Of(OpCode.Create, node.Path, w =>
-    {
-        w.JuteBuffer(node.Data, node.Data is null);
-        node.WriteAcl(w);
-        w.JuteInt(EphemeralFlag);
-    });
+        {
+            w.JuteBuffer(node.Data, node.Data is null);
+            node.WriteAcl(w);
+            w.JuteInt(EphemeralFlag);
+        });
 
     public static ZnodeRequest SetData(Znode node) => Of(OpCode.SetData, node.Path, w =>
-    {
-        w.JuteBuffer(node.Data, node.Data is null);
-        w.JuteInt(AnyVersion);
-    });
+        {
+            w.JuteBuffer(node.Data, node.Data is null);
+            w.JuteInt(AnyVersion);
+        });
 
     public static ZnodeRequest SetAcl(Znode node) => Of(OpCode.SetAcl, node.Path, w =>
-    {
-        node.WriteAcl(w);
-        w.JuteInt(AnyVersion);
-    });
+        {
+            node.WriteAcl(w);
+            w.JuteInt(AnyVersion);
+        });
 
     public static ZnodeRequest Multi(string path, IEnumerable<ZnodeRequest> parts) => Of(OpCode.Multi, path, w =>
-    {
-        foreach (var part in parts)
         {
-            w.MultiHeader(part.Operation, false, -1);
-            w.Bytes(part.Body.Written);
-        }
-        w.MultiHeader(-1, true, -1);
-    });
+            foreach (var part in parts)
+            {
+                w.MultiHeader(part.Operation, false, -1);
+                w.Bytes(part.Body.Written);
+            }
+            w.MultiHeader(-1, true, -1);
+        });
 
     /// <summary>Reads the Stat with which the reply ends. The sequence is the stored cversion (zookeeper.md §2.2).</summary>
     public (int Sequence, long Owner, int DataLength, int Children) Stat()
@@ -119,7 +127,8 @@ internal sealed class ZnodeRequest
     {
         var r = new JuteReader(Checked());
         string[] names = new string[r.Count(sizeof(int), out _)];
-        for (int i = 0; i < names.Length; i++) names[i] = Encoding.UTF8.GetString(r.Buffer(out _));
+        for (int i = 0; i < names.Length; i++)
+            names[i] = Encoding.UTF8.GetString(r.Buffer(out _));
         return names;
     }
 
@@ -134,8 +143,10 @@ internal sealed class ZnodeRequest
     }
 
     /// <summary>Gets the body of the reply, or throws if the request failed.</summary>
-    public ReadOnlySpan<byte> Checked() => FirstError() is not 0 and var error
-        ? throw new CommandException($"cannot access the znode {Path}: {Describe(error)}", 1) : Reply.Span;
+    public ReadOnlySpan<byte> Checked() =>
+        FirstError() is not 0 and var error
+            ? throw new CommandException($"cannot access the znode {Path}: {Describe(error)}", 1)
+            : Reply.Span;
 
     private int FirstError()
     {
@@ -158,15 +169,16 @@ internal sealed class ZnodeRequest
         return request;
     }
 
-    private string Describe(int error) => error switch
-    {
-        ErrorCode.NoAuth => $"the ACL of {AclPath} denies it. {AuthAdvice}",
-        ErrorCode.NoNode or ErrorCode.NotEmpty or ErrorCode.NodeExists => "another client changed the subtree",
-        ErrorCode.NoChildrenForEphemerals => "its parent is ephemeral",
-        ErrorCode.InvalidAcl => "the cluster does not accept its ACL",
-        ErrorCode.SystemError => "the members have no disk space or memory for it",
-        ErrorCode.Unimplemented => "TTL nodes require extendedTypesEnabled",
-        -125 => "a quota is exceeded",
-        _ => $"ZooKeeper error {error}",
-    };
+    private string Describe(int error) =>
+        error switch
+        {
+            ErrorCode.NoAuth => $"the ACL of {AclPath} denies it. {AuthAdvice}",
+            ErrorCode.NoNode or ErrorCode.NotEmpty or ErrorCode.NodeExists => "another client changed the subtree",
+            ErrorCode.NoChildrenForEphemerals => "its parent is ephemeral",
+            ErrorCode.InvalidAcl => "the cluster does not accept its ACL",
+            ErrorCode.SystemError => "the members have no disk space or memory for it",
+            ErrorCode.Unimplemented => "TTL nodes require extendedTypesEnabled",
+            -125 => "a quota is exceeded",
+            _ => $"ZooKeeper error {error}",
+        };
 }

@@ -15,12 +15,15 @@ namespace Quorate.Cli.Export;
 /// </summary>
 internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<string> credentials) : IAsyncDisposable
 {
-    private const int ReplyHeaderBytes = 16, MaxHandshakeBytes = 1024, AuthXid = -4;
+    private const int ReplyHeaderBytes = 16,
+        MaxHandshakeBytes = 1024,
+        AuthXid = -4;
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
     private readonly IReadOnlyList<string> _servers = ConnectionString.Addresses(options.ConnectionString);
     private readonly List<string> _credentials = [.. credentials];
     private readonly byte[] _length = new byte[sizeof(int)];
-    private Stream? _output, _input;
+    private Stream? _output,
+        _input;
     private byte[] _password = new byte[16];
     private long _session;
     private int _server;
@@ -45,17 +48,20 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
             bool isSent = false;
             try
             {
-                if (_output is null) await ConnectAsync(_servers[_server]);
+                if (_output is null)
+                    await ConnectAsync(_servers[_server]);
                 isSent = true;
                 await ExchangeAsync(open);
             }
             catch (Exception lost) when (IsConnectionFailure(lost))
             {
                 Disconnect();
-                if (failedAt == 0 || open.Count < before) (failedAt, attempts) = (Stopwatch.GetTimestamp(), 0);
+                if (failedAt == 0 || open.Count < before)
+                    (failedAt, attempts) = (Stopwatch.GetTimestamp(), 0);
                 if (attempts >= _servers.Count && Stopwatch.GetElapsedTime(failedAt) > options.SessionTimeout)
                     throw Unavailable(open.Peek(), isSent, lost);
-                foreach (var request in open) request.IsRepeated |= isSent;
+                foreach (var request in open)
+                    request.IsRepeated |= isSent;
                 _server = (_server + 1) % _servers.Count;
                 await Task.Delay(s_pause);
             }
@@ -66,7 +72,8 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
     public async ValueTask DisposeAsync()
     {
         // The session owns nothing, and expires by itself if this fails.
-        if (_output is not null) await ExchangeAsync(new([ZnodeRequest.Close()])).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_output is not null)
+            await ExchangeAsync(new([ZnodeRequest.Close()])).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Disconnect();
     }
 
@@ -87,9 +94,15 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
             OperationCanceledException => "no response in time",
             _ => cause.Message.TrimEnd('.'),
         };
-        return new($"cannot access the znode {request.Path} at {_servers[_server]}: {reason}. " + (isSent
-            ? $"Check that jute.maxbuffer allows a request of {request.Body.Length + 2 * sizeof(int)} bytes"
-            : "Check the TLS options, and list several members in --servers"), 1);
+        return new(
+            $"cannot access the znode {request.Path} at {_servers[_server]}: {reason}. "
+                + (
+                    isSent
+                        ? $"Check that jute.maxbuffer allows a request of {request.Body.Length + 2 * sizeof(int)} bytes"
+                        : "Check the TLS options, and list several members in --servers"
+                ),
+            1
+        );
     }
 
     private async Task ConnectAsync(string address)
@@ -105,14 +118,17 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
         }
         finally
         {
-            if (_output is null) socket.Dispose();
+            if (_output is null)
+                socket.Dispose();
         }
-        if (options.Tls is { } tls) _output = await TlsHandshake.ConnectAsync(_output, host, tls, timeout.Token);
+        if (options.Tls is { } tls)
+            _output = await TlsHandshake.ConnectAsync(_output, host, tls, timeout.Token);
         _input = new BufferedStream(_output, 64 * 1024);
         await ShakeHandsAsync(timeout.Token);
         ZnodeRequest[] setup = [.. _credentials.Select(ZnodeRequest.Authenticate), ZnodeRequest.Sync()];
         await ExchangeAsync(new(setup));
-        foreach (var request in setup) request.Checked();
+        foreach (var request in setup)
+            request.Checked();
     }
 
     /// <summary>Resumes the session if it can, so that requests on the previous connection can no longer take effect.</summary>
@@ -130,7 +146,8 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
         var r = new JuteReader(await ReadFrameAsync(MaxHandshakeBytes, timeout));
         r.Int();
         (_session, _password) = r.Int() > 0 ? (r.Long(), r.Buffer(out _).ToArray()) : (0, _password);
-        if (_session == 0) throw new IOException("the session has expired");
+        if (_session == 0)
+            throw new IOException("the session has expired");
     }
 
     /// <summary>Reads while it writes, because a server stops reading from a client that leaves its replies unread.</summary>
@@ -154,7 +171,8 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
             byte[] reply = await ReadFrameAsync(Array.MaxLength, timeout.Token);
             request.Error = BinaryPrimitives.ReadInt32BigEndian(reply.AsSpan(ReplyHeaderBytes - sizeof(int)));
             request.Reply = reply.AsMemory(ReplyHeaderBytes);
-            if (request.Error is ErrorCode.SessionExpired or ErrorCode.ConnectionLoss) throw new IOException("the session was lost");
+            if (request.Error is ErrorCode.SessionExpired or ErrorCode.ConnectionLoss)
+                throw new IOException("the session was lost");
         }
         await writing;
     }
@@ -163,7 +181,8 @@ internal sealed class ZnodeSession(QuorateClientOptions options, IEnumerable<str
     {
         await _input!.ReadExactlyAsync(_length, timeout);
         int length = BinaryPrimitives.ReadInt32BigEndian(_length);
-        if (length < ReplyHeaderBytes || length > maxBytes) throw new IOException("the server does not use the ZooKeeper protocol");
+        if (length < ReplyHeaderBytes || length > maxBytes)
+            throw new IOException("the server does not use the ZooKeeper protocol");
         byte[] frame = new byte[length];
         await _input.ReadExactlyAsync(frame, timeout);
         return frame;

@@ -13,19 +13,34 @@ namespace Quorate.Cli.Export;
 /// <summary>Implements <c>quorate export --zookeeper-dir</c> (docs/export.md).</summary>
 internal sealed class DirectoryExport
 {
-    private static readonly string[] s_sources = ["--data", "--backup", "--servers"], s_settings = ["--zoo-cfg", "--config", "--set"],
+    private static readonly string[] s_sources = ["--data", "--backup", "--servers"],
+        s_settings = ["--zoo-cfg", "--config", "--set"],
         s_subsets = ["--map", "--group", "--path", "--auth"];
 
-    private readonly Option<string?> _directory = Flag.Optional<string?>("--zookeeper-dir", "DIR",
-        "Instead of FILE, write the whole tree and its sessions as a data directory that ZooKeeper starts from");
-    private readonly Option<string?> _data = Flag.Optional<string?>("--data", "DIR",
-        "With --zookeeper-dir, read this directory of a stopped member; default with --zoo-cfg: the one that `serve` uses");
-    private readonly Option<string?> _storage = Flag.Optional<string?>("--storage", "disk|mapped",
-        "Storage level to read, if the member's directory contains both");
-    private readonly Option<string?> _backup = Flag.Optional<string?>("--backup", "FILE",
-        "With --zookeeper-dir, read this backup, or - for standard input");
-    private readonly Option<bool> _noDigest = Flag.Switch("--no-digest",
-        "With --zookeeper-dir, write the snapshot for a ZooKeeper that has digest.enabled=false");
+    private readonly Option<string?> _directory = Flag.Optional<string?>(
+        "--zookeeper-dir",
+        "DIR",
+        "Instead of FILE, write the whole tree and its sessions as a data directory that ZooKeeper starts from"
+    );
+    private readonly Option<string?> _data = Flag.Optional<string?>(
+        "--data",
+        "DIR",
+        "With --zookeeper-dir, read this directory of a stopped member; default with --zoo-cfg: the one that `serve` uses"
+    );
+    private readonly Option<string?> _storage = Flag.Optional<string?>(
+        "--storage",
+        "disk|mapped",
+        "Storage level to read, if the member's directory contains both"
+    );
+    private readonly Option<string?> _backup = Flag.Optional<string?>(
+        "--backup",
+        "FILE",
+        "With --zookeeper-dir, read this backup, or - for standard input"
+    );
+    private readonly Option<bool> _noDigest = Flag.Switch(
+        "--no-digest",
+        "With --zookeeper-dir, write the snapshot for a ZooKeeper that has digest.enabled=false"
+    );
     private readonly ZooCfgOptions _zooCfg;
     private readonly ClientCommandOptions _client;
     private readonly string[] _ownOptions;
@@ -33,7 +48,8 @@ internal sealed class DirectoryExport
     public DirectoryExport(Command command, ClientCommandOptions client)
     {
         Option[] options = [_directory, _data, _storage, _backup, _noDigest];
-        foreach (var option in options) command.Options.Add(option);
+        foreach (var option in options)
+            command.Options.Add(option);
         (_zooCfg, _client) = (new ZooCfgOptions(command), client);
         _ownOptions = [.. options.Select(static option => option.Name), .. s_settings];
     }
@@ -41,13 +57,18 @@ internal sealed class DirectoryExport
     /// <summary>Returns whether the command line asks for this kind of export. Refuses a mix of the options of both kinds.</summary>
     public bool IsRequested(ParseResult parsed, string? file)
     {
-        if (Given(parsed, _ownOptions) is not [var first, ..]) return false;
-        if (parsed.GetValue(_directory) is null or "") throw new CommandException($"{first}: specify the target as --zookeeper-dir DIR");
-        if (parsed.GetValue(_data) is "") throw new CommandException("--data: specify the directory of a stopped member");
+        if (Given(parsed, _ownOptions) is not [var first, ..])
+            return false;
+        if (parsed.GetValue(_directory) is null or "")
+            throw new CommandException($"{first}: specify the target as --zookeeper-dir DIR");
+        if (parsed.GetValue(_data) is "")
+            throw new CommandException("--data: specify the directory of a stopped member");
         if ((file ?? Given(parsed, s_subsets).FirstOrDefault()) is { } other)
             throw new CommandException($"--zookeeper-dir exports the whole tree to a directory, and cannot be combined with '{other}'");
-        if (Given(parsed, s_sources) is [var one, var two, ..]) throw new CommandException($"{one} cannot be combined with {two}");
-        if (parsed.GetValue(_storage) is { } level) CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
+        if (Given(parsed, s_sources) is [var one, var two, ..])
+            throw new CommandException($"{one} cannot be combined with {two}");
+        if (parsed.GetValue(_storage) is { } level)
+            CommandException.ThrowIfNotAllowed(["disk", "mapped"], "--storage", level);
         return true;
     }
 
@@ -56,7 +77,8 @@ internal sealed class DirectoryExport
         var (options, zoo, problems) = _zooCfg.Load(parsed, []);
         bool hasDigest = !parsed.GetValue(_noDigest) && zoo?["digest.enabled"] is null or { IsTrue: true };
         // Once the directories are known, a setting that only `serve` refuses must not prevent the export.
-        if (_zooCfg.IsGiven(parsed) && options.Compatibility.DataDir is "" && problems.Count > 0) throw new CommandException(problems[0]);
+        if (_zooCfg.IsGiven(parsed) && options.Compatibility.DataDir is "" && problems.Count > 0)
+            throw new CommandException(problems[0]);
         var directory = new ExportDirectory(Path.GetFullPath(parsed.GetValue(_directory)!));
         try
         {
@@ -77,16 +99,21 @@ internal sealed class DirectoryExport
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or DiskException)
         {
-            throw new CommandException($"cannot export to {directory.Folder}: {failure.Message.TrimEnd('.')}. Check the free disk space "
-                + "and the permissions, and repeat the export before you start ZooKeeper", 1);
+            throw new CommandException(
+                $"cannot export to {directory.Folder}: {failure.Message.TrimEnd('.')}. Check the free disk space "
+                    + "and the permissions, and repeat the export before you start ZooKeeper",
+                1
+            );
         }
     }
 
     private static string[] Given(ParseResult parsed, string[] names) =>
-    [
-        .. parsed.CommandResult.Command.Options.Where(option => parsed.GetResult(option) is { Implicit: false })
-            .Select(static option => option.Name).Intersect(names),
-    ];
+        [
+            .. parsed
+                .CommandResult.Command.Options.Where(option => parsed.GetResult(option) is { Implicit: false })
+                .Select(static option => option.Name)
+                .Intersect(names),
+        ];
 
     private async Task<ExportSource> ReadAsync(ParseResult parsed, QuorateOptions options, CancellationToken interrupted)
     {
@@ -99,8 +126,11 @@ internal sealed class DirectoryExport
         if ((parsed.GetValue(_data) ?? (hasSettings && Given(parsed, s_sources) is [] ? options.Data : null)) is { } data)
         {
             using var disk = new FileDisk(static () => { });
-            return ExportSource.ReadMember(disk, Path.GetFullPath(data),
-                parsed.GetValue(_storage) is { } level ? Enum.Parse<StorageLevel>(level, ignoreCase: true) : null);
+            return ExportSource.ReadMember(
+                disk,
+                Path.GetFullPath(data),
+                parsed.GetValue(_storage) is { } level ? Enum.Parse<StorageLevel>(level, ignoreCase: true) : null
+            );
         }
         await using var backup = BackupInput.Spool(Stream.Null);
         await _client.RunAsync(parsed, async client =>

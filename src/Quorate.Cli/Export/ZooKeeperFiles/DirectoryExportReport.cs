@@ -13,9 +13,12 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     private readonly (long Entries, long Bytes) _typed = OfflineRows.Measure(source.Machine.Store);
 
     private readonly string[] _groups =
-        [.. new CatalogView(source.Machine.Store).Groups.Where(static g => g.State != GroupState.Leaving).Select(static g => g.Name)];
+    [
+        .. new CatalogView(source.Machine.Store).Groups.Where(static g => g.State != GroupState.Leaving).Select(static g => g.Name),
+    ];
 
-    private readonly ServerLine[] _servers = source.Configuration.Members is [{ Server: null }] ? []
+    private readonly ServerLine[] _servers = source.Configuration.Members is [{ Server: null }]
+        ? []
         : [.. source.Configuration.Members.Select(member => LineOf(member, zooCfg)).OrderBy(static line => line.Id)];
 
     /// <summary>Gets the content of <c>myid</c>, or null for a standalone server and for a backup.</summary>
@@ -29,7 +32,8 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     public void Show(bool isJson)
     {
         string[] warnings = [.. Warnings()];
-        foreach (string warning in warnings) Console.Error.WriteLine($"warning: {warning}");
+        foreach (string warning in warnings)
+            Console.Error.WriteLine($"warning: {warning}");
         if (isJson)
         {
             DataOutput.WriteLine(json => Write(json, warnings));
@@ -38,22 +42,26 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
         Console.WriteLine($"exported {source.Machine.Tree.NodeCount} znodes at zxid 0x{source.Position.Zxid:x} to {folder}");
         Console.WriteLine($"sessions: {tree.Sessions.Resumable} can reconnect, {SessionCount - tree.Sessions.Resumable} will expire");
         Console.WriteLine($"Only the user {Environment.UserName} can read the files. Change their owner if ZooKeeper runs as another one.");
-        if (zooCfg.DataDir.Length == 0) Console.WriteLine("If ZooKeeper has a separate dataLogDir, move its version-2 away.");
+        if (zooCfg.DataDir.Length == 0)
+            Console.WriteLine("If ZooKeeper has a separate dataLogDir, move its version-2 away.");
         if (source.Self is not null && _servers.Length > 1)
             Console.WriteLine("Export every member on its own server. Then start the ZooKeeper servers in any order.");
     }
 
     public IEnumerable<string> Warnings()
     {
-        foreach (string warning in source.Warnings) yield return warning;
+        foreach (string warning in source.Warnings)
+            yield return warning;
         if (tree.TtlNodes > 0 && !HasExtendedTypes)
             yield return $"ZooKeeper needs extendedTypesEnabled=true. Otherwise, it deletes the TTL nodes ({tree.TtlNodes}) when it starts";
         if (tree.MaxBuffer > TreeExport.DefaultMaxBuffer)
             yield return $"ZooKeeper needs -Djute.maxbuffer={tree.MaxBuffer} or more on every server, for the largest znode or session";
-        if (tree.UsesScheme("key")) yield return "ACL entries of the scheme 'key' match no client of ZooKeeper";
+        if (tree.UsesScheme("key"))
+            yield return "ACL entries of the scheme 'key' match no client of ZooKeeper";
         if (_typed.Bytes > 0)
             yield return $"ZooKeeper cannot hold maps, locks and other primitives, so they are not exported (entries: {_typed.Entries})";
-        if (_groups.Length > 0) yield return $"ZooKeeper cannot hold groups, so these are not exported: {string.Join(", ", _groups)}";
+        if (_groups.Length > 0)
+            yield return $"ZooKeeper cannot hold groups, so these are not exported: {string.Join(", ", _groups)}";
         if (source.Sessions.HoldBack is not null)
             yield return "the cluster was still waiting after a recovery. Wait for the longest session timeout before you start ZooKeeper";
         if (zooCfg.DataDir.Length > 0 && !MatchesZooCfg())
@@ -64,10 +72,16 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     }
 
     /// <summary>A member that was restored or added without a line takes its server id and other ports from zoo.cfg.</summary>
-    private static ServerLine LineOf(ConfiguredMember member, CompatibilityOptions zooCfg) => ServerLine.Of(
-        member with { Server = member.Server ?? zooCfg.Servers.FirstOrDefault(line => line.MemberId == member.Id)?.At(member.Address) });
+    private static ServerLine LineOf(ConfiguredMember member, CompatibilityOptions zooCfg) =>
+        ServerLine.Of(
+            member with
+            {
+                Server = member.Server ?? zooCfg.Servers.FirstOrDefault(line => line.MemberId == member.Id)?.At(member.Address),
+            }
+        );
 
-    private bool MatchesZooCfg() => (_servers.Length <= 1 && zooCfg.Servers.Count <= 1)
+    private bool MatchesZooCfg() =>
+        (_servers.Length <= 1 && zooCfg.Servers.Count <= 1)
         || (_servers.Length == zooCfg.Servers.Count && _servers.All(member => zooCfg.Servers.Any(line => Matches(member, line))));
 
     // A server's own line may have a wildcard address.
@@ -93,7 +107,8 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     private static void WriteArray(Utf8JsonWriter json, string name, IEnumerable<string> values)
     {
         json.WriteStartArray(name);
-        foreach (string value in values) json.WriteStringValue(value);
+        foreach (string value in values)
+            json.WriteStringValue(value);
         json.WriteEndArray();
     }
 }

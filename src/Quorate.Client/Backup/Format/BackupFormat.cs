@@ -10,7 +10,9 @@ namespace Quorate.Client;
 internal static class BackupFormat
 {
     public const ushort Version = 1;
-    public const int PreambleBytes = 10, RecordHeadBytes = 9, ChecksumBytes = 4;
+    public const int PreambleBytes = 10,
+        RecordHeadBytes = 9,
+        ChecksumBytes = 4;
 
     /// <summary>The largest content of a record. Only a slice with a large session table has more than a few megabytes.</summary>
     public const int MaxContentBytes = 1 << 30;
@@ -18,16 +20,19 @@ internal static class BackupFormat
     public static ReadOnlySpan<byte> Magic => "QURBACK\n"u8;
 
     /// <summary>Determines whether a record may follow another one. A partition that has not ended is discarded by the next one.</summary>
-    public static bool MayFollow(BackupRecord previous, BackupRecord next) => previous switch
-    {
-        BackupRecord.None => next == BackupRecord.Header,
-        BackupRecord.Header => next == BackupRecord.BeginPartition,
-        BackupRecord.BeginPartition or BackupRecord.Slice =>
-            next is BackupRecord.Slice or BackupRecord.EndPartition or BackupRecord.BeginPartition,
-        BackupRecord.EndPartition => next is BackupRecord.BeginPartition or BackupRecord.GossipChunk or BackupRecord.Trailer,
-        BackupRecord.GossipChunk => next is BackupRecord.GossipChunk or BackupRecord.Trailer,
-        _ => false,
-    };
+    public static bool MayFollow(BackupRecord previous, BackupRecord next) =>
+        previous switch
+        {
+            BackupRecord.None => next == BackupRecord.Header,
+            BackupRecord.Header => next == BackupRecord.BeginPartition,
+            BackupRecord.BeginPartition or BackupRecord.Slice => next
+                is BackupRecord.Slice
+                    or BackupRecord.EndPartition
+                    or BackupRecord.BeginPartition,
+            BackupRecord.EndPartition => next is BackupRecord.BeginPartition or BackupRecord.GossipChunk or BackupRecord.Trailer,
+            BackupRecord.GossipChunk => next is BackupRecord.GossipChunk or BackupRecord.Trailer,
+            _ => false,
+        };
 }
 
 /// <summary>The kinds of records. The numbers are stored in backup files.</summary>

@@ -10,7 +10,8 @@ namespace Quorate.Client;
 internal sealed class BackupReader
 {
     private readonly Stream _input;
-    private readonly ByteWriter _stored = new(256), _expanded = new();
+    private readonly ByteWriter _stored = new(256),
+        _expanded = new();
     private uint _checksum = ~0u;
 
     /// <summary>Reads the header.</summary>
@@ -21,9 +22,11 @@ internal sealed class BackupReader
         Read();
         var r = new ByteReader(Content.Span);
         var rules = (RulesLevel)r.Byte();
-        if (rules > RulesLevel.Latest) throw Newer("rules level", (int)rules, (int)RulesLevel.Latest);
+        if (rules > RulesLevel.Latest)
+            throw Newer("rules level", (int)rules, (int)RulesLevel.Latest);
         (ulong cluster, long time, string protocol) = (r.UInt64(), r.Int64(), r.Text());
-        if (r.Failed || time < 0 || time > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) throw Corrupted("the header is malformed");
+        if (r.Failed || time < 0 || time > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            throw Corrupted("the header is malformed");
         Header = new BackupHeader(cluster, protocol, DateTimeOffset.FromUnixTimeMilliseconds(time), rules);
     }
 
@@ -51,16 +54,22 @@ internal sealed class BackupReader
     {
         var head = new ByteReader(ReadChecked(BackupFormat.RecordHeadBytes).Span);
         (var kind, int length, int stored) = ((BackupRecord)head.Byte(), head.Int32(), head.Int32());
-        if (!BackupFormat.MayFollow(Kind, kind)) throw Corrupted($"a record of kind {kind} follows one of kind {Kind}");
-        if (stored < 0 || stored > length || length > BackupFormat.MaxContentBytes) throw Corrupted("a record has an invalid length");
+        if (!BackupFormat.MayFollow(Kind, kind))
+            throw Corrupted($"a record of kind {kind} follows one of kind {Kind}");
+        if (stored < 0 || stored > length || length > BackupFormat.MaxContentBytes)
+            throw Corrupted("a record has an invalid length");
         Kind = kind;
         Content = stored == length ? ReadChecked(stored) : Expand(ReadChecked(stored).Span, length);
         var r = new ByteReader(Content.Span);
-        if (kind == BackupRecord.BeginPartition) (Partition, Snapshot) = (r.Int32(), new(r.Int64(), r.UInt64(), r.UInt64()));
-        if (kind == BackupRecord.GossipChunk) Group = r.Text();
-        if (r.Failed) throw Corrupted("a record is malformed");
+        if (kind == BackupRecord.BeginPartition)
+            (Partition, Snapshot) = (r.Int32(), new(r.Int64(), r.UInt64(), r.UInt64()));
+        if (kind == BackupRecord.GossipChunk)
+            Group = r.Text();
+        if (r.Failed)
+            throw Corrupted("a record is malformed");
         Content = Content[r.Position..];
-        if (kind == BackupRecord.Trailer && _input.ReadByte() >= 0) throw Corrupted("more data follows the end of the backup");
+        if (kind == BackupRecord.Trailer && _input.ReadByte() >= 0)
+            throw Corrupted("more data follows the end of the backup");
         return kind != BackupRecord.Trailer;
     }
 
@@ -73,7 +82,8 @@ internal sealed class BackupReader
         BytesRead = read;
         _checksum = Crc32C.Continue(_checksum, magic);
         int version = BinaryPrimitives.ReadUInt16LittleEndian(ReadChecked(BackupFormat.PreambleBytes - magic.Length).Span);
-        if (version > BackupFormat.Version) throw Newer("format", version, BackupFormat.Version);
+        if (version > BackupFormat.Version)
+            throw Newer("format", version, BackupFormat.Version);
     }
 
     private ReadOnlyMemory<byte> ReadChecked(int count)
@@ -85,7 +95,8 @@ internal sealed class BackupReader
         if (read < bytes.Length)
             throw new InvalidDataException($"the backup is truncated after {BytesRead} bytes. Copy the file again, or use another backup");
         _checksum = Crc32C.Continue(_checksum, bytes[..count]);
-        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[count..]) != ~_checksum) throw Corrupted("a checksum does not match");
+        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[count..]) != ~_checksum)
+            throw Corrupted("a checksum does not match");
         return _stored.Array.AsMemory(0, count);
     }
 

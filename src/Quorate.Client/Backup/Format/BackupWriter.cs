@@ -10,9 +10,12 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class BackupWriter(Stream output)
 {
-    private const int BrotliQuality = 1, BrotliWindow = 22;
+    private const int BrotliQuality = 1,
+        BrotliWindow = 22;
 
-    private readonly ByteWriter _content = new(256), _compressed = new(), _record = new(256);
+    private readonly ByteWriter _content = new(256),
+        _compressed = new(),
+        _record = new(256);
     private uint _checksum = ~0u;
     private BackupRecord _previous;
 
@@ -71,7 +74,8 @@ internal sealed class BackupWriter(Stream output)
 
     private ValueTask WriteAsync(BackupRecord kind, ReadOnlySpan<byte> content, CancellationToken cancellationToken)
     {
-        if (!BackupFormat.MayFollow(_previous, kind)) throw new InvalidOperationException($"A {kind} record cannot follow {_previous}.");
+        if (!BackupFormat.MayFollow(_previous, kind))
+            throw new InvalidOperationException($"A {kind} record cannot follow {_previous}.");
         ArgumentOutOfRangeException.ThrowIfGreaterThan(content.Length, BackupFormat.MaxContentBytes);
         _previous = kind;
         var stored = Compress(content);
@@ -91,7 +95,8 @@ internal sealed class BackupWriter(Stream output)
 
     private ReadOnlySpan<byte> Compress(ReadOnlySpan<byte> content)
     {
-        if (content.IsEmpty) return content;
+        if (content.IsEmpty)
+            return content;
         _compressed.Clear();
         var shorter = _compressed.Take(content.Length - 1);
         return BrotliEncoder.TryCompress(content, shorter, out int length, BrotliQuality, BrotliWindow) ? shorter[..length] : content;

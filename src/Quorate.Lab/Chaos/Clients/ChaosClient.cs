@@ -26,12 +26,36 @@ internal enum ClientBehavior
 internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnlyList<string> servers, ulong seed)
     : WorkloadClient(world, OptionsOf(id, servers, seed))
 {
-    private enum Doing { Sync, Write, SyncedRead, Read, Number, Find, Raise, Lower, LookAtFlag, ListFlags, Lock, Unlock, LookAtLock, LastLook }
+    private enum Doing
+    {
+        Sync,
+        Write,
+        SyncedRead,
+        Read,
+        Number,
+        Find,
+        Raise,
+        Lower,
+        LookAtFlag,
+        ListFlags,
+        Lock,
+        Unlock,
+        LookAtLock,
+        LastLook,
+    }
 
-    private readonly record struct PendingRequest(Doing What, int Key, string Path, Operation? Operation, long Session, long Called,
-        bool Watch);
+    private readonly record struct PendingRequest(
+        Doing What,
+        int Key,
+        string Path,
+        Operation? Operation,
+        long Session,
+        long Called,
+        bool Watch
+    );
 
-    private const int Pipelined = 3, ThinkMicros = 6_000;
+    private const int Pipelined = 3,
+        ThinkMicros = 6_000;
     private readonly ClientBehavior _behavior = BehaviorOf(id);
     private readonly SessionChecker _session = new(id, 16);
     private readonly WatchChecker _watches = new(id);
@@ -42,8 +66,12 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
     private readonly bool[] _lockAsked = new bool[ChaosWorkload.Locks];
     private readonly List<(long Number, int Parent)> _lost = [];
     private Prng _prng = new(seed);
-    private long _tag, _nextAt, _lastSession, _lookAgainAt;
-    private bool _finding, _finishing;
+    private long _tag,
+        _nextAt,
+        _lastSession,
+        _lookAgainAt;
+    private bool _finding,
+        _finishing;
 
     public int Number { get; } = id;
 
@@ -52,20 +80,27 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     public long Events => _watches.Events;
 
-    public string Description => $"client {Number} ({_behavior}) {Client.State} at {Client.Server}, session 0x{Client.Session:x}, {_pending.Count} unanswered, {_lost.Count} to find";
+    public string Description =>
+        $"client {Number} ({_behavior}) {Client.State} at {Client.Server}, session 0x{Client.Session:x}, {_pending.Count} unanswered, {_lost.Count} to find";
 
     public override long Act(long now)
     {
-        if (Client.State != ClientState.Connected || Done) return Instant.Never;
-        if (_lost.Count > 0 && !_finding) Find();
+        if (Client.State != ClientState.Connected || Done)
+            return Instant.Never;
+        if (_lost.Count > 0 && !_finding)
+            Find();
         if (_finishing)
         {
-            if (_pending.Count == 0 && _lost.Count == 0 && now >= _lookAgainAt) SendFinalReads(now);
+            if (_pending.Count == 0 && _lost.Count == 0 && now >= _lookAgainAt)
+                SendFinalReads(now);
             return _lookAgainAt > now ? _lookAgainAt : Instant.Never;
         }
-        if (!World.Loaded || _pending.Count >= 2 * Pipelined) return Instant.Never;
-        if (now < _nextAt) return _nextAt;
-        for (long n = 1 + _prng.Below(Pipelined); n > 0; n--) SendRandomRequest();
+        if (!World.Loaded || _pending.Count >= 2 * Pipelined)
+            return Instant.Never;
+        if (now < _nextAt)
+            return _nextAt;
+        for (long n = 1 + _prng.Below(Pipelined); n > 0; n--)
+            SendRandomRequest();
         return _nextAt = now + 500 + _prng.Below(2 * ThinkMicros);
     }
 
@@ -74,19 +109,24 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
     /// <summary>Stops without closing the session, which then expires.</summary>
     public void Abandon()
     {
-        for (int i = 0; i < ChaosWorkload.Locks; i++) InvalidateLocks(i, forGood: true);
+        for (int i = 0; i < ChaosWorkload.Locks; i++)
+            InvalidateLocks(i, forGood: true);
         Done = true;
         Leave(orderly: false);
     }
 
     private static ClientBehavior BehaviorOf(int number) => (ClientBehavior)(number % 3);
 
-    private static ClientOptions OptionsOf(int number, IReadOnlyList<string> servers, ulong seed) => new()
-    {
-        Servers = servers, SessionTimeoutMillis = ChaosWorkload.SessionMillis, Seed = seed, ConnectMillis = 1_000,
-        KeepWatches = BehaviorOf(number) != ClientBehavior.Kazoo, LongestPauseMillis = BehaviorOf(number) == ClientBehavior.Kazoo ? 1_600
-            : 400,
-    };
+    private static ClientOptions OptionsOf(int number, IReadOnlyList<string> servers, ulong seed) =>
+        new()
+        {
+            Servers = servers,
+            SessionTimeoutMillis = ChaosWorkload.SessionMillis,
+            Seed = seed,
+            ConnectMillis = 1_000,
+            KeepWatches = BehaviorOf(number) != ClientBehavior.Kazoo,
+            LongestPauseMillis = BehaviorOf(number) == ClientBehavior.Kazoo ? 1_600 : 400,
+        };
 
     private void SendRandomRequest()
     {
@@ -117,11 +157,14 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     private void Write(int key)
     {
-        long expected = _prng.Chance(0.3) ? _lastVersion.GetValueOrDefault(key, -1) : -1, value = World.NextValue();
+        long expected = _prng.Chance(0.3) ? _lastVersion.GetValueOrDefault(key, -1) : -1,
+            value = World.NextValue();
         var bytes = new byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
         string path = ChaosWorkload.RegisterPath(key);
-        Send(Doing.Write, key, path, NewOperation(key, VersionedModel.Write, value, expected), tag => Client.SetData(Utf8(path), bytes, (int)expected, tag));
+        Send(Doing.Write, key, path, NewOperation(key, VersionedModel.Write, value, expected), tag =>
+            Client.SetData(Utf8(path), bytes, (int)expected, tag)
+        );
     }
 
     private void LookAt(int key)
@@ -142,7 +185,19 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
     private void CreateSequential(long number, int parent)
     {
         string path = $"{ChaosWorkload.ParentPath(parent)}/n-{number}.";
-        Send(Doing.Number, parent, path, new Operation { Client = Number, Key = number, Kind = 0, Called = 0 }, tag => Client.Create(path, default, 2, tag));
+        Send(
+            Doing.Number,
+            parent,
+            path,
+            new Operation
+            {
+                Client = Number,
+                Key = number,
+                Kind = 0,
+                Called = 0,
+            },
+            tag => Client.Create(path, default, 2, tag)
+        );
     }
 
     // After the session is reattached and synced, requests of earlier connections have taken effect or never will (sessions.md §4, §5).
@@ -157,7 +212,8 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     private void SendFlagRequest(int key)
     {
-        string path = ChaosWorkload.FlagPath(key), parent = ChaosWorkload.Root + "/flags";
+        string path = ChaosWorkload.FlagPath(key),
+            parent = ChaosWorkload.Root + "/flags";
         switch (_prng.Below(8))
         {
             case < 3:
@@ -181,7 +237,8 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     private void SendLockRequest(int number)
     {
-        if (_lockAsked[number]) return;
+        if (_lockAsked[number])
+            return;
         string path = ChaosWorkload.LockPath(number);
         if (_holds[number].Session != 0 && _prng.Chance(0.4))
         {
@@ -200,7 +257,20 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
             bool watch = MayWatch(path);
             long called = World.NextOrder();
             Sync(path);
-            Send(Doing.LookAtLock, number, path, new Operation { Client = Number, Key = number, Kind = 0, Called = called }, tag => Client.Exists(Utf8(path), watch, tag), watch);
+            Send(
+                Doing.LookAtLock,
+                number,
+                path,
+                new Operation
+                {
+                    Client = Number,
+                    Key = number,
+                    Kind = 0,
+                    Called = called,
+                },
+                tag => Client.Exists(Utf8(path), watch, tag),
+                watch
+            );
         }
     }
 
@@ -219,7 +289,9 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
         {
             string name = path;
             bool children = name == ChaosWorkload.Root + "/flags";
-            Send(Doing.LastLook, children ? 1 : 0, name, null, tag => _ = children ? Client.GetChildren2(Utf8(name), false, tag) : Client.Exists(Utf8(name), false, tag));
+            Send(Doing.LastLook, children ? 1 : 0, name, null, tag =>
+                _ = children ? Client.GetChildren2(Utf8(name), false, tag) : Client.Exists(Utf8(name), false, tag)
+            );
         }
     }
 
@@ -227,7 +299,16 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
 
     private void Sync(string path) => Send(Doing.Sync, 0, path, null, tag => Client.Sync(Utf8(path), tag));
 
-    private Operation NewOperation(int key, int kind, long input, long input2) => new() { Client = Number, Key = key, Kind = kind, Input = input, Input2 = input2, Called = World.NextOrder() };
+    private Operation NewOperation(int key, int kind, long input, long input2) =>
+        new()
+        {
+            Client = Number,
+            Key = key,
+            Kind = kind,
+            Input = input,
+            Input2 = input2,
+            Called = World.NextOrder(),
+        };
 
     private void Send(Doing what, int key, string path, Operation? operation, Action<long> send, bool watch = false)
     {
@@ -239,7 +320,8 @@ internal sealed partial class ChaosClient(ChaosWorkload world, int id, IReadOnly
     /// <summary>Stops assuming that a lock is held; with <paramref name="forGood"/>, even if the session reconnects.</summary>
     private void InvalidateLocks(int number, bool forGood)
     {
-        if (forGood) _holds[number] = default;
+        if (forGood)
+            _holds[number] = default;
         World.LockOwners.StopAssumingHeld(number, Number);
     }
 

@@ -13,7 +13,8 @@ namespace Quorate.Lab.Chaos.Clients;
 /// </summary>
 internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
 {
-    public const int Locks = 3, SessionMillis = 3_000;
+    public const int Locks = 3,
+        SessionMillis = 3_000;
     public const string Root = "/chaos";
 
     private readonly List<WorkloadClient> _actors = [];
@@ -21,7 +22,8 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
     private readonly string[] _servers;
     private Prng _prng;
     private int _clients;
-    private long _order, _value;
+    private long _order,
+        _value;
 
     public ChaosWorkload(Ensemble ensemble, ChaosStatistics statistics, ulong seed)
     {
@@ -71,7 +73,8 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         _eventLoop.Post(() => answer.SetResult(query()));
         while (!answer.Task.Wait(100))
-            if (_eventLoop.Failure is { } failure) throw new CommandException($"the clients' event loop failed: {failure}", 1);
+            if (_eventLoop.Failure is { } failure)
+                throw new CommandException($"the clients' event loop failed: {failure}", 1);
         return answer.Task.Result;
     }
 
@@ -82,19 +85,22 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
     }
 
     /// <summary>Creates a client on the event loop and starts it. Call it from another thread.</summary>
-    public T Launch<T>(Func<T> create) where T : WorkloadClient => Invoke(() =>
-    {
-        var client = create();
-        Add(client);
-        return client;
-    });
+    public T Launch<T>(Func<T> create)
+        where T : WorkloadClient =>
+        Invoke(() =>
+        {
+            var client = create();
+            Add(client);
+            return client;
+        });
 
     public void AddClient() => Add(new ChaosClient(this, ++_clients, _servers, _prng.Next()));
 
     public void Start()
     {
         foreach (var client in _actors)
-            if (client.Client.State == ClientState.New) client.Client.Start(BootClock.Now());
+            if (client.Client.State == ClientState.New)
+                client.Client.Start(BootClock.Now());
     }
 
     /// <summary>Returns a random client that has not left, or null.</summary>
@@ -109,7 +115,8 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
     public void BeginTurn(Instant now)
     {
         Now = now.Micros;
-        for (int i = 0; i < _actors.Count; i++) _actors[i].Client.Poll(now);
+        for (int i = 0; i < _actors.Count; i++)
+            _actors[i].Client.Poll(now);
     }
 
     public long Poll(Instant now)
@@ -119,7 +126,8 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
         {
             var client = _actors[i];
             client.Client.Poll(now);
-            if (!client.Gone) wake = Math.Min(wake, client.Act(now.Micros));
+            if (!client.Gone)
+                wake = Math.Min(wake, client.Act(now.Micros));
             wake = Math.Min(wake, client.Client.NextWake);
         }
         return wake;
@@ -127,7 +135,8 @@ internal sealed class ChaosWorkload : IPollable, IEventLog, IDisposable
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (level >= 3) Console.Error.WriteLine("clients: " + text);
+        if (level >= 3)
+            Console.Error.WriteLine("clients: " + text);
     }
 
     public void Dispose() => _eventLoop.Dispose();

@@ -9,11 +9,22 @@ namespace Quorate.Lab.Chaos.Clients;
 /// Fills disks by writing large nodes, bypassing the proxy, and tracks whether writes are rejected. The node count is limited so that a
 /// small disk still holds two snapshots; otherwise the member could not recover.
 /// </summary>
-internal sealed class DiskFiller(ChaosWorkload world, IReadOnlyList<string> servers) : WorkloadClient(world, new ClientOptions { Servers = servers, SessionTimeoutMillis = 15_000, LongestPauseMillis = 100 })
+internal sealed class DiskFiller(ChaosWorkload world, IReadOnlyList<string> servers)
+    : WorkloadClient(
+        world,
+        new ClientOptions
+        {
+            Servers = servers,
+            SessionTimeoutMillis = 15_000,
+            LongestPauseMillis = 100,
+        }
+    )
 {
-    private const int Bytes = 400_000, MaxNodes = 60;
+    private const int Bytes = 400_000,
+        MaxNodes = 60;
     private readonly byte[] _data = new byte[Bytes];
-    private int _made, _turn;
+    private int _made,
+        _turn;
     private long _nextAt;
     private bool _clearing;
 
@@ -28,11 +39,16 @@ internal sealed class DiskFiller(ChaosWorkload world, IReadOnlyList<string> serv
 
     public override long Act(long now)
     {
-        if (Client.State != ClientState.Connected || Client.Pending > 0 || Cleared) return Instant.Never;
-        if (now < _nextAt) return _nextAt;
-        if (_clearing) Client.Delete(Path(_made - 1), -1, 1);
-        else if (_made < MaxNodes) Client.Create(Path(_made), _data, 0, 1);
-        else Client.SetData(Path(_turn++ % MaxNodes), _data, -1, 1);
+        if (Client.State != ClientState.Connected || Client.Pending > 0 || Cleared)
+            return Instant.Never;
+        if (now < _nextAt)
+            return _nextAt;
+        if (_clearing)
+            Client.Delete(Path(_made - 1), -1, 1);
+        else if (_made < MaxNodes)
+            Client.Create(Path(_made), _data, 0, 1);
+        else
+            Client.SetData(Path(_turn++ % MaxNodes), _data, -1, 1);
         return Instant.Never;
     }
 
@@ -40,13 +56,18 @@ internal sealed class DiskFiller(ChaosWorkload world, IReadOnlyList<string> serv
 
     public override void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
-        if (Gone) return;
+        if (Gone)
+            return;
         LastAccepted = reply.Ok;
-        if (reply.Op == OpCode.Create && (reply.Ok || reply.Error == ErrorCode.NodeExists)) _made++;
-        else if (reply.Op == OpCode.Delete && (reply.Ok || reply.Error == ErrorCode.NoNode)) _made--;
-        else if (!reply.Ok && reply.Error is not (ErrorCode.ConnectionLoss or ErrorCode.SessionExpired)) Refused++;
+        if (reply.Op == OpCode.Create && (reply.Ok || reply.Error == ErrorCode.NodeExists))
+            _made++;
+        else if (reply.Op == OpCode.Delete && (reply.Ok || reply.Error == ErrorCode.NoNode))
+            _made--;
+        else if (!reply.Ok && reply.Error is not (ErrorCode.ConnectionLoss or ErrorCode.SessionExpired))
+            Refused++;
         _nextAt = World.Now + (reply.Ok ? 0 : 20_000);
     }
 
-    private static byte[] Path(int number) => Encoding.UTF8.GetBytes(ChaosWorkload.Root + "/bulk/" + number.ToString(CultureInfo.InvariantCulture));
+    private static byte[] Path(int number) =>
+        Encoding.UTF8.GetBytes(ChaosWorkload.Root + "/bulk/" + number.ToString(CultureInfo.InvariantCulture));
 }

@@ -14,7 +14,8 @@ internal sealed class KeySpace(int width, int uses, string? under, NodeCreator c
     private readonly int[] _keys = [.. Enumerable.Range(0, width)];
     private readonly int[] _used = new int[width];
     private readonly HashSet<int> _ready = [];
-    private int _next = width, _wanted;
+    private int _next = width,
+        _wanted;
 
     /// <summary>Gets the exclusive upper bound of all keys used so far.</summary>
     public int End => _next;
@@ -24,7 +25,8 @@ internal sealed class KeySpace(int width, int uses, string? under, NodeCreator c
 
     public void Prepare()
     {
-        if (under is null) return;
+        if (under is null)
+            return;
         for (; _wanted < _next + Ahead; _wanted++)
         {
             int key = _wanted;
@@ -39,7 +41,8 @@ internal sealed class KeySpace(int width, int uses, string? under, NodeCreator c
         {
             _keys[at] = _next++;
             _used[at] = 0;
-            if (_next + (Ahead / 2) > _wanted) Prepare();
+            if (_next + (Ahead / 2) > _wanted)
+                Prepare();
         }
         return _keys[at];
     }

@@ -4,7 +4,16 @@ using Quorate.ZooKeeper;
 namespace Quorate.Lab.Chaos.Clients;
 
 /// <summary>Creates the nodes that the other clients need, retrying as necessary. It bypasses the proxy.</summary>
-internal sealed class NodeCreator(ChaosWorkload world, IReadOnlyList<string> servers) : WorkloadClient(world, new ClientOptions { Servers = servers, SessionTimeoutMillis = 10_000, LongestPauseMillis = 200 })
+internal sealed class NodeCreator(ChaosWorkload world, IReadOnlyList<string> servers)
+    : WorkloadClient(
+        world,
+        new ClientOptions
+        {
+            Servers = servers,
+            SessionTimeoutMillis = 10_000,
+            LongestPauseMillis = 200,
+        }
+    )
 {
     private const int Max = 200;
     private readonly Queue<(string Path, byte[] Data, Action? Done)> _wanted = new();
@@ -28,8 +37,11 @@ internal sealed class NodeCreator(ChaosWorkload world, IReadOnlyList<string> ser
 
     public override void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
-        if (!_asked.Remove(reply.Tag, out var asked)) return;
-        if (reply.Ok || reply.Error == ErrorCode.NodeExists) asked.Done?.Invoke();
-        else _wanted.Enqueue(asked);
+        if (!_asked.Remove(reply.Tag, out var asked))
+            return;
+        if (reply.Ok || reply.Error == ErrorCode.NodeExists)
+            asked.Done?.Invoke();
+        else
+            _wanted.Enqueue(asked);
     }
 }

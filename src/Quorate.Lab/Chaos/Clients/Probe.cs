@@ -11,12 +11,22 @@ namespace Quorate.Lab.Chaos.Clients;
 /// error, and reconnects to the same member.
 /// </summary>
 internal sealed class Probe(ChaosWorkload world, int index, string server)
-    : WorkloadClient(world,
-        new ClientOptions { Servers = [server], SessionTimeoutMillis = 15_000, LongestPauseMillis = 16, ConnectMillis = 2_000 })
+    : WorkloadClient(
+        world,
+        new ClientOptions
+        {
+            Servers = [server],
+            SessionTimeoutMillis = 15_000,
+            LongestPauseMillis = 16,
+            ConnectMillis = 2_000,
+        }
+    )
 {
     private readonly byte[] _path = Encoding.UTF8.GetBytes(PathOf(index));
     private TaskCompletionSource<(double Millis, bool Reconnected)>? _found;
-    private long _since, _sent, _tag;
+    private long _since,
+        _sent,
+        _tag;
     private bool _reconnected;
 
     public static string PathOf(int index) => ChaosWorkload.Root + "/probe/" + index.ToString(CultureInfo.InvariantCulture);
@@ -37,25 +47,31 @@ internal sealed class Probe(ChaosWorkload world, int index, string server)
 
     public override void OnState(ZooKeeperClient client, ClientState state)
     {
-        if (_found is null) return;
-        if (state == ClientState.Disconnected) _reconnected = true;
-        if (state == ClientState.Connected) Write();
+        if (_found is null)
+            return;
+        if (state == ClientState.Disconnected)
+            _reconnected = true;
+        if (state == ClientState.Connected)
+            Write();
     }
 
     public override void OnReply(ZooKeeperClient client, in ClientReply reply)
     {
-        if (_found is null || reply.Tag != _tag) return;
+        if (_found is null || reply.Tag != _tag)
+            return;
         if (reply.Ok && _sent >= _since)
         {
             _found.TrySetResult((Stopwatch.GetElapsedTime(_since).TotalMilliseconds, _reconnected));
             _found = null;
         }
-        else if (reply.Error is not (ErrorCode.ConnectionLoss or ErrorCode.SessionExpired)) Write();
+        else if (reply.Error is not (ErrorCode.ConnectionLoss or ErrorCode.SessionExpired))
+            Write();
     }
 
     private void Write()
     {
-        if (Client.State != ClientState.Connected) return;
+        if (Client.State != ClientState.Connected)
+            return;
         _sent = Stopwatch.GetTimestamp();
         Client.SetData(_path, "measured"u8, -1, ++_tag);
     }

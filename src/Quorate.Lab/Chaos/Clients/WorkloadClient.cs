@@ -33,7 +33,9 @@ internal abstract class WorkloadClient : IClientListener
     public void Leave(bool orderly)
     {
         Gone = true;
-        if (orderly) Client.Close();
-        else Client.Abandon();
+        if (orderly)
+            Client.Close();
+        else
+            Client.Abandon();
     }
 }

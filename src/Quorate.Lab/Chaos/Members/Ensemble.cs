@@ -65,7 +65,8 @@ internal abstract class Ensemble(int count, string directory, int ports) : IDisp
     /// <summary>Returns leader, follower or an empty string. Do not call it for a paused member.</summary>
     public string RoleOf(int index)
     {
-        if (!IsRunning(index)) return "";
+        if (!IsRunning(index))
+            return "";
         string answer = FourLetterClient.Send(ClientOf(index), "srvr");
         int at = answer.IndexOf("Mode: ", StringComparison.Ordinal);
         return at < 0 ? "" : answer[(at + 6)..].Split('\n')[0].Trim();
@@ -75,7 +76,8 @@ internal abstract class Ensemble(int count, string directory, int ports) : IDisp
 
     public void Dispose()
     {
-        foreach (var process in _processes) process?.Dispose();
+        foreach (var process in _processes)
+            process?.Dispose();
     }
 
     protected abstract IReadOnlyList<string> CommandOf(int index);

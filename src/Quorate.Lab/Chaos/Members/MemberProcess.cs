@@ -18,7 +18,8 @@ internal sealed class MemberProcess : IDisposable
         string[] all = [.. File.Exists(SetPriv) ? new[] { SetPriv, "--pdeathsig", "KILL" } : [], .. shell, .. command];
         var start = new ProcessStartInfo(all[0], all[1..]) { RedirectStandardInput = true };
         // The members must not inherit settings from the environment.
-        foreach (string key in start.Environment.Keys.Where(k => k.StartsWith("QUORATE_", StringComparison.Ordinal)).ToArray()) start.Environment.Remove(key);
+        foreach (string key in start.Environment.Keys.Where(k => k.StartsWith("QUORATE_", StringComparison.Ordinal)).ToArray())
+            start.Environment.Remove(key);
         _process = Process.Start(start)!;
     }
 
@@ -34,7 +35,8 @@ internal sealed class MemberProcess : IDisposable
 
     public void WaitForExit()
     {
-        if (!_process.WaitForExit(10_000)) throw new CommandException($"process {_process.Id} did not exit after it was killed", 1);
+        if (!_process.WaitForExit(10_000))
+            throw new CommandException($"process {_process.Id} did not exit after it was killed", 1);
     }
 
     public void Dispose()

@@ -17,11 +17,24 @@ internal sealed class QuorateEnsemble : Ensemble
     // Each member has five ports: client, proxied client, peer, proxied peer and HTTP.
     private const int Runs = 5;
 
-    public QuorateEnsemble(int count, string directory, string protocol) : base(count, directory, Runs * count)
+    public QuorateEnsemble(int count, string directory, string protocol)
+        : base(count, directory, Runs * count)
     {
         _protocol = protocol;
-        if (LocalKeys.AreNeededBy(protocol)) LocalKeys.Create(Keys, count, "disk", DataOf, i => new Address("127.0.0.1", PortOf(3, i)));
-        Routes = [.. Enumerable.Range(0, count).SelectMany(i => new[] { new Route(ProxiedClientOf(i).Port, 0, i + 1, ClientOf(i).Port), new Route(PortOf(3, i), -1, i + 1, PortOf(2, i)) })];
+        if (LocalKeys.AreNeededBy(protocol))
+            LocalKeys.Create(Keys, count, "disk", DataOf, i => new Address("127.0.0.1", PortOf(3, i)));
+        Routes =
+        [
+            .. Enumerable
+                .Range(0, count)
+                .SelectMany(i =>
+                    new[]
+                    {
+                        new Route(ProxiedClientOf(i).Port, 0, i + 1, ClientOf(i).Port),
+                        new Route(PortOf(3, i), -1, i + 1, PortOf(2, i)),
+                    }
+                ),
+        ];
     }
 
     public override string Name => _protocol == "raft" ? "Quorate" : "Quorate " + _protocol;
@@ -33,14 +46,36 @@ internal sealed class QuorateEnsemble : Ensemble
     public override Func<ReadOnlySpan<byte>, int> IdentifyCaller => CallerIn;
 
     protected override IReadOnlyList<string> CommandOf(int index) =>
-    [
-        Environment.ProcessPath!, "serve", "--id", IdOf(index), "--data", DataOf(index), "--zookeeper", ClientOf(index).ToString(), "--http", Loopback(PortOf(4, index)), "--peer", Loopback(PortOf(2, index)),
-        .. LocalKeys.AreNeededBy(_protocol) ? ["--keys", Keys] : new[] { "--members", string.Join(',', Enumerable.Range(0, Count).Select(i => IdOf(i) + "=" + Loopback(PortOf(3, i)))) }, "--until-input-ends", "--protocol", _protocol,
-        "--set", "tickTime=1000", "--set", "segmentBytes=" + SegmentBytes.ToString(CultureInfo.InvariantCulture), "--set", "snapshotDueBytes=2097152",
-    ];
+        [
+            Environment.ProcessPath!,
+            "serve",
+            "--id",
+            IdOf(index),
+            "--data",
+            DataOf(index),
+            "--zookeeper",
+            ClientOf(index).ToString(),
+            "--http",
+            Loopback(PortOf(4, index)),
+            "--peer",
+            Loopback(PortOf(2, index)),
+            .. LocalKeys.AreNeededBy(_protocol)
+                ? ["--keys", Keys]
+                : new[] { "--members", string.Join(',', Enumerable.Range(0, Count).Select(i => IdOf(i) + "=" + Loopback(PortOf(3, i)))) },
+            "--until-input-ends",
+            "--protocol",
+            _protocol,
+            "--set",
+            "tickTime=1000",
+            "--set",
+            "segmentBytes=" + SegmentBytes.ToString(CultureInfo.InvariantCulture),
+            "--set",
+            "snapshotDueBytes=2097152",
+        ];
 
     /// <summary>Gets the minimum segment size, so that segments roll over often and a disk fills quickly.</summary>
-    private long SegmentBytes => new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(Count);
+    private long SegmentBytes =>
+        new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(Count);
 
     private string Keys => Path.Combine(Directory, "group.keys");
 
@@ -52,8 +87,10 @@ internal sealed class QuorateEnsemble : Ensemble
     /// </summary>
     private static int CallerIn(ReadOnlySpan<byte> bytes)
     {
-        const int kind = 8, before = 4 + 2 + 8;
-        if (bytes.Length <= kind) return -1;
+        const int kind = 8,
+            before = 4 + 2 + 8;
+        if (bytes.Length <= kind)
+            return -1;
         int magic = kind + 1 + (bytes[kind] == (byte)FrameKind.SealedHello ? 4 : 0);
         return bytes.Length > magic + before && bytes.Slice(magic, 4).SequenceEqual("QRM1"u8) ? bytes[magic + before] : -1;
     }

@@ -14,17 +14,20 @@ internal sealed class SmallDisk(string mountPoint) : IDisposable
     /// <summary>Mounts a disk, or returns null if the user is not permitted to.</summary>
     public static SmallDisk? Mount(string path, int mebibytes)
     {
-        if (Environment.UserName != "root") return null;
+        if (Environment.UserName != "root")
+            return null;
         Directory.CreateDirectory(path);
         return Run("mount", "-t", "tmpfs", "-o", $"mode=0700,size={mebibytes}m", "tmpfs", path) ? new SmallDisk(path) : null;
     }
 
-    public static int MebibytesOf(string directory) => (int)(new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static f => f.Length) >> 20) + 1;
+    public static int MebibytesOf(string directory) =>
+        (int)(new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static f => f.Length) >> 20) + 1;
 
     /// <summary>Copies a directory and preserves sparse files.</summary>
     public static void Copy(string from, string to)
     {
-        if (!Run("cp", "-a", "--sparse=auto", from, to)) throw new CommandException($"{from} could not be copied to {to}", 1);
+        if (!Run("cp", "-a", "--sparse=auto", from, to))
+            throw new CommandException($"{from} could not be copied to {to}", 1);
     }
 
     /// <summary>Fills the disk, except for <paramref name="leave"/> bytes.</summary>
@@ -47,7 +50,8 @@ internal sealed class SmallDisk(string mountPoint) : IDisposable
 
     public void Dispose()
     {
-        if (!Run("umount", "-l", mountPoint)) Console.Error.WriteLine($"quorate: {mountPoint} could not be unmounted");
+        if (!Run("umount", "-l", mountPoint))
+            Console.Error.WriteLine($"quorate: {mountPoint} could not be unmounted");
     }
 
     private static bool Run(params string[] command)

@@ -44,10 +44,13 @@ internal sealed class Pipe : IConnectionOwner
     public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int way = ReferenceEquals(connection, _down) ? 0 : 1;
-        if (From < 0 && way == 0) From = _identifyCaller!(bytes);
+        if (From < 0 && way == 0)
+            From = _identifyCaller!(bytes);
         var queue = _ways[way];
-        long now = _proxies.Now, delay = _proxies.Links.DelayOf(FromOf(way), ToOf(way));
-        if (queue.Count == 0 && delay == 0 && _reached && !Stalled(way, now)) Write(way, bytes);
+        long now = _proxies.Now,
+            delay = _proxies.Links.DelayOf(FromOf(way), ToOf(way));
+        if (queue.Count == 0 && delay == 0 && _reached && !Stalled(way, now))
+            Write(way, bytes);
         else
         {
             queue.Enqueue((now + delay, bytes.ToArray()));
@@ -66,13 +69,15 @@ internal sealed class Pipe : IConnectionOwner
             return;
         }
         _ended[way] = true;
-        if (_ways[way].Count == 0 || !_reached) End();
+        if (_ways[way].Count == 0 || !_reached)
+            End();
     }
 
     /// <summary>Aborts both ends immediately. Bytes in flight are lost.</summary>
     public void Cut()
     {
-        if (Gone) return;
+        if (Gone)
+            return;
         Gone = true;
         _down.Abort();
         _up.Abort();
@@ -97,14 +102,20 @@ internal sealed class Pipe : IConnectionOwner
                 _bytes[way] -= bytes.Length;
                 Write(way, bytes);
             }
-            if (queue.Count > 0 && _reached) wake = Math.Min(wake, Math.Max(queue.Peek().Due, _proxies.Links.StalledUntil(FromOf(way), ToOf(way))));
-            else if (queue.Count == 0 && _ended[way]) End();
-            if (!Gone) Throttle(way);
+            if (queue.Count > 0 && _reached)
+                wake = Math.Min(wake, Math.Max(queue.Peek().Due, _proxies.Links.StalledUntil(FromOf(way), ToOf(way))));
+            else if (queue.Count == 0 && _ended[way])
+                End();
+            if (!Gone)
+                Throttle(way);
         }
         return wake;
     }
 
-    private int FromOf(int way) => way == 0 ? From : From < 0 ? -1 : To;
+    private int FromOf(int way) =>
+        way == 0 ? From
+        : From < 0 ? -1
+        : To;
 
     private int ToOf(int way) => way == 0 ? To : From;
 
@@ -119,7 +130,8 @@ internal sealed class Pipe : IConnectionOwner
 
     private void Throttle(int way)
     {
-        if (_ended[way]) return;
+        if (_ended[way])
+            return;
         var (from, to) = way == 0 ? (_down, _up) : (_up, _down);
         from.Reading = _bytes[way] + to.Unsent < (from.Reading ? MaxBytes : MaxBytes / 2);
     }
@@ -127,7 +139,8 @@ internal sealed class Pipe : IConnectionOwner
     /// <summary>Closes the connection after one end has closed and all of its bytes were forwarded.</summary>
     private void End()
     {
-        if (Gone) return;
+        if (Gone)
+            return;
         Gone = true;
         // Close flushes first, and does nothing at the end that is already closed.
         _down.Close();

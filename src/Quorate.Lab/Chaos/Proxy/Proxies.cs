@@ -28,7 +28,8 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
         _identifyCaller = identifyCaller;
         var network = SocketNetwork.ForThisPlatform(this);
         Network = network;
-        foreach (var route in routes) network.Listen(LocalCluster.Loopback(route.Port), down => Accept(route, down));
+        foreach (var route in routes)
+            network.Listen(LocalCluster.Loopback(route.Port), down => Accept(route, down));
         _eventLoop = new EventLoop(network, this, this, "proxies");
         _eventLoop.Start();
     }
@@ -46,11 +47,13 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
     public void Post(Action<LinkTable> change) => _eventLoop.Post(() => change(Links));
 
     /// <summary>Aborts all connections between two endpoints. Endpoint 0 stands for all clients.</summary>
-    public void Cut(int one, int other) => _eventLoop.Post(() =>
-    {
-        foreach (var pipe in _pipes)
-            if ((pipe.From == one && pipe.To == other) || (pipe.From == other && pipe.To == one)) pipe.Cut();
-    });
+    public void Cut(int one, int other) =>
+        _eventLoop.Post(() =>
+        {
+            foreach (var pipe in _pipes)
+                if ((pipe.From == one && pipe.To == other) || (pipe.From == other && pipe.To == one))
+                    pipe.Cut();
+        });
 
     public void BeginTurn(Instant now) => Now = now.Micros;
 
@@ -60,14 +63,16 @@ internal sealed class Proxies : IPollable, IEventLog, IDisposable
         for (int i = _pipes.Count - 1; i >= 0; i--)
         {
             wake = Math.Min(wake, _pipes[i].Poll(now.Micros));
-            if (_pipes[i].Gone) _pipes.RemoveAt(i);
+            if (_pipes[i].Gone)
+                _pipes.RemoveAt(i);
         }
         return wake;
     }
 
     public void Log(LogEvent kind, int level, string text)
     {
-        if (level >= 3) Console.Error.WriteLine("proxies: " + text);
+        if (level >= 3)
+            Console.Error.WriteLine("proxies: " + text);
     }
 
     public void Dispose() => _eventLoop.Dispose();

@@ -12,8 +12,10 @@ internal static class Clique
     /// <summary>Ranks two rings: first by having a quorum, then by size, then by the lowest member that the other ring lacks.</summary>
     public static bool IsBetter(in MemberSet a, in MemberSet b, Func<MemberSet, bool> quorate)
     {
-        bool mine = quorate(a), others = quorate(b);
-        if (mine != others) return mine;
+        bool mine = quorate(a),
+            others = quorate(b);
+        if (mine != others)
+            return mine;
         return a.Count != b.Count ? a.Count > b.Count : a.Has((a - b | (b - a)).Lowest);
     }
 
@@ -26,8 +28,9 @@ internal static class Clique
         var ids = among.ToArray();
         var mutual = new MemberSet[256];
         foreach (var id in ids)
-            foreach (var other in ids)
-                if (id != other && heard(id).Has(other) && heard(other).Has(id)) mutual[id.Value] |= other;
+        foreach (var other in ids)
+            if (id != other && heard(id).Has(other) && heard(other).Has(id))
+                mutual[id.Value] |= other;
         int branches = 0;
         return Search(among & (mutual[self.Value] | self));
 
@@ -36,10 +39,13 @@ internal static class Clique
             var worst = ReplicaId.None;
             int max = 0;
             foreach (var id in set)
-                if (id != self && (set - mutual[id.Value]).Count - 1 is var strangers && strangers >= Math.Max(max, 1)) (worst, max) = (id, strangers);
-            if (worst.IsNone) return set;
+                if (id != self && (set - mutual[id.Value]).Count - 1 is var strangers && strangers >= Math.Max(max, 1))
+                    (worst, max) = (id, strangers);
+            if (worst.IsNone)
+                return set;
             var without = Search(set - worst);
-            if (++branches > MaxBranches) return without;
+            if (++branches > MaxBranches)
+                return without;
             var with = Search(set & (mutual[worst.Value] | worst));
             return IsBetter(with, without, quorate) ? with : without;
         }

@@ -23,7 +23,9 @@ internal sealed class RingGlobalInvariants
         public readonly List<long> Seqs = [];
         public readonly SortedSet<ulong> Own = [];
         public MemberSet Together;
-        public bool Transitional, Over, Crashed;
+        public bool Transitional,
+            Over,
+            Crashed;
         public Place Last;
         public ulong Digest;
     }
@@ -44,16 +46,21 @@ internal sealed class RingGlobalInvariants
     /// <summary>Records a message that a member sends.</summary>
     public void OnSend(ReplicaId from, Regular m)
     {
-        if (m.Content != RingContent.Entries) return;
+        if (m.Content != RingContent.Entries)
+            return;
         var print = new Fingerprint();
-        foreach (var e in m.Entries) print.Add((ulong)e.Payload.Checksum);
+        foreach (var e in m.Entries)
+            print.Add((ulong)e.Payload.Checksum);
         if (!_contents.TryAdd((m.Ring, m.Seq), print.Value))
         {
             Invariant.That(_contents[(m.Ring, m.Seq)] == print.Value, "OneMessagePerRingAndSeq", $"two messages {m.Seq} of {m.Ring}");
             return;
         }
-        Invariant.That(m.Origin == from, "OneMessagePerRingAndSeq",
-            $"{from} resends message {m.Seq} of {m.Ring}, which {m.Origin} never sent");
+        Invariant.That(
+            m.Origin == from,
+            "OneMessagePerRingAndSeq",
+            $"{from} resends message {m.Seq} of {m.Ring}, which {m.Origin} never sent"
+        );
         var ringTenure = _now[from.Value] is { Over: false } s && s.Ring == m.Ring ? s : null;
         for (int i = 0; i < m.Entries.Length; i++)
         {
@@ -74,34 +81,55 @@ internal sealed class RingGlobalInvariants
         }
         // EVS 1, 2
         Invariant.That(place.Ring == ringTenure.Ring, "BasicDelivery", $"{id} delivers a message of {place.Ring} on {ringTenure.Ring}");
-        Invariant.That((place.Seq, place.At).CompareTo((ringTenure.Last.Seq, ringTenure.Last.At)) > 0 || ringTenure.Delivered.Count == 0, "TotalOrder", $"{id} delivers {place.Seq} of {ringTenure.Ring} behind {ringTenure.Last.Seq}"); // EVS 4
+        Invariant.That(
+            (place.Seq, place.At).CompareTo((ringTenure.Last.Seq, ringTenure.Last.At)) > 0 || ringTenure.Delivered.Count == 0,
+            "TotalOrder",
+            $"{id} delivers {place.Seq} of {ringTenure.Ring} behind {ringTenure.Last.Seq}"
+        ); // EVS 4
         int first = ringTenure.Seqs.BinarySearch(place.BeforeSeq + 1);
-        if (first < 0) first = ~first;
-        while (first > 0 && ringTenure.Seqs[first - 1] > place.BeforeSeq) first--; // entries of one message share a sequence number
-        Invariant.That(first >= place.Before, "CausalOrder", $"{id} delivers {message} of {place.Origin}, which had delivered {place.Before} messages up to {place.BeforeSeq}, and has {first} of them"); // EVS 4
+        if (first < 0)
+            first = ~first;
+        while (first > 0 && ringTenure.Seqs[first - 1] > place.BeforeSeq)
+            first--; // entries of one message share a sequence number
+        Invariant.That(
+            first >= place.Before,
+            "CausalOrder",
+            $"{id} delivers {message} of {place.Origin}, which had delivered {place.Before} messages up to {place.BeforeSeq}, and has {first} of them"
+        ); // EVS 4
         ringTenure.Last = place;
         ringTenure.Delivered.Add(message);
         ringTenure.Seqs.Add(place.Seq);
         ringTenure.Digest = (ringTenure.Digest ^ message) * 0x9E3779B97F4A7C15;
-        if (place.Safe) Owe(ringTenure, message, ringTenure.Transitional ? ringTenure.Together : ringTenure.Members, id);
+        if (place.Safe)
+            Owe(ringTenure, message, ringTenure.Transitional ? ringTenure.Together : ringTenure.Members, id);
     }
 
     /// <summary>EVS 5: if a member delivers a safe message, every member of that configuration must deliver it or crash.</summary>
     private void Owe(RingTenure ringTenure, ulong message, MemberSet owed, ReplicaId by)
     {
-        if (!_safe.TryGetValue(ringTenure.Ring, out var list)) _safe.Add(ringTenure.Ring, list = []);
+        if (!_safe.TryGetValue(ringTenure.Ring, out var list))
+            _safe.Add(ringTenure.Ring, list = []);
         list.Add((message, owed, by));
         foreach (var other in owed)
-            if (_stays.TryGetValue((ringTenure.Ring, other), out var theirs) && theirs is { Over: true, Crashed: false }) CheckSafe(other, theirs, message, by);
+            if (_stays.TryGetValue((ringTenure.Ring, other), out var theirs) && theirs is { Over: true, Crashed: false })
+                CheckSafe(other, theirs, message, by);
     }
 
     private static void CheckSafe(ReplicaId id, RingTenure ringTenure, ulong message, ReplicaId by) =>
-        Invariant.That(ringTenure.Delivered.Contains(message), "SafeDeliveredImpliesAll", $"{by} delivered {message} of {ringTenure.Ring} as safe, {id} left that ring without it");
+        Invariant.That(
+            ringTenure.Delivered.Contains(message),
+            "SafeDeliveredImpliesAll",
+            $"{by} delivered {message} of {ringTenure.Ring} as safe, {id} left that ring without it"
+        );
 
     public void Transitional(ReplicaId id, MemberSet together)
     {
         var ringTenure = _now[id.Value]!;
-        Invariant.That(together.Has(id) && together.IsWithin(ringTenure.Members), "VirtualSynchrony", $"{id} goes from {ringTenure.Members} with {together}");
+        Invariant.That(
+            together.Has(id) && together.IsWithin(ringTenure.Members),
+            "VirtualSynchrony",
+            $"{id} goes from {ringTenure.Members} with {together}"
+        );
         ringTenure.Transitional = true;
         ringTenure.Together = together;
     }
@@ -109,8 +137,10 @@ internal sealed class RingGlobalInvariants
     public void Installed(ReplicaId id, RingId ring, MemberSet members)
     {
         Invariant.That(members.Has(id), "OneRingPerId", $"{id} is on a ring of {members}");
-        if (!_rings.TryAdd(ring, members)) Invariant.That(_rings[ring] == members, "OneRingPerId", $"{ring} is {_rings[ring]} and {members}");
-        if (_now[id.Value] is { Over: false } old) LeaveFor(id, old, ring);
+        if (!_rings.TryAdd(ring, members))
+            Invariant.That(_rings[ring] == members, "OneRingPerId", $"{ring} is {_rings[ring]} and {members}");
+        if (_now[id.Value] is { Over: false } old)
+            LeaveFor(id, old, ring);
         var ringTenure = new RingTenure(ring, members);
         _now[id.Value] = ringTenure;
         _stays[(ring, id)] = ringTenure;
@@ -125,17 +155,24 @@ internal sealed class RingGlobalInvariants
         if (!_moves.TryAdd((old.Ring, next), move))
         {
             var other = _moves[(old.Ring, next)];
-            Invariant.That(other.Together == old.Together && other.Digest == old.Digest, "VirtualSynchrony", $"{id} and {other.First} go from {old.Ring} to {next} and delivered different things"); // EVS 2
+            Invariant.That(
+                other.Together == old.Together && other.Digest == old.Digest,
+                "VirtualSynchrony",
+                $"{id} and {other.First} go from {old.Ring} to {next} and delivered different things"
+            ); // EVS 2
         }
-        if (!_safe.TryGetValue(old.Ring, out var safe)) return;
+        if (!_safe.TryGetValue(old.Ring, out var safe))
+            return;
         foreach (var (message, owed, by) in safe)
-            if (owed.Has(id)) CheckSafe(id, old, message, by);
+            if (owed.Has(id))
+                CheckSafe(id, old, message, by);
     }
 
     /// <summary>Records that a member's process stopped, which releases it from its delivery obligations.</summary>
     public void Stopped(ReplicaId id)
     {
-        if (_now[id.Value] is not { } ringTenure) return;
+        if (_now[id.Value] is not { } ringTenure)
+            return;
         ringTenure.Over = ringTenure.Crashed = true;
         _now[id.Value] = null;
     }

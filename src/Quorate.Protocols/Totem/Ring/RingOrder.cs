@@ -10,7 +10,8 @@ internal sealed class RingOrder
         Id = id;
         MemberInfos = ringMembers;
         Marks = new long[ringMembers.Length];
-        foreach (var ringMember in ringMembers) Members |= ringMember.Id;
+        foreach (var ringMember in ringMembers)
+            Members |= ringMember.Id;
     }
 
     public RingId Id { get; }
@@ -88,7 +89,8 @@ internal sealed class RingOrder
     public int IndexOf(ReplicaId id)
     {
         for (int i = 0; i < MemberInfos.Length; i++)
-            if (MemberInfos[i].Id == id) return i;
+            if (MemberInfos[i].Id == id)
+                return i;
         return -1;
     }
 
@@ -99,12 +101,16 @@ internal sealed class RingOrder
     public bool Store(Regular message, int max)
     {
         long at = message.Seq - Discarded - 1;
-        if (at < 0 || at >= max || (at < _received.Count && _received[(int)at] is not null)) return false;
-        while (_received.Count <= at) _received.Add(null);
+        if (at < 0 || at >= max || (at < _received.Count && _received[(int)at] is not null))
+            return false;
+        while (_received.Count <= at)
+            _received.Add(null);
         _received[(int)at] = message;
         High = Math.Max(High, message.Seq);
-        if (message.Safe) HighSafe = Math.Max(HighSafe, message.Seq);
-        while (Aru - Discarded < _received.Count && _received[(int)(Aru - Discarded)] is not null) Aru++;
+        if (message.Safe)
+            HighSafe = Math.Max(HighSafe, message.Seq);
+        while (Aru - Discarded < _received.Count && _received[(int)(Aru - Discarded)] is not null)
+            Aru++;
         return true;
     }
 
@@ -113,7 +119,8 @@ internal sealed class RingOrder
     {
         long upTo = Math.Min(Stable, Delivered);
         Mutants.Swap(Mutant.DiscardOnOneVisit, ref upTo, Math.Min(Token.Aru, Delivered));
-        if (upTo <= Discarded) return;
+        if (upTo <= Discarded)
+            return;
         _received.RemoveRange(0, (int)Math.Min(upTo - Discarded, _received.Count));
         Discarded = upTo;
     }

@@ -129,12 +129,19 @@ internal sealed class RingState
     public int Waiting => Queue.Count - QueueFirst;
 
     /// <summary>The ring whose token is currently accepted.</summary>
-    public RingOrder? ActiveRing => Phase switch { RingPhase.Operational => Settled, RingPhase.Recovery => Forming, _ => null };
+    public RingOrder? ActiveRing =>
+        Phase switch
+        {
+            RingPhase.Operational => Settled,
+            RingPhase.Recovery => Forming,
+            _ => null,
+        };
 
     public RingPeer? Peer(ReplicaId id)
     {
         foreach (var p in Peers)
-            if (p.Id == id) return p;
+            if (p.Id == id)
+                return p;
         return null;
     }
 

@@ -21,7 +21,8 @@ internal sealed partial class TotemRing
             turning.Holding = false;
             turning.Passed = null;
         }
-        if (S.Phase == RingPhase.Operational) S.Proposed = Voting(S.Proposed); // a voter may have been removed while the ring ran
+        if (S.Phase == RingPhase.Operational)
+            S.Proposed = Voting(S.Proposed); // a voter may have been removed while the ring ran
         S.Phase = RingPhase.Gather;
         S.Forming = null;
         S.Committed = null;
@@ -30,7 +31,8 @@ internal sealed partial class TotemRing
         S.GatherSince = S.CountedNow;
         S.FailedRounds = 0;
         S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
-        foreach (var p in S.Peers) p.JoinedIn = false;
+        foreach (var p in S.Peers)
+            p.JoinedIn = false;
         SendJoin();
         Agree();
     }
@@ -40,14 +42,16 @@ internal sealed partial class TotemRing
     {
         S.Proposed = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (MayVote(p) && (S.Settled.Members.Has(p.Id) || (p.Run != 0 && !p.Down))) S.Proposed |= p.Id;
+            if (MayVote(p) && (S.Settled.Members.Has(p.Id) || (p.Run != 0 && !p.Down)))
+                S.Proposed |= p.Id;
         EnterGather(reason);
     }
 
     /// <summary>Withdraws this member, so that new rings form without it.</summary>
     public void Withdraw(string reason)
     {
-        if (S.IsWithdrawn) return;
+        if (S.IsWithdrawn)
+            return;
         S.IsWithdrawn = true;
         S.Proposed = MemberSet.Of(S.Self);
         S.Failed = default;
@@ -75,15 +79,23 @@ internal sealed partial class TotemRing
             Aside = S.IsWithdrawn,
         };
         S.HeardSent = heard;
-        foreach (var p in S.Peers) _out.Send(p.Id, join);
-        S.JoinDeadline = S.CountedNow + (MayForm(S.Proposed - S.Failed) ? _options.JoinMicros : TakesPart ? _options.WanderMicros : _options.ProbeMicros);
+        foreach (var p in S.Peers)
+            _out.Send(p.Id, join);
+        S.JoinDeadline =
+            S.CountedNow
+            + (
+                MayForm(S.Proposed - S.Failed) ? _options.JoinMicros
+                : TakesPart ? _options.WanderMicros
+                : _options.ProbeMicros
+            );
     }
 
     private MemberSet Down()
     {
         var down = default(MemberSet);
         foreach (var p in S.Peers)
-            if (p.Down) down |= p.Id;
+            if (p.Down)
+                down |= p.Id;
         return down;
     }
 
@@ -99,7 +111,8 @@ internal sealed partial class TotemRing
                     S.Failed |= id;
                 }
         }
-        if (S.CountedNow - S.GatherSince >= _options.SilenceMicros) ExcludeSilent();
+        if (S.CountedNow - S.GatherSince >= _options.SilenceMicros)
+            ExcludeSilent();
         SendJoin();
         Agree();
     }
@@ -110,19 +123,24 @@ internal sealed partial class TotemRing
         var ring = S.Proposed - S.Failed;
         var silent = default(MemberSet);
         foreach (var id in ring)
-            if (id != S.Self && S.Peer(id) is not { JoinedIn: true }) silent |= id;
-        if (silent.IsEmpty || !IsQuorate(ring - silent)) return;
+            if (id != S.Self && S.Peer(id) is not { JoinedIn: true })
+                silent |= id;
+        if (silent.IsEmpty || !IsQuorate(ring - silent))
+            return;
         Rules.Reached(Rule.SilentLeftOut);
         S.Failed |= silent;
     }
 
     private bool IsDownForAll(ReplicaId id)
     {
-        if (S.Peer(id) is not { Down: true }) return false;
+        if (S.Peer(id) is not { Down: true })
+            return false;
         foreach (var other in S.Proposed - S.Failed)
         {
-            if (other == S.Self || other == id || S.Peer(other) is not { } p) continue;
-            if (p is { JoinedIn: true, Greeting: Join j } ? !j.Down.Has(id) : !p.Down) return false;
+            if (other == S.Self || other == id || S.Peer(other) is not { } p)
+                continue;
+            if (p is { JoinedIn: true, Greeting: Join j } ? !j.Down.Has(id) : !p.Down)
+                return false;
         }
         return true;
     }
@@ -132,19 +150,23 @@ internal sealed partial class TotemRing
     private void OnJoin(Sender from, Join join)
     {
         // totem.md §17 H7, race 15
-        if (from.Old || RecordContact(from, join.Run) is not { } peer || join.Number <= peer.GreetingNumber) return;
+        if (from.Old || RecordContact(from, join.Run) is not { } peer || join.Number <= peer.GreetingNumber)
+            return;
         peer.GreetingNumber = join.Number;
         peer.Greeting = join;
         S.HighestNumber = Math.Max(S.HighestNumber, join.RingNumber);
         var ring = S.Forming ?? S.Settled;
-        if (S.Phase == RingPhase.Gather) Merge(peer, join);
+        if (S.Phase == RingPhase.Gather)
+            Merge(peer, join);
         else if (ring.Members.Has(peer.Id))
         {
-            if (!HasLeft(ring, join)) return;
+            if (!HasLeft(ring, join))
+                return;
             EnterGather("a ring member sent a Join");
             Merge(peer, join);
         }
-        else if (S.Phase == RingPhase.Operational) OnForeignGreeting(peer, join);
+        else if (S.Phase == RingPhase.Operational)
+            OnForeignGreeting(peer, join);
     }
 
     /// <summary>
@@ -166,7 +188,8 @@ internal sealed partial class TotemRing
     private void Merge(RingPeer peer, Join join)
     {
         peer.JoinedIn = true;
-        if (S.IsWithdrawn || S.Failed.Has(peer.Id)) return; // G2.3
+        if (S.IsWithdrawn || S.Failed.Has(peer.Id))
+            return; // G2.3
         var (proposed, failed) = (S.Proposed, S.Failed);
         if (join.Aside)
         {
@@ -175,26 +198,34 @@ internal sealed partial class TotemRing
         }
         else
         {
-            if (join.Failed.Has(S.Self)) return;
-            if (!MayVote(peer)) return; // a learner or a non-member
+            if (join.Failed.Has(S.Self))
+                return;
+            if (!MayVote(peer))
+                return; // a learner or a non-member
             S.Proposed = Voting(S.Proposed | join.Proposed | peer.Id);
             S.Failed |= (join.Failed - Heard()) & S.Proposed;
         }
-        if (proposed != S.Proposed || failed != S.Failed) S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
-        if (proposed != S.Proposed || failed != S.Failed || !Heard().IsWithin(S.HeardSent)) SendJoin();
+        if (proposed != S.Proposed || failed != S.Failed)
+            S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
+        if (proposed != S.Proposed || failed != S.Failed || !Heard().IsWithin(S.HeardSent))
+            SendJoin();
         Agree();
     }
 
     private void OnProbe(Sender from, Probe probe)
     {
-        if (from.Old || RecordContact(from, probe.Run) is not { } peer || probe.Number <= peer.GreetingNumber) return;
+        if (from.Old || RecordContact(from, probe.Run) is not { } peer || probe.Number <= peer.GreetingNumber)
+            return;
         peer.GreetingNumber = probe.Number;
         bool known = Mutual().Has(peer.Id) && S.HeardSent.Has(peer.Id);
         peer.Greeting = probe;
         S.HighestNumber = Math.Max(S.HighestNumber, probe.Ring.Number);
-        if (S.Phase == RingPhase.Gather && !known) SendJoin(); // tell the peer's ring immediately that the link works both ways
-        if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(peer.Id)) OnForeignGreeting(peer, probe);
-        if (S.Phase == RingPhase.Gather && probe.Feeds) _events.Add(new RingEvent(RingEventKind.Offer, probe.Ring, Peer: peer.Id));
+        if (S.Phase == RingPhase.Gather && !known)
+            SendJoin(); // tell the peer's ring immediately that the link works both ways
+        if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(peer.Id))
+            OnForeignGreeting(peer, probe);
+        if (S.Phase == RingPhase.Gather && probe.Feeds)
+            _events.Add(new RingEvent(RingEventKind.Offer, probe.Ring, Peer: peer.Id));
     }
 
     // ---- Agreement
@@ -206,19 +237,24 @@ internal sealed partial class TotemRing
     private void Agree()
     {
         var ring = S.Proposed - S.Failed;
-        if (S.Phase != RingPhase.Gather || ring.Lowest != S.Self || S.IsWithdrawn) return;
+        if (S.Phase != RingPhase.Gather || ring.Lowest != S.Self || S.IsWithdrawn)
+            return;
         foreach (var id in ring)
-            if (id != S.Self && !Agrees(id, ring)) return;
-        if (!MayForm(ring)) return;
+            if (id != S.Self && !Agrees(id, ring))
+                return;
+        if (!MayForm(ring))
+            return;
         Invariant.That(!S.Failed.Has(S.Self), "MeNeverInMyFailSet", $"{S.Self} is in its own fail set");
         MakeCommitToken(ring);
     }
 
     private bool Agrees(ReplicaId id, in MemberSet ring)
     {
-        if (S.Peer(id) is not { JoinedIn: true, Greeting: Join join } peer || !Hears(peer) || join.Members != ring) return false;
+        if (S.Peer(id) is not { JoinedIn: true, Greeting: Join join } peer || !Hears(peer) || join.Members != ring)
+            return false;
 #if MUTANTS
-        if (Mutants.On(Mutant.OneWayLinksIgnored)) return true;
+        if (Mutants.On(Mutant.OneWayLinksIgnored))
+            return true;
 #endif
         return ring.IsWithin(join.Heard | id);
     }
@@ -235,13 +271,16 @@ internal sealed partial class TotemRing
 #if MUTANTS
         if (!Mutants.On(Mutant.OneWayLinksIgnored))
 #endif
-        best = Clique.Best(S.Proposed, S.Self, HeardBy, IsQuorate);
+            best = Clique.Best(S.Proposed, S.Self, HeardBy, IsQuorate);
         Rules.Reached(Rule.LeftOutByHearing, best != S.Proposed);
         Rules.Reached(Rule.WentAlone, S.FailedRounds > MaxFailedRounds);
-        if (S.FailedRounds > MaxFailedRounds) best = MemberSet.Of(S.Self);
+        if (S.FailedRounds > MaxFailedRounds)
+            best = MemberSet.Of(S.Self);
         S.Failed = S.Proposed - best;
-        if (!MayForm(best)) BeginAnew();
-        foreach (var p in S.Peers) p.JoinedIn &= Hears(p);
+        if (!MayForm(best))
+            BeginAnew();
+        foreach (var p in S.Peers)
+            p.JoinedIn &= Hears(p);
         S.ConsensusDeadline = S.CountedNow + _options.ConsensusMicros;
         SendJoin();
         Agree();
@@ -257,11 +296,14 @@ internal sealed partial class TotemRing
         S.Proposed = MemberSet.Of(S.Self);
         S.Failed = default;
         foreach (var p in S.Peers)
-            if (Hears(p) && MayVote(p) && p.Greeting is Join) S.Proposed |= p.Id;
+            if (Hears(p) && MayVote(p) && p.Greeting is Join)
+                S.Proposed |= p.Id;
     }
 
     private MemberSet HeardBy(ReplicaId id) =>
-        id == S.Self ? Heard() : S.Peer(id) is { Greeting: { } greeting } peer && Hears(peer) ? greeting.Heard : default;
+        id == S.Self ? Heard()
+        : S.Peer(id) is { Greeting: { } greeting } peer && Hears(peer) ? greeting.Heard
+        : default;
 
     /// <summary>
     /// Returns whether a ring may form. With voters, it needs a quorum under the local configuration or, in case that is outdated, under
@@ -269,10 +311,13 @@ internal sealed partial class TotemRing
     /// </summary>
     private bool MayForm(in MemberSet ring)
     {
-        if (S.Voters is null) return ring.Count > 1 || S.Peers.Count == 0 || S.CountedNow - S.GatherSince >= 3 * _options.JoinMicros;
-        if (IsQuorate(ring)) return true;
+        if (S.Voters is null)
+            return ring.Count > 1 || S.Peers.Count == 0 || S.CountedNow - S.GatherSince >= 3 * _options.JoinMicros;
+        if (IsQuorate(ring))
+            return true;
         foreach (var id in ring)
-            if (S.Peer(id) is { JoinedIn: true, Greeting: Join { Quorate: true } join } && join.Members == ring) return true;
+            if (S.Peer(id) is { JoinedIn: true, Greeting: Join { Quorate: true } join } && join.Members == ring)
+                return true;
         return false;
     }
 
@@ -293,10 +338,13 @@ internal sealed partial class TotemRing
         var holders = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
         {
-            if (p.Greeting is not Join join || join.Claim < claim || !Hears(p)) continue;
-            if (join.Claim > claim) (claim, voters, holder, holders) = (join.Claim, join.Voters, p.Id, default);
+            if (p.Greeting is not Join join || join.Claim < claim || !Hears(p))
+                continue;
+            if (join.Claim > claim)
+                (claim, voters, holder, holders) = (join.Claim, join.Voters, p.Id, default);
             holders |= p.Id;
-            if (p.Id < holder) holder = p.Id;
+            if (p.Id < holder)
+                holder = p.Id;
         }
         return (holders & voters).IsEmpty ? voters | holder : voters;
     }
@@ -307,7 +355,8 @@ internal sealed partial class TotemRing
         foreach (var m in S.Voters?.Members ?? [])
         {
             bool same = m.Id == S.Self ? m.Directory == S.Directory : S.Peer(m.Id) is not { Run: not 0 } p || p.Directory == m.Directory;
-            if (m.Voter && same) voters |= m.Id;
+            if (m.Voter && same)
+                voters |= m.Id;
         }
         return voters;
     }
@@ -318,9 +367,11 @@ internal sealed partial class TotemRing
     /// </summary>
     private bool IsQuorate(MemberSet ring)
     {
-        if (S.Voters is not { } voters) return false;
+        if (S.Voters is not { } voters)
+            return false;
         var present = new PresentVoters(S, ring);
-        return QuorumSystem.Reached(voters, QuorumPhase.Election, present) >= 1 && QuorumSystem.Reached(voters, QuorumPhase.Write, present) >= 1;
+        return QuorumSystem.Reached(voters, QuorumPhase.Election, present) >= 1
+            && QuorumSystem.Reached(voters, QuorumPhase.Write, present) >= 1;
     }
 
     /// <summary>Counts the voters that are on a ring with their configured directory.</summary>
@@ -328,7 +379,8 @@ internal sealed partial class TotemRing
     {
         public long ValueOf(ConfiguredMember voter)
         {
-            if (!ring.Has(voter.Id)) return 0;
+            if (!ring.Has(voter.Id))
+                return 0;
             ulong directory = voter.Id == state.Self ? state.Directory : state.Peer(voter.Id)?.Directory ?? 0;
             return directory == voter.Directory ? 1 : 0;
         }
@@ -344,14 +396,21 @@ internal sealed partial class TotemRing
         bool looking = greeting is Join; // the proposed members are not a ring yet
         // A joining peer gets constant replies, so its older contacts do not count.
         var hears = looking ? greeting.Mutual & greeting.Heard : greeting.Mutual;
-        bool better = (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
+        bool better =
+            (mine.IsWithin(hears) && (looking || Clique.IsBetter(mine | peer.Id, theirs, IsQuorate)))
             || (theirs.IsWithin(Mutual()) && Clique.IsBetter(theirs | S.Self, mine, IsQuorate));
         Mutants.Swap(Mutant.OneWayLinksIgnored, ref better, true);
         bool waits = peer.Dropouts > 1 && S.CountedNow - peer.DroppedAt < _options.TokenMicros << Math.Min(peer.Dropouts, 4);
         Rules.Reached(Rule.NotHeardByAll, !better);
         Rules.Reached(Rule.FlappingMemberWaits, better && waits);
-        _events.Add(new RingEvent(RingEventKind.Knock, Peer: peer.Id, Better: better && !waits && greeting is not Join { Aside: true },
-            Asks: looking || !greeting.Heard.Has(S.Self)));
+        _events.Add(
+            new RingEvent(
+                RingEventKind.Knock,
+                Peer: peer.Id,
+                Better: better && !waits && greeting is not Join { Aside: true },
+                Asks: looking || !greeting.Heard.Has(S.Self)
+            )
+        );
     }
 
     /// <summary>Forms a new ring that includes the given member.</summary>
@@ -360,13 +419,15 @@ internal sealed partial class TotemRing
         Rules.Reached(Rule.Admitted);
         S.Proposed = S.Settled.Members | id;
         EnterGather("a member is joining");
-        if (S.Peer(id) is { Greeting: Join join } peer) Merge(peer, join);
+        if (S.Peer(id) is { Greeting: Join join } peer)
+            Merge(peer, join);
     }
 
     /// <summary>Sends a Probe that tells a member about the current ring.</summary>
     public void Answer(ReplicaId id, bool feeds)
     {
-        if (S.Phase == RingPhase.Operational) _out.Send(id, MakeProbe(feeds));
+        if (S.Phase == RingPhase.Operational)
+            _out.Send(id, MakeProbe(feeds));
     }
 
     private void ProbeOthers()
@@ -374,19 +435,21 @@ internal sealed partial class TotemRing
         S.ProbeDeadline = S.CountedNow + _options.ProbeMicros;
         Probe? probe = null;
         foreach (var p in S.Peers)
-            if (!S.Settled.Members.Has(p.Id)) _out.Send(p.Id, probe ??= MakeProbe(feeds: false));
+            if (!S.Settled.Members.Has(p.Id))
+                _out.Send(p.Id, probe ??= MakeProbe(feeds: false));
     }
 
-    private Probe MakeProbe(bool feeds) => new()
-    {
-        Run = S.Run,
-        Number = ++S.GreetingNumber,
-        Ring = S.Settled.Id,
-        On = S.Settled.Members,
-        Heard = Heard(ForeignContactMicros),
-        Mutual = Mutual(),
-        Claim = S.Claim,
-        Decided = S.Decided,
-        Feeds = feeds,
-    };
+    private Probe MakeProbe(bool feeds) =>
+        new()
+        {
+            Run = S.Run,
+            Number = ++S.GreetingNumber,
+            Ring = S.Settled.Id,
+            On = S.Settled.Members,
+            Heard = Heard(ForeignContactMicros),
+            Mutual = Mutual(),
+            Claim = S.Claim,
+            Decided = S.Decided,
+            Feeds = feeds,
+        };
 }

@@ -12,11 +12,14 @@ internal sealed partial class TotemRing
     {
         RecordContact(from);
         // From a previous ring, or from before a pause (totem.md §17 H7).
-        if (S.ActiveRing is not { } ring || token.Ring != ring.Id || from.Old) return;
+        if (S.ActiveRing is not { } ring || token.Ring != ring.Id || from.Old)
+            return;
         bool copy = token.Number <= ring.TokenNumber;
         Rules.Reached(Rule.TokenCopyDropped, copy);
-        if (copy) return; // T1: a duplicate restarts no timer
-        if (token.Marks.Length != ring.Marks.Length) return;
+        if (copy)
+            return; // T1: a duplicate restarts no timer
+        if (token.Marks.Length != ring.Marks.Length)
+            return;
         Visit(ring, token);
     }
 
@@ -25,14 +28,16 @@ internal sealed partial class TotemRing
     {
         TakeToken(ring, token);
         bool all = ring.Token.Aru == ring.Token.Seq && ring.Token.AruHolder.IsNone;
-        if (S.Phase == RingPhase.Operational) ring.Discard();
+        if (S.Phase == RingPhase.Operational)
+            ring.Discard();
         Resend(ring);
         if (S.Phase == RingPhase.Recovery)
         {
             ResendOldMessages(ring);
             AdvanceRecovery(ring);
         }
-        if (S.Phase == RingPhase.Operational) Order(ring);
+        if (S.Phase == RingPhase.Operational)
+            Order(ring);
         if (all && MayRest(ring))
         {
             SendOrdered(ring, 0);
@@ -46,7 +51,8 @@ internal sealed partial class TotemRing
             Pass(ring);
             SendOrdered(ring, 0);
         }
-        if (S.Phase == RingPhase.Operational) DeliverAgreed(ring);
+        if (S.Phase == RingPhase.Operational)
+            DeliverAgreed(ring);
     }
 
     private void TakeToken(RingOrder ring, Token token)
@@ -60,7 +66,8 @@ internal sealed partial class TotemRing
         ring.Token.Hurry = Math.Max(0, ring.Token.Hurry - 1);
         ring.Requests.Clear();
         ring.Requests.AddRange(token.Requests);
-        for (int i = 0; i < ring.Marks.Length; i++) ring.Marks[i] = Math.Max(ring.Marks[i], token.Marks[i]);
+        for (int i = 0; i < ring.Marks.Length; i++)
+            ring.Marks[i] = Math.Max(ring.Marks[i], token.Marks[i]);
         ring.Token.Sent -= ring.OrderedLast; // Sent and Waiting now count only the other members
         ring.Token.Waiting -= ring.WaitingLast;
         ring.Ordered = ring.OrderedBytes = 0;
@@ -70,10 +77,12 @@ internal sealed partial class TotemRing
         long stable = Math.Min(ring.AruSent, token.Fields.Aru);
         Mutants.Swap(Mutant.SafeOnOneVisit, ref stable, token.Fields.Aru);
         ring.Stable = Math.Max(ring.Stable, stable);
-        if (ring.Passed is not null && S.Phase == RingPhase.Operational) S.ProvenMicros = Math.Max(S.ProvenMicros, ring.PassedAt);
+        if (ring.Passed is not null && S.Phase == RingPhase.Operational)
+            S.ProvenMicros = Math.Max(S.ProvenMicros, ring.PassedAt);
         Mutants.Swap(Mutant.ProvenByReceipt, ref S.ProvenMicros, S.LastNow);
         // All members have installed the ring by now.
-        if (ring.Token.Exchanging && S.Phase == RingPhase.Operational && ring.Visits > ring.InstalledAt) ring.Token = ring.Token with { Done = default, InstallSeq = -1, Complete = default };
+        if (ring.Token.Exchanging && S.Phase == RingPhase.Operational && ring.Visits > ring.InstalledAt)
+            ring.Token = ring.Token with { Done = default, InstallSeq = -1, Complete = default };
         ring.Passed = null;
         S.LossDeadline = S.RetransmitDeadline = Instant.Never;
     }
@@ -83,7 +92,8 @@ internal sealed partial class TotemRing
     {
         for (int i = ring.Requests.Count - 1; i >= 0; i--)
         {
-            if (ring[ring.Requests[i]] is not { } message) continue;
+            if (ring[ring.Requests[i]] is not { } message)
+                continue;
             Rules.Reached(Rule.MessageToldAgain);
             Multicast(ring, message);
             ring.Requests.RemoveAt(i);
@@ -96,7 +106,8 @@ internal sealed partial class TotemRing
     /// <summary>T4: assigns sequence numbers to waiting messages, as far as flow control allows.</summary>
     private void Order(RingOrder ring)
     {
-        if (S.Waiting == 0) return;
+        if (S.Waiting == 0)
+            return;
         int max = Allowance(ring);
         Rules.Reached(Rule.HeldBackByFlowControl, max == 0);
         int left = Math.Max(0, max - ring.Ordered);
@@ -107,8 +118,13 @@ internal sealed partial class TotemRing
             ring.Token.RestMicros = _options.RestMicros;
             _ordered.Add(message);
         }
-        Invariant.That(_ordered.Count == 0 || ring.Token.Sent + ring.Ordered <= _options.WindowMessages, "WindowKept", $"{S.Self} sends {ring.Ordered} of {ring.Id}, others sent {ring.Token.Sent}"); // race 11
-        if (S.Waiting == 0) DropQueue();
+        Invariant.That(
+            _ordered.Count == 0 || ring.Token.Sent + ring.Ordered <= _options.WindowMessages,
+            "WindowKept",
+            $"{S.Self} sends {ring.Ordered} of {ring.Id}, others sent {ring.Token.Sent}"
+        ); // race 11
+        if (S.Waiting == 0)
+            DropQueue();
     }
 
     /// <summary>
@@ -120,7 +136,8 @@ internal sealed partial class TotemRing
         int window = _options.WindowMessages - ring.Token.Sent;
         Mutants.Swap(Mutant.WindowUnsigned, ref window, window < 0 ? int.MaxValue : window);
         int allowed = Math.Min(_options.MaxMessages, window);
-        if (ring.Token.Waiting > 0) allowed = Math.Min(allowed, Math.Max(1, _options.WindowMessages * Backlog / (ring.Token.Waiting + Backlog)));
+        if (ring.Token.Waiting > 0)
+            allowed = Math.Min(allowed, Math.Max(1, _options.WindowMessages * Backlog / (ring.Token.Waiting + Backlog)));
         long room = ring.Discarded + _options.BufferMessages - _options.WindowMessages - ring.Token.Seq;
         return (int)Math.Clamp(room, 0, Math.Max(0, allowed));
     }
@@ -132,27 +149,49 @@ internal sealed partial class TotemRing
     private Regular TakeWaiting(RingOrder ring)
     {
         var first = S.Queue[S.QueueFirst];
-        int count = 0, bytes = 0;
-        while (S.QueueFirst + count < S.Queue.Count && S.Queue[S.QueueFirst + count] is var next && next.Content == first.Content && next.Safe == first.Safe
+        int count = 0,
+            bytes = 0;
+        while (
+            S.QueueFirst + count < S.Queue.Count
+            && S.Queue[S.QueueFirst + count] is var next
+            && next.Content == first.Content
+            && next.Safe == first.Safe
             // A member's report gets a message of its own.
-            && (count == 0 || (bytes + next.Entry.Payload.Length <= _options.MessageBytes && first.Content == RingContent.Entries)))
+            && (count == 0 || (bytes + next.Entry.Payload.Length <= _options.MessageBytes && first.Content == RingContent.Entries))
+        )
         {
             bytes += next.Entry.Payload.Length;
             count++;
         }
         var entries = new Entry[count];
-        for (int i = 0; i < count; i++) entries[i] = S.Queue[S.QueueFirst + i].Entry;
+        for (int i = 0; i < count; i++)
+            entries[i] = S.Queue[S.QueueFirst + i].Entry;
         S.QueueFirst += count;
         S.QueueBytes -= bytes;
         ring.OrderedBytes += bytes;
-        return Place(ring, new Regular { Ring = ring.Id, Seq = ring.Token.Seq + 1, Origin = S.Self, Content = first.Content, Safe = first.Safe, Entries = entries });
+        return Place(
+            ring,
+            new Regular
+            {
+                Ring = ring.Id,
+                Seq = ring.Token.Seq + 1,
+                Origin = S.Self,
+                Content = first.Content,
+                Safe = first.Safe,
+                Entries = entries,
+            }
+        );
     }
 
     private Regular Place(RingOrder ring, Regular message)
     {
         ring.Token.Seq++;
         ring.Ordered++;
-        Invariant.That(ring.Holding && ring.Store(message, int.MaxValue), "SeqGrowsOnlyWithToken", $"{S.Self} orders {message.Seq} of {ring.Id}");
+        Invariant.That(
+            ring.Holding && ring.Store(message, int.MaxValue),
+            "SeqGrowsOnlyWithToken",
+            $"{S.Self} orders {message.Seq} of {ring.Id}"
+        );
         return message;
     }
 
@@ -160,7 +199,8 @@ internal sealed partial class TotemRing
     private void SendOrdered(RingOrder ring, int keep)
     {
         int count = Math.Max(0, _ordered.Count - keep);
-        for (int i = 0; i < count; i++) Multicast(ring, _ordered[i]);
+        for (int i = 0; i < count; i++)
+            Multicast(ring, _ordered[i]);
         _ordered.RemoveRange(0, count);
     }
 
@@ -171,11 +211,18 @@ internal sealed partial class TotemRing
     /// the token rests at the representative instead.
     /// </summary>
     private bool MayRest(RingOrder ring) =>
-        S.Phase == RingPhase.Operational && !ring.Wanted && S.Waiting == 0 && ring.Token is { Waiting: <= 0, Hurry: 0, Exchanging: false } && ring.Token.RestsAt == S.Self && ring.Requests.Count == 0 && ring.Stable >= ring.HighSafe;
+        S.Phase == RingPhase.Operational
+        && !ring.Wanted
+        && S.Waiting == 0
+        && ring.Token is { Waiting: <= 0, Hurry: 0, Exchanging: false }
+        && ring.Token.RestsAt == S.Self
+        && ring.Requests.Count == 0
+        && ring.Stable >= ring.HighSafe;
 
     private void Rest(RingOrder ring)
     {
-        if (ring.Ordered == 0) ring.Token.RestMicros = Math.Min(ring.Token.RestMicros * 2, _options.LongestRestMicros);
+        if (ring.Ordered == 0)
+            ring.Token.RestMicros = Math.Min(ring.Token.RestMicros * 2, _options.LongestRestMicros);
         Rules.Reached(Rule.TokenRested);
         S.RestDeadline = S.CountedNow + ring.Token.RestMicros;
     }
@@ -183,15 +230,18 @@ internal sealed partial class TotemRing
     private void Pass(RingOrder ring)
     {
         S.RestDeadline = Instant.Never;
-        if (!ring.Holding || ring.Alone) return;
+        if (!ring.Holding || ring.Alone)
+            return;
         SettleAru(ring, ref ring.Token);
         AskForMissing(ring);
-        if (IsStuck(ring)) return;
+        if (IsStuck(ring))
+            return;
         ring.Token.Sent += ring.Ordered;
         ring.OrderedLast = ring.Ordered;
         ring.Token.Waiting += Backlog;
         ring.WaitingLast = Backlog;
-        if (ring.HurryNext) ring.Token.Hurry = Math.Max(ring.Token.Hurry, ring.MemberInfos.Length);
+        if (ring.HurryNext)
+            ring.Token.Hurry = Math.Max(ring.Token.Hurry, ring.MemberInfos.Length);
         ring.HurryNext = ring.Wanted = false;
         ring.Marks[ring.IndexOf(S.Self)] = S.Mark;
         ring.AruSent = ring.Token.Aru;
@@ -210,8 +260,10 @@ internal sealed partial class TotemRing
     {
         bool mine = token.AruHolder == S.Self || token.AruHolder.IsNone;
         Mutants.Swap(Mutant.AruRaisedByAnybody, ref mine, true);
-        if (ring.Aru < token.Aru) (token.Aru, token.AruHolder) = (ring.Aru, S.Self);
-        else if (mine) (token.Aru, token.AruHolder) = (ring.Aru, ring.Aru == token.Seq ? ReplicaId.None : S.Self);
+        if (ring.Aru < token.Aru)
+            (token.Aru, token.AruHolder) = (ring.Aru, S.Self);
+        else if (mine)
+            (token.Aru, token.AruHolder) = (ring.Aru, ring.Aru == token.Seq ? ReplicaId.None : S.Self);
     }
 
     /// <summary>
@@ -222,7 +274,8 @@ internal sealed partial class TotemRing
     {
         for (long seq = ring.Aru + 1; seq <= ring.SeqSeen && ring.Requests.Count < MaxRequests; seq++)
         {
-            if (ring[seq] is not null || ring.Requests.Contains(seq)) continue;
+            if (ring[seq] is not null || ring.Requests.Contains(seq))
+                continue;
             Rules.Reached(Rule.MissingAskedFor);
             ring.Requests.Add(seq);
         }
@@ -235,9 +288,12 @@ internal sealed partial class TotemRing
     private bool IsStuck(RingOrder ring)
     {
         bool moves = ring.Token.AruHolder.IsNone || ring.Token.Aru > ring.AruSent;
-        if (moves) ring.StuckSince = Instant.Never;
-        else if (ring.StuckSince == Instant.Never) ring.StuckSince = S.CountedNow;
-        if (moves || ring.Token.AruHolder == S.Self || S.CountedNow - ring.StuckSince < _options.FailToReceiveMicros) return false;
+        if (moves)
+            ring.StuckSince = Instant.Never;
+        else if (ring.StuckSince == Instant.Never)
+            ring.StuckSince = S.CountedNow;
+        if (moves || ring.Token.AruHolder == S.Self || S.CountedNow - ring.StuckSince < _options.FailToReceiveMicros)
+            return false;
         Rules.Reached(Rule.FailedToReceive);
         S.Failed |= ring.Token.AruHolder;
         EnterGather("a member fails to receive");
@@ -248,9 +304,12 @@ internal sealed partial class TotemRing
     private void Retransmit()
     {
         S.RetransmitDeadline = Instant.Never;
-        if (S.ActiveRing is { Passed: { } token } turning) _out.Send(turning.Successor(S.Self), token);
-        else if (S.Committed is { } commit && S.Phase != RingPhase.Gather && (S.Forming ?? S.Settled) is { TokenNumber: 0 } ring) _out.Send(ring.Successor(S.Self), commit);
-        else return;
+        if (S.ActiveRing is { Passed: { } token } turning)
+            _out.Send(turning.Successor(S.Self), token);
+        else if (S.Committed is { } commit && S.Phase != RingPhase.Gather && (S.Forming ?? S.Settled) is { TokenNumber: 0 } ring)
+            _out.Send(ring.Successor(S.Self), commit);
+        else
+            return;
         Rules.Reached(Rule.TokenSentAgain);
         S.RetransmitDeadline = S.CountedNow + _options.RetransmitMicros;
     }
@@ -264,14 +323,24 @@ internal sealed partial class TotemRing
         {
             // Old messages are dropped in Commit and Recovery: this member did not report them in the commit token, so the others
             // would not receive them (README, "Differences from the paper").
-            if (!S.Settled.Store(message, _options.BufferMessages)) return;
-            if (S.Phase != RingPhase.Operational) return;
-            if (S.Settled.Passed is { } passed && message.Seq > passed.Fields.Seq) S.RetransmitDeadline = Instant.Never;
+            if (!S.Settled.Store(message, _options.BufferMessages))
+                return;
+            if (S.Phase != RingPhase.Operational)
+                return;
+            if (S.Settled.Passed is { } passed && message.Seq > passed.Fields.Seq)
+                S.RetransmitDeadline = Instant.Never;
             // The token has moved to another member and may rest there.
-            if (!S.Settled.Asked.IsNone && message.Seq == S.Settled.High && message.Origin != S.Settled.Asked) AskForToken(S.Settled);
+            if (!S.Settled.Asked.IsNone && message.Seq == S.Settled.High && message.Origin != S.Settled.Asked)
+                AskForToken(S.Settled);
             DeliverAgreed(S.Settled);
         }
-        else if (S.Forming is { } forming && message.Ring == forming.Id && forming.Store(message, _options.BufferMessages) && message.Old is { } old) TakeOld(forming, old);
+        else if (
+            S.Forming is { } forming
+            && message.Ring == forming.Id
+            && forming.Store(message, _options.BufferMessages)
+            && message.Old is { } old
+        )
+            TakeOld(forming, old);
     }
 
     /// <summary>T11, T12: delivers messages in order. A safe message, and all after it, wait until every member has it.</summary>
@@ -280,25 +349,31 @@ internal sealed partial class TotemRing
         while (ring[ring.Delivered + 1] is { } message && (!message.Safe || message.Seq <= ring.Stable))
         {
             ring.Delivered++;
-            if (message.Content != RingContent.Old) _events.Add(new RingEvent(RingEventKind.Message, ring.Id, Message: message));
+            if (message.Content != RingContent.Old)
+                _events.Add(new RingEvent(RingEventKind.Message, ring.Id, Message: message));
         }
     }
 
     private void OnWanted(Sender from, Wanted m)
     {
         RecordContact(from);
-        if (S.Phase != RingPhase.Operational || m.Ring != S.Settled.Id) return;
+        if (S.Phase != RingPhase.Operational || m.Ring != S.Settled.Id)
+            return;
         Rules.Reached(Rule.RestCancelled, S.Settled.Holding);
-        if (S.Settled.Holding) Pass(S.Settled);
-        else S.Settled.Wanted = true; // the token is in flight to this member
+        if (S.Settled.Holding)
+            Pass(S.Settled);
+        else
+            S.Settled.Wanted = true; // the token is in flight to this member
     }
 
     private void OnHeld(Sender from, Held m)
     {
         RecordContact(from);
-        if (m.Ring != S.Settled.Id || S.Phase != RingPhase.Operational) return;
+        if (m.Ring != S.Settled.Id || S.Phase != RingPhase.Operational)
+            return;
         int ringMember = S.Settled.IndexOf(from.Id);
-        if (ringMember >= 0) S.Settled.Marks[ringMember] = Math.Max(S.Settled.Marks[ringMember], m.Mark);
+        if (ringMember >= 0)
+            S.Settled.Marks[ringMember] = Math.Max(S.Settled.Marks[ringMember], m.Mark);
         S.Settled.Decided = Math.Max(S.Settled.Decided, m.Decided);
     }
 
@@ -307,45 +382,55 @@ internal sealed partial class TotemRing
     /// <summary>Sets this member's mark for the token and sends it immediately to the given members.</summary>
     public void PublishMark(long mark, MemberSet to, long decided)
     {
-        if (S.Phase != RingPhase.Operational) return;
+        if (S.Phase != RingPhase.Operational)
+            return;
         S.Mark = mark;
         S.Settled.Marks[S.Settled.IndexOf(S.Self)] = mark;
         Held? held = null;
-        foreach (var id in (to & S.Settled.Members) - S.Self) _out.Send(id, held ??= new Held(S.Settled.Id, mark, decided));
+        foreach (var id in (to & S.Settled.Members) - S.Self)
+            _out.Send(id, held ??= new Held(S.Settled.Id, mark, decided));
     }
 
     /// <summary>Ends a step's submissions. Orders them immediately if this member holds the token, and otherwise requests it.</summary>
     public void Flush()
     {
-        if (S.Phase != RingPhase.Operational || S.Waiting == 0) return;
+        if (S.Phase != RingPhase.Operational || S.Waiting == 0)
+            return;
         var ring = S.Settled;
-        if (ring.Alone) OrderAlone(ring);
+        if (ring.Alone)
+            OrderAlone(ring);
         else if (ring.Holding)
         {
             Order(ring);
             SendOrdered(ring, 0);
             DeliverAgreed(ring);
             S.RestDeadline = Math.Min(S.RestDeadline, S.CountedNow + _options.RestMicros);
-            if (S.Waiting > 0 || ring.HighSafe > ring.Stable) Pass(ring);
+            if (S.Waiting > 0 || ring.HighSafe > ring.Stable)
+                Pass(ring);
         }
-        else if (ring.Asked.IsNone && ring.WaitingLast == 0) AskForToken(ring);
+        else if (ring.Asked.IsNone && ring.WaitingLast == 0)
+            AskForToken(ring);
     }
 
     /// <summary>Requests the token from the last sender, where it may be resting, and shortens the token loss timeout.</summary>
     private void AskForToken(RingOrder ring)
     {
         ring.Asked = ring.High > ring.SeqSeen && ring[ring.High] is { } newest ? newest.Origin : ring.Token.RestsAt;
-        if (ring.Asked != S.Self && !ring.Asked.IsNone) _out.Send(ring.Asked, new Wanted(ring.Id));
+        if (ring.Asked != S.Self && !ring.Asked.IsNone)
+            _out.Send(ring.Asked, new Wanted(ring.Id));
         S.LossDeadline = Math.Min(S.LossDeadline, S.CountedNow + _options.TokenMicros);
     }
 
     /// <summary>Makes the token complete one rotation without resting.</summary>
     public void HurryToken()
     {
-        if (S.Phase != RingPhase.Operational || S.Settled.Alone) return;
+        if (S.Phase != RingPhase.Operational || S.Settled.Alone)
+            return;
         S.Settled.HurryNext = true;
-        if (S.Settled.Holding) Pass(S.Settled);
-        else AskForToken(S.Settled);
+        if (S.Settled.Holding)
+            Pass(S.Settled);
+        else
+            AskForToken(S.Settled);
     }
 
     /// <summary>Orders and delivers messages on a single-member ring, which needs no token.</summary>

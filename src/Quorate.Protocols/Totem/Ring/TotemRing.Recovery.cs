@@ -18,27 +18,34 @@ internal sealed partial class TotemRing
     private void OnCommitToken(Sender from, CommitToken token)
     {
         RecordContact(from);
-        if (from.Old) return;
+        if (from.Old)
+            return;
         if (S.Phase == RingPhase.Gather)
         {
             // G8: accept only the ring that this member proposes, with a number that it has not entered.
             var ring = default(MemberSet);
-            foreach (var ringMember in token.MemberInfos) ring |= ringMember.Id;
+            foreach (var ringMember in token.MemberInfos)
+                ring |= ringMember.Id;
             bool mine = !S.IsWithdrawn && ring.Has(S.Self) && ring == S.Proposed - S.Failed && token.Hop < token.MemberInfos.Length;
             bool newer = token.Ring.Number > S.Entered;
             Mutants.Swap(Mutant.RingNumberRollsBack, ref newer, token.Ring.Number > S.Settled.Id.Number);
             Rules.Reached(Rule.CommitTokenRefused, !mine || !newer);
-            if (mine && newer) EnterCommit(token);
+            if (mine && newer)
+                EnterCommit(token);
             return;
         }
         bool known = S.Committed is not { } last || token.Ring != last.Ring || token.Hop <= last.Hop;
 #if MUTANTS
-        if (Mutants.On(Mutant.CommitCopyTaken) && S.Committed is { } seen && token.Ring == seen.Ring) known = false;
+        if (Mutants.On(Mutant.CommitCopyTaken) && S.Committed is { } seen && token.Ring == seen.Ring)
+            known = false;
 #endif
         Rules.Reached(Rule.CommitCopyDropped, known);
-        if (known) return;
-        if (token.Hop == 2 * token.MemberInfos.Length) MakeToken();
-        else if (S.Phase == RingPhase.Commit) EnterRecovery(token);
+        if (known)
+            return;
+        if (token.Hop == 2 * token.MemberInfos.Length)
+            MakeToken();
+        else if (S.Phase == RingPhase.Commit)
+            EnterRecovery(token);
     }
 
     /// <summary>
@@ -56,7 +63,17 @@ internal sealed partial class TotemRing
         var ringMembers = (RingMemberInfo[])token.MemberInfos.Clone();
         int own = Array.FindIndex(ringMembers, s => s.Id == S.Self);
         var old = S.Settled;
-        ringMembers[own] = new RingMemberInfo(S.Self) { Filled = true, Directory = S.Directory, Run = S.Run, Old = old.Id, Aru = old.Aru, High = old.High, Stable = old.Stable, Obliged = old.Obliged };
+        ringMembers[own] = new RingMemberInfo(S.Self)
+        {
+            Filled = true,
+            Directory = S.Directory,
+            Run = S.Run,
+            Old = old.Id,
+            Aru = old.Aru,
+            High = old.High,
+            Stable = old.Stable,
+            Obliged = old.Obliged,
+        };
         S.Forming = new RingOrder(token.Ring, ringMembers);
         token = new CommitToken(token.Ring, token.Hop, ringMembers);
         if (ringMembers.Length == 1)
@@ -64,7 +81,8 @@ internal sealed partial class TotemRing
             Install(S.Forming);
             MakeToken();
         }
-        else Forward(token);
+        else
+            Forward(token);
     }
 
     private void Forward(CommitToken token)
@@ -93,10 +111,12 @@ internal sealed partial class TotemRing
             {
                 long low = Together(ring.MemberInfos).Min(s => s.Aru);
                 for (long seq = low + 1; seq <= S.Settled.High; seq++)
-                    if (S.Settled[seq] is { } message) ring.Exchange.Add(message);
+                    if (S.Settled[seq] is { } message)
+                        ring.Exchange.Add(message);
             }
         }
-        else Install(ring);
+        else
+            Install(ring);
         Forward(token);
     }
 
@@ -112,13 +132,16 @@ internal sealed partial class TotemRing
         rings = [];
         foreach (var ringMember in ringMembers)
         {
-            if (ringMember.Old.IsNone || rings.Contains(ringMember.Old)) continue;
+            if (ringMember.Old.IsNone || rings.Contains(ringMember.Old))
+                continue;
             foreach (var other in ringMembers)
             {
-                if (other.Old != ringMember.Old || other == ringMember) continue;
+                if (other.Old != ringMember.Old || other == ringMember)
+                    continue;
                 bool even = ringMember.Aru == ringMember.High && other.Aru == other.High && other.High == ringMember.High;
                 Mutants.Swap(Mutant.OnlyOwnHolesCount, ref even, ringMember.Aru == ringMember.High && other.Aru == other.High);
-                if (even) continue;
+                if (even)
+                    continue;
                 rings.Add(ringMember.Old);
                 break;
             }
@@ -129,17 +152,30 @@ internal sealed partial class TotemRing
     /// <summary>R2, R5: orders messages of the old ring. No new messages are ordered during recovery.</summary>
     private void ResendOldMessages(RingOrder ring)
     {
-        int max = Allowance(ring) - ring.Ordered, sent = 0;
+        int max = Allowance(ring) - ring.Ordered,
+            sent = 0;
         for (; sent < max && sent < ring.Exchange.Count; sent++)
-            _ordered.Add(Place(ring, new Regular { Ring = ring.Id, Seq = ring.Token.Seq + 1, Origin = S.Self,
-                Content = RingContent.Old, Old = ring.Exchange[sent] }));
+            _ordered.Add(
+                Place(
+                    ring,
+                    new Regular
+                    {
+                        Ring = ring.Id,
+                        Seq = ring.Token.Seq + 1,
+                        Origin = S.Self,
+                        Content = RingContent.Old,
+                        Old = ring.Exchange[sent],
+                    }
+                )
+            );
         ring.Exchange.RemoveRange(0, Math.Max(0, sent));
     }
 
     /// <summary>R3: stores a retransmitted old message, which this member then need not retransmit.</summary>
     private void TakeOld(RingOrder forming, Regular old)
     {
-        if (old.Ring != S.Settled.Id) return;
+        if (old.Ring != S.Settled.Id)
+            return;
         S.Settled.Store(old, 2 * _options.BufferMessages);
         forming.Exchange.RemoveAll(m => m.Seq == old.Seq);
     }
@@ -151,21 +187,26 @@ internal sealed partial class TotemRing
     private void AdvanceRecovery(RingOrder ring)
     {
         ref var token = ref ring.Token;
-        if (ring.Exchange.Count == 0) token.Done |= S.Self;
+        if (ring.Exchange.Count == 0)
+            token.Done |= S.Self;
         bool done = ring.Members.IsWithin(token.Done);
         Mutants.Swap(Mutant.InstalledBeforeAllTold, ref done, ring.Exchange.Count == 0);
-        if (token.InstallSeq < 0 && done) token.InstallSeq = token.Seq;
-        if (token.InstallSeq < 0 || ring.Aru < token.InstallSeq) return;
+        if (token.InstallSeq < 0 && done)
+            token.InstallSeq = token.Seq;
+        if (token.InstallSeq < 0 || ring.Aru < token.InstallSeq)
+            return;
         if (!token.Complete.Has(S.Self))
         {
             token.Complete |= S.Self;
             // Another member may now install the ring and deliver these messages, so this member must deliver them too, even if the ring
             // breaks first (EVS 5).
-            foreach (var ringMember in Together(ring.MemberInfos)) S.Settled.Obliged |= ringMember.Obliged | ringMember.Id;
+            foreach (var ringMember in Together(ring.MemberInfos))
+                S.Settled.Obliged |= ringMember.Obliged | ringMember.Id;
         }
         bool complete = ring.Members.IsWithin(token.Complete);
         Mutants.Swap(Mutant.InstalledBeforeAllTold, ref complete, true);
-        if (complete) Install(ring);
+        if (complete)
+            Install(ring);
     }
 
     // ---- Installing the new ring
@@ -174,11 +215,13 @@ internal sealed partial class TotemRing
     private void Install(RingOrder ring)
     {
         var old = S.Settled;
-        if (!old.Id.IsNone) DeliverOld(old, ring.MemberInfos);
+        if (!old.Id.IsNone)
+            DeliverOld(old, ring.MemberInfos);
         _events.Add(new RingEvent(RingEventKind.Installed, ring.Id, ring.MemberInfos));
         Rules.Reached(Rule.RingInstalled);
         foreach (var id in old.Members - ring.Members)
-            if (S.Peer(id) is { } peer) RecordDropout(peer);
+            if (S.Peer(id) is { } peer)
+                RecordDropout(peer);
         S.Settled = ring;
         S.Forming = null;
         S.Phase = RingPhase.Operational;
@@ -189,7 +232,8 @@ internal sealed partial class TotemRing
         ring.InstalledAt = ring.Visits;
         ring.Delivered = Math.Max(0, ring.Token.InstallSeq);
         S.ProbeDeadline = S.CountedNow + _options.ProbeMicros;
-        if (!ring.Holding) S.LossDeadline = S.CountedNow + _options.TokenMicros;
+        if (!ring.Holding)
+            S.LossDeadline = S.CountedNow + _options.TokenMicros;
     }
 
     /// <summary>
@@ -207,7 +251,8 @@ internal sealed partial class TotemRing
             safe = Math.Max(safe, ringMember.Stable);
             obliged |= ringMember.Obliged | ringMember.Id;
         }
-        while (old[old.Delivered + 1] is { } message && (!message.Safe || message.Seq <= safe)) Deliver(++old.Delivered, false);
+        while (old[old.Delivered + 1] is { } message && (!message.Safe || message.Seq <= safe))
+            Deliver(++old.Delivered, false);
         _events.Add(new RingEvent(RingEventKind.Transitional, old.Id, together));
         bool hole = false;
         for (long seq = old.Delivered + 1; seq <= old.High; seq++)
@@ -215,13 +260,15 @@ internal sealed partial class TotemRing
             hole |= old[seq] is null;
             bool may = !hole || (old[seq] is { } m && obliged.Has(m.Origin));
             Mutants.Swap(Mutant.DeliveredOverHoles, ref may, true);
-            if (may && old[seq] is not null) Deliver(seq, hole);
+            if (may && old[seq] is not null)
+                Deliver(seq, hole);
             Rules.Reached(Rule.LeftBehindAHole, !may && old[seq] is not null);
         }
 
         void Deliver(long seq, bool hole)
         {
-            if (old[seq] is { } message && message.Content != RingContent.Old) _events.Add(new RingEvent(RingEventKind.Message, old.Id, Message: message, BehindHole: hole));
+            if (old[seq] is { } message && message.Content != RingContent.Old)
+                _events.Add(new RingEvent(RingEventKind.Message, old.Id, Message: message, BehindHole: hole));
         }
     }
 
@@ -244,10 +291,15 @@ internal sealed partial class TotemRing
 #if MUTANTS
             if (!Mutants.On(Mutant.CommitCopyTaken))
 #endif
-            return;
+                return;
         }
         S.Committed = null;
-        var fields = new TokenFields { RestsAt = S.Self, RestMicros = _options.RestMicros, InstallSeq = -1 };
+        var fields = new TokenFields
+        {
+            RestsAt = S.Self,
+            RestMicros = _options.RestMicros,
+            InstallSeq = -1,
+        };
         if (ring.Alone)
         {
             ring.Token = fields;
@@ -255,6 +307,7 @@ internal sealed partial class TotemRing
             ring.Holding = true;
             S.LossDeadline = S.RetransmitDeadline = Instant.Never;
         }
-        else Visit(ring, new Token(ring.Id, 1, fields, [], new long[ring.Marks.Length]));
+        else
+            Visit(ring, new Token(ring.Id, 1, fields, [], new long[ring.Marks.Length]));
     }
 }

@@ -28,7 +28,16 @@ internal enum RingEventKind : byte
 /// <param name="Peer">For Knock and Offer, the sender.</param>
 /// <param name="Better">For Knock, whether admitting the peer would give a better, fully connected ring.</param>
 /// <param name="Asks">For Knock, whether the peer is looking for a ring or does not know that this member receives from it.</param>
-internal readonly record struct RingEvent(RingEventKind Kind, RingId Ring = default, RingMemberInfo[]? Members = null, Regular? Message = null, bool BehindHole = false, ReplicaId Peer = default, bool Better = false, bool Asks = false);
+internal readonly record struct RingEvent(
+    RingEventKind Kind,
+    RingId Ring = default,
+    RingMemberInfo[]? Members = null,
+    Regular? Message = null,
+    bool BehindHole = false,
+    ReplicaId Peer = default,
+    bool Better = false,
+    bool Asks = false
+);
 
 /// <summary>
 /// Implements the Totem single-ring protocol (T95) in memory: token-based total order, membership, recovery and extended virtual synchrony.
@@ -45,7 +54,8 @@ internal sealed partial class TotemRing
 
     public TotemRing(TotemOptions options)
     {
-        if (options.Validate() is { } wrong) throw new ArgumentException(wrong, nameof(options));
+        if (options.Validate() is { } wrong)
+            throw new ArgumentException(wrong, nameof(options));
         _options = options;
     }
 
@@ -79,7 +89,8 @@ internal sealed partial class TotemRing
     public void AddPeers(ClusterConfiguration members)
     {
         foreach (var m in members.Members)
-            if (m.Id != S.Self) GetOrAddPeer(m.Id);
+            if (m.Id != S.Self)
+                GetOrAddPeer(m.Id);
     }
 
     public void Enter(Instant now, Outbox outbox)
@@ -125,25 +136,47 @@ internal sealed partial class TotemRing
     {
         switch (message)
         {
-            case Regular m: OnRegular(from, m); break;
-            case Token m: OnToken(from, m); break;
-            case Join m: OnJoin(from, m); break;
-            case Probe m: OnProbe(from, m); break;
-            case CommitToken m: OnCommitToken(from, m); break;
-            case Wanted m: OnWanted(from, m); break;
-            case Held m: OnHeld(from, m); break;
-            default: _out.Log("message dropped: not one of the ring's"); break;
+            case Regular m:
+                OnRegular(from, m);
+                break;
+            case Token m:
+                OnToken(from, m);
+                break;
+            case Join m:
+                OnJoin(from, m);
+                break;
+            case Probe m:
+                OnProbe(from, m);
+                break;
+            case CommitToken m:
+                OnCommitToken(from, m);
+                break;
+            case Wanted m:
+                OnWanted(from, m);
+                break;
+            case Held m:
+                OnHeld(from, m);
+                break;
+            default:
+                _out.Log("message dropped: not one of the ring's");
+                break;
         }
     }
 
     public void Wake()
     {
-        if (S.CountedNow >= S.LossDeadline) EnterGather("the token is lost");
-        if (S.CountedNow >= S.RetransmitDeadline) Retransmit();
-        if (S.CountedNow >= S.RestDeadline) Pass(S.Settled);
-        if (S.CountedNow >= S.ConsensusDeadline) EndRound();
-        if (S.CountedNow >= S.JoinDeadline) OnJoinTimeout();
-        if (S.CountedNow >= S.ProbeDeadline) ProbeOthers();
+        if (S.CountedNow >= S.LossDeadline)
+            EnterGather("the token is lost");
+        if (S.CountedNow >= S.RetransmitDeadline)
+            Retransmit();
+        if (S.CountedNow >= S.RestDeadline)
+            Pass(S.Settled);
+        if (S.CountedNow >= S.ConsensusDeadline)
+            EndRound();
+        if (S.CountedNow >= S.JoinDeadline)
+            OnJoinTimeout();
+        if (S.CountedNow >= S.ProbeDeadline)
+            ProbeOthers();
     }
 
     /// <summary>The next wake-up time. Gaps between inputs count only up to a limit, so a distant deadline takes several.</summary>
@@ -151,8 +184,13 @@ internal sealed partial class TotemRing
     {
         get
         {
-            long earliest = Math.Min(Math.Min(Math.Min(S.LossDeadline, S.RetransmitDeadline), Math.Min(S.RestDeadline, S.JoinDeadline)), Math.Min(S.ConsensusDeadline, S.ProbeDeadline));
-            return earliest == Instant.Never ? Instant.Never : S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
+            long earliest = Math.Min(
+                Math.Min(Math.Min(S.LossDeadline, S.RetransmitDeadline), Math.Min(S.RestDeadline, S.JoinDeadline)),
+                Math.Min(S.ConsensusDeadline, S.ProbeDeadline)
+            );
+            return earliest == Instant.Never
+                ? Instant.Never
+                : S.LastNow + Math.Clamp(earliest - S.CountedNow, 0, _options.MaxCountedGapMicros * 3 / 4);
         }
     }
 
@@ -161,8 +199,10 @@ internal sealed partial class TotemRing
     private RingPeer GetOrAddPeer(ReplicaId id)
     {
         int at = 0;
-        while (at < S.Peers.Count && S.Peers[at].Id < id) at++;
-        if (at == S.Peers.Count || S.Peers[at].Id != id) S.Peers.Insert(at, new RingPeer(id));
+        while (at < S.Peers.Count && S.Peers[at].Id < id)
+            at++;
+        if (at == S.Peers.Count || S.Peers[at].Id != id)
+            S.Peers.Insert(at, new RingPeer(id));
         return S.Peers[at];
     }
 
@@ -170,7 +210,8 @@ internal sealed partial class TotemRing
     private void RecordContact(Sender from)
     {
         var peer = GetOrAddPeer(from.Id);
-        if (!from.Old && peer.Directory == from.Directory) peer.LastContact = S.CountedNow;
+        if (!from.Old && peer.Directory == from.Directory)
+            peer.LastContact = S.CountedNow;
     }
 
     /// <summary>
@@ -181,12 +222,16 @@ internal sealed partial class TotemRing
     {
         var peer = GetOrAddPeer(from.Id);
         bool same = peer.Directory == from.Directory;
-        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.LastContact <= ForeignContactMicros) return null;
-        if (peer.Run != run || !same) BeginAnew(peer, from.Directory, run);
-        if (from.Old) return peer;
+        if (same ? run < peer.Run : !linked && peer.Run != 0 && S.CountedNow - peer.LastContact <= ForeignContactMicros)
+            return null;
+        if (peer.Run != run || !same)
+            BeginAnew(peer, from.Directory, run);
+        if (from.Old)
+            return peer;
         peer.LastContact = S.CountedNow;
         // Messages that arrive just after a link reset do not prove that the link is up.
-        if (S.CountedNow - peer.DownAt > _options.HintMicros) peer.Down = false;
+        if (S.CountedNow - peer.DownAt > _options.HintMicros)
+            peer.Down = false;
         return peer;
     }
 
@@ -200,17 +245,26 @@ internal sealed partial class TotemRing
         peer.JoinedIn = false;
         S.Failed -= peer.Id;
         var ring = S.Forming ?? S.Settled;
-        if (S.Phase != RingPhase.Gather && ring.IndexOf(peer.Id) is var at and >= 0 && ring.MemberInfos[at] is { Filled: true } ringMember
-            && (ringMember.Run != run || ringMember.Directory != directory)) EnterGather("a ring member restarted");
+        if (
+            S.Phase != RingPhase.Gather
+            && ring.IndexOf(peer.Id) is var at and >= 0
+            && ring.MemberInfos[at] is { Filled: true } ringMember
+            && (ringMember.Run != run || ringMember.Directory != directory)
+        )
+            EnterGather("a ring member restarted");
     }
 
     public void OnLinkUp(LinkUp m)
     {
-        if (RecordContact(new Sender(m.Peer, m.Directory), m.Run, linked: true) is not { } peer) return;
+        if (RecordContact(new Sender(m.Peer, m.Directory), m.Run, linked: true) is not { } peer)
+            return;
         peer.Down = false;
-        if (S.Phase == RingPhase.Gather) SendJoin();
-        else if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(m.Peer)) Answer(m.Peer, feeds: false);
-        if (S.RetransmitDeadline != Instant.Never) Retransmit(); // the token may have been lost with the old link
+        if (S.Phase == RingPhase.Gather)
+            SendJoin();
+        else if (S.Phase == RingPhase.Operational && !S.Settled.Members.Has(m.Peer))
+            Answer(m.Peer, feeds: false);
+        if (S.RetransmitDeadline != Instant.Never)
+            Retransmit(); // the token may have been lost with the old link
     }
 
     /// <summary>Treats a broken link as a hint, not a failure: forces a token rotation with a short timeout (totem.md §10.2).</summary>
@@ -224,7 +278,8 @@ internal sealed partial class TotemRing
             SendJoin();
             return;
         }
-        if (S.ActiveRing is not { } ring || !ring.Members.Has(id)) return;
+        if (S.ActiveRing is not { } ring || !ring.Members.Has(id))
+            return;
         S.LossDeadline = Math.Min(S.LossDeadline, S.CountedNow + _options.HintMicros);
         Rules.Reached(Rule.RingHinted);
         HurryToken();
@@ -233,9 +288,12 @@ internal sealed partial class TotemRing
     /// <summary>Handles an undelivered message by sending the token soon. Missing messages are then requested through the token.</summary>
     public void OnUndelivered(ReplicaId to)
     {
-        if (S.ActiveRing is not { } ring || !ring.Members.Has(to)) return;
-        if (ring.Holding) S.RestDeadline = S.CountedNow;
-        else if (S.RetransmitDeadline != Instant.Never && ring.Successor(S.Self) == to) S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
+        if (S.ActiveRing is not { } ring || !ring.Members.Has(to))
+            return;
+        if (ring.Holding)
+            S.RestDeadline = S.CountedNow;
+        else if (S.RetransmitDeadline != Instant.Never && ring.Successor(S.Self) == to)
+            S.RetransmitDeadline = Math.Min(S.RetransmitDeadline, S.CountedNow + _options.HintMicros);
     }
 
     /// <summary>How long a non-member counts as reachable: longer than a member, because rings probe each other rarely.</summary>
@@ -247,7 +305,8 @@ internal sealed partial class TotemRing
     {
         var heard = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.CountedNow - p.LastContact <= within) heard |= p.Id;
+            if (S.CountedNow - p.LastContact <= within)
+                heard |= p.Id;
         return heard;
     }
 
@@ -255,7 +314,8 @@ internal sealed partial class TotemRing
     {
         var mutual = MemberSet.Of(S.Self);
         foreach (var p in S.Peers)
-            if (S.CountedNow - p.LastContact <= ForeignContactMicros && p.Greeting is { } g && g.Heard.Has(S.Self)) mutual |= p.Id;
+            if (S.CountedNow - p.LastContact <= ForeignContactMicros && p.Greeting is { } g && g.Heard.Has(S.Self))
+                mutual |= p.Id;
         return mutual;
     }
 
@@ -264,7 +324,8 @@ internal sealed partial class TotemRing
     private void Multicast(RingOrder ring, TotemMessage message)
     {
         foreach (var ringMember in ring.MemberInfos)
-            if (ringMember.Id != S.Self) _out.Send(ringMember.Id, message);
+            if (ringMember.Id != S.Self)
+                _out.Send(ringMember.Id, message);
     }
 
     // ---- Fingerprint
@@ -276,7 +337,8 @@ internal sealed partial class TotemRing
         print.Add(S.Promise.Term);
         print.Add((ulong)S.Self.Value);
         AddTo(ref print, S.Settled);
-        if (S.Forming is { } forming) AddTo(ref print, forming);
+        if (S.Forming is { } forming)
+            AddTo(ref print, forming);
         S.Proposed.AddTo(ref print);
         S.Failed.AddTo(ref print);
         foreach (var p in S.Peers)
@@ -289,12 +351,21 @@ internal sealed partial class TotemRing
         }
         print.Add(S.Waiting);
         print.Add(S.Committed?.Hop ?? -1);
-        ReadOnlySpan<long> deadlines = [S.LossDeadline, S.RetransmitDeadline, S.RestDeadline, S.JoinDeadline, S.ConsensusDeadline, S.ProbeDeadline];
+        ReadOnlySpan<long> deadlines =
+        [
+            S.LossDeadline,
+            S.RetransmitDeadline,
+            S.RestDeadline,
+            S.JoinDeadline,
+            S.ConsensusDeadline,
+            S.ProbeDeadline,
+        ];
         foreach (long mine in deadlines)
         {
             int earlier = 0;
             foreach (long other in deadlines)
-                if (other < mine) earlier++;
+                if (other < mine)
+                    earlier++;
             print.Add(mine == Instant.Never ? -1L : earlier);
         }
     }
@@ -310,7 +381,9 @@ internal sealed partial class TotemRing
         print.Add(ring.TokenNumber);
         print.Add(ring.Holding);
         print.Add(ring.Exchange.Count);
-        for (long seq = ring.Discarded + 1; seq <= ring.High; seq++) print.Add(ring[seq] is not null);
-        foreach (long mark in ring.Marks) print.Add(mark);
+        for (long seq = ring.Discarded + 1; seq <= ring.High; seq++)
+            print.Add(ring[seq] is not null);
+        foreach (long mark in ring.Marks)
+            print.Add(mark);
     }
 }

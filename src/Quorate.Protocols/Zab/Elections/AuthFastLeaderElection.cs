@@ -47,7 +47,8 @@ internal sealed class AuthFastLeaderElection : IElection
         get
         {
             long earliest = _votes.NextWake;
-            foreach (var vote in _pendingVotes) earliest = Math.Min(earliest, vote.Deadline);
+            foreach (var vote in _pendingVotes)
+                earliest = Math.Min(earliest, vote.Deadline);
             return earliest;
         }
     }
@@ -70,7 +71,8 @@ internal sealed class AuthFastLeaderElection : IElection
     public void OnLinkUp(ReplicaId peer, Outbox outbox)
     {
         foreach (var vote in _pendingVotes)
-            if (vote.To == peer) Send(vote, outbox);
+            if (vote.To == peer)
+                Send(vote, outbox);
     }
 
     public Vote Wake(long now, Outbox outbox)
@@ -79,11 +81,16 @@ internal sealed class AuthFastLeaderElection : IElection
         _pendingVotes.RemoveAll(l => now >= l.Deadline && l.Tries >= 3 && _own.State != ElectionState.Looking);
         for (int i = 0; i < _pendingVotes.Count; i++)
         {
-            if (now < _pendingVotes[i].Deadline) continue;
+            if (now < _pendingVotes[i].Deadline)
+                continue;
             int tries = Math.Min(_pendingVotes[i].Tries + 1, 5);
             ulong challenge = tries < 3 ? _pendingVotes[i].Challenge : 0; // the receiver may have restarted and lost the challenge
-            _pendingVotes[i] = _pendingVotes[i] with { Tries = tries, Challenge = challenge,
-                Deadline = now + (_options.AnswerMicros << tries) };
+            _pendingVotes[i] = _pendingVotes[i] with
+            {
+                Tries = tries,
+                Challenge = challenge,
+                Deadline = now + (_options.AnswerMicros << tries),
+            };
             Send(_pendingVotes[i], outbox);
         }
         return now >= _votes.NextWake ? Post(now, _votes.Wake(now, _innerOutbox), outbox) : Vote.None;
@@ -103,7 +110,8 @@ internal sealed class AuthFastLeaderElection : IElection
                 return TakeVote(now, from, m, outbox);
             case VoteAck m:
                 int at = _pendingVotes.FindIndex(l => l.Tag == m.Tag);
-                if (at < 0 || _pendingVotes[at].To != from.Id) return Vote.None;
+                if (at < 0 || _pendingVotes[at].To != from.Id)
+                    return Vote.None;
                 _pendingVotes.RemoveAt(at);
                 // Unlike in ZooKeeper, a looking voter's state counts here, so a voter in an older round need not wait for a timeout.
                 return Post(now, _votes.Receive(now, from, new Notification(m.Word), _innerOutbox), outbox);
@@ -116,7 +124,8 @@ internal sealed class AuthFastLeaderElection : IElection
     private ulong ChallengeFor(ReplicaId peer, long tag)
     {
         foreach (var challenge in _challenges)
-            if (challenge.To == peer && challenge.Tag == tag) return challenge.Number;
+            if (challenge.To == peer && challenge.Tag == tag)
+                return challenge.Number;
         _challenges.RemoveAll(g => g.To == peer);
         _challenges.Add(new IssuedChallenge(peer, tag, _rng.Next() | 1));
         return _challenges[^1].Number;
@@ -126,7 +135,8 @@ internal sealed class AuthFastLeaderElection : IElection
     {
         for (int i = 0; i < _pendingVotes.Count; i++)
         {
-            if (_pendingVotes[i].To != from || _pendingVotes[i].Tag != m.Tag || _pendingVotes[i].Challenge != 0) continue;
+            if (_pendingVotes[i].To != from || _pendingVotes[i].Tag != m.Tag || _pendingVotes[i].Challenge != 0)
+                continue;
             _pendingVotes[i] = _pendingVotes[i] with { Challenge = m.Number, Tries = 0, Deadline = now + _options.AnswerMicros };
             Send(_pendingVotes[i], outbox);
         }
@@ -154,11 +164,13 @@ internal sealed class AuthFastLeaderElection : IElection
     {
         foreach (ref readonly var v in _innerOutbox.Actions)
         {
-            if (v.Kind != OutboxActionKind.Send || v.Message is not Notification { Word: var voterState }) continue;
+            if (v.Kind != OutboxActionKind.Send || v.Message is not Notification { Word: var voterState })
+                continue;
             _own = voterState;
             var to = v.To;
             // The acknowledgment reports a known leader.
-            if (voterState.State != ElectionState.Looking || _pendingVotes.Exists(l => l.To == to && l.Word == _own)) continue;
+            if (voterState.State != ElectionState.Looking || _pendingVotes.Exists(l => l.To == to && l.Word == _own))
+                continue;
             _pendingVotes.RemoveAll(l => l.To == to);
             _pendingVotes.Add(new PendingVote(to, ++_lastTag, voterState, 0, 0, now + _options.AnswerMicros));
             Send(_pendingVotes[^1], outbox);
@@ -168,7 +180,10 @@ internal sealed class AuthFastLeaderElection : IElection
     }
 
     private static void Send(in PendingVote vote, Outbox outbox) =>
-        outbox.Send(vote.To, vote.Challenge == 0 ? new ChallengeRequest(vote.Tag) : new ChallengedVote(vote.Tag, vote.Challenge, vote.Word));
+        outbox.Send(
+            vote.To,
+            vote.Challenge == 0 ? new ChallengeRequest(vote.Tag) : new ChallengedVote(vote.Tag, vote.Challenge, vote.Word)
+        );
 
     public IElection Copy() => new AuthFastLeaderElection(this);
 

@@ -15,8 +15,10 @@ internal abstract class ElectionMessage : ZabMessage
 internal readonly record struct VoterState(ElectionState State, Vote Vote, long Round, ulong Epoch)
 {
     /// <summary>Returns the state of a voter that has stopped looking, which is the default value if it knows no leader.</summary>
-    public static VoterState Settled(in Vote leader, Electorate? electorate, long round, ulong epoch) => leader.Leader.IsNone ? default
-        : new(leader.Leader == electorate?.Self ? ElectionState.Leading : ElectionState.Following, leader, round, epoch);
+    public static VoterState Settled(in Vote leader, Electorate? electorate, long round, ulong epoch) =>
+        leader.Leader.IsNone
+            ? default
+            : new(leader.Leader == electorate?.Self ? ElectionState.Leading : ElectionState.Following, leader, round, epoch);
 }
 
 /// <summary>The only message of FastLeaderElection (zab.md §3.1).</summary>

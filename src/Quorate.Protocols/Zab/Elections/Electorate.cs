@@ -16,8 +16,9 @@ internal sealed class Electorate
         _inForce = inForce;
         var voters = new List<ReplicaId>();
         foreach (var c in inForce)
-            foreach (var m in c.Members)
-                if (m.Voter && !voters.Contains(m.Id)) voters.Add(m.Id);
+        foreach (var m in c.Members)
+            if (m.Voter && !voters.Contains(m.Id))
+                voters.Add(m.Id);
         voters.Sort();
         Voters = [.. voters];
     }
@@ -34,7 +35,8 @@ internal sealed class Electorate
     public bool Counts(ReplicaId id, ulong directory)
     {
         foreach (var c in _inForce)
-            if (c.IsVoter(id, directory)) return true;
+            if (c.IsVoter(id, directory))
+                return true;
         return false;
     }
 
@@ -42,14 +44,17 @@ internal sealed class Electorate
     public bool MayLead(ReplicaId id)
     {
         foreach (var c in _inForce)
-            if (c.Find(id) is { Voter: true } m && (m.Weight > 0 || c.Rule.Kind is QuorumKind.Majority or QuorumKind.Flexible)) return true;
+            if (c.Find(id) is { Voter: true } m && (m.Weight > 0 || c.Rule.Kind is QuorumKind.Majority or QuorumKind.Flexible))
+                return true;
         return false;
     }
 
-    public bool IsQuorum<T>(in T values) where T : struct, IVoterValues
+    public bool IsQuorum<T>(in T values)
+        where T : struct, IVoterValues
     {
         foreach (var c in _inForce)
-            if (ReachedIn(c, values) < 1) return false;
+            if (ReachedIn(c, values) < 1)
+                return false;
         return _inForce.Length > 0;
     }
 
@@ -57,7 +62,8 @@ internal sealed class Electorate
     /// Returns the highest value that an election quorum has reached. A ZAB epoch has no owner, so election quorums must intersect each
     /// other as well as every write quorum. Flexible quorums do not guarantee that, so they also require a majority.
     /// </summary>
-    public static long ReachedIn<T>(ClusterConfiguration configuration, in T values) where T : struct, IVoterValues
+    public static long ReachedIn<T>(ClusterConfiguration configuration, in T values)
+        where T : struct, IVoterValues
     {
         long reached = QuorumSystem.Reached(configuration, QuorumPhase.Election, values);
         return configuration.Rule.Kind == QuorumKind.Flexible ? Math.Min(reached, Majorities.Reached(configuration, values)) : reached;

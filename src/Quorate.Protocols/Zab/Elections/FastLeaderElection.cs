@@ -8,13 +8,16 @@ namespace Quorate.Protocols.Zab;
 internal sealed class FastLeaderElection(ElectionOptions options) : IElection
 {
     private ReceivedVotes _proposed = new(); // this round's votes from looking voters (including this one) and from followers
-    private ReceivedVotes _found = new();    // the states of members that are not looking, from any round
+    private ReceivedVotes _found = new(); // the states of members that are not looking, from any round
     private Electorate? _electorate;
     private bool _looking;
     private long _round;
-    private Vote _own, _proposal;
-    private VoterState _leader;                 // the leader that was found, which is reported to looking voters
-    private long _decideAt = Instant.Never, _repeatAt = Instant.Never, _pause;
+    private Vote _own,
+        _proposal;
+    private VoterState _leader; // the leader that was found, which is reported to looking voters
+    private long _decideAt = Instant.Never,
+        _repeatAt = Instant.Never,
+        _pause;
 
     public long NextWake => Math.Min(_decideAt, _repeatAt);
 
@@ -47,13 +50,16 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
 
     public void OnLinkUp(ReplicaId peer, Outbox outbox)
     {
-        if (_looking && _electorate!.Asks(peer)) outbox.Send(peer, new Notification(Own));
+        if (_looking && _electorate!.Asks(peer))
+            outbox.Send(peer, new Notification(Own));
     }
 
     public Vote Wake(long now, Outbox outbox)
     {
-        if (now >= _decideAt) return Decide(_proposal);
-        if (now < _repeatAt) return Vote.None;
+        if (now >= _decideAt)
+            return Decide(_proposal);
+        if (now < _repeatAt)
+            return Vote.None;
         _pause = Math.Min(2 * _pause, options.MaxRepeatMicros);
         Broadcast(now, outbox);
         return Vote.None;
@@ -61,10 +67,12 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
 
     public Vote Receive(long now, in Sender from, ElectionMessage message, Outbox outbox)
     {
-        if (message is not Notification { Word: var voterState }) return Vote.None;
+        if (message is not Notification { Word: var voterState })
+            return Vote.None;
         if (!_looking)
         {
-            if (voterState.State == ElectionState.Looking && !_leader.Vote.Leader.IsNone) outbox.Send(from.Id, new Notification(Own));
+            if (voterState.State == ElectionState.Looking && !_leader.Vote.Leader.IsNone)
+                outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
         bool counts = _electorate!.Counts(from.Id, from.Directory);
@@ -73,10 +81,12 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
         {
             // The vote of a non-voter, or of a member with an older configuration, does not count. Reply only if its round is older;
             // otherwise two such members could answer each other forever.
-            if (voterState.State == ElectionState.Looking && voterState.Round < _round) outbox.Send(from.Id, new Notification(Own));
+            if (voterState.State == ElectionState.Looking && voterState.Round < _round)
+                outbox.Send(from.Id, new Notification(Own));
             return Vote.None;
         }
-        return voterState.State == ElectionState.Looking ? ReceiveFromLooking(now, from, voterState, outbox)
+        return voterState.State == ElectionState.Looking
+            ? ReceiveFromLooking(now, from, voterState, outbox)
             : ReceiveFromSettled(from, voterState);
     }
 
@@ -97,7 +107,11 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
             _proposed.Clear();
             _proposal = _own;
         }
-        if (voterState.Vote.Outranks(_proposal) && _electorate!.MayLead(voterState.Vote.Leader) && (voterState.Vote.Leader != _electorate.Self || !_own.Leader.IsNone))
+        if (
+            voterState.Vote.Outranks(_proposal)
+            && _electorate!.MayLead(voterState.Vote.Leader)
+            && (voterState.Vote.Leader != _electorate.Self || !_own.Leader.IsNone)
+        )
         {
             Rules.Reached(Rule.ZabBetterVoteAdopted);
             _proposal = voterState.Vote;
@@ -121,17 +135,22 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
         if (voterState.Round == _round)
         {
             _proposed.Take(from.Id, from.Directory, voterState);
-            if (Leads(_proposed, voterState, anyEpoch: true)) return Decide(voterState.Vote);
+            if (Leads(_proposed, voterState, anyEpoch: true))
+                return Decide(voterState.Vote);
         }
         _found.Take(from.Id, from.Directory, voterState);
-        if (!Leads(_found, voterState, anyEpoch: false)) return Vote.None;
+        if (!Leads(_found, voterState, anyEpoch: false))
+            return Vote.None;
         _round = voterState.Round;
         return Decide(voterState.Vote);
     }
 
     private bool Leads(ReceivedVotes heard, in VoterState voterState, bool anyEpoch)
     {
-        bool says = voterState.Vote.Leader == _electorate!.Self ? voterState.Round == _round : heard.Of(voterState.Vote.Leader) is { State: ElectionState.Leading };
+        bool says =
+            voterState.Vote.Leader == _electorate!.Self
+                ? voterState.Round == _round
+                : heard.Of(voterState.Vote.Leader) is { State: ElectionState.Leading };
         Mutants.Swap(Mutant.ElectionLeaderUnasked, ref says, true);
         bool joins = says && _electorate.IsQuorum(new FollowersOf(heard, voterState, anyEpoch));
         Rules.Reached(Rule.ZabEnsembleJoined, joins);
@@ -141,9 +160,12 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
     /// <summary>Decides on a proposal with a quorum, at once if all have voted, or after a short wait for a better vote.</summary>
     private Vote Count(long now)
     {
-        if (_proposal.Leader.IsNone || !_electorate!.IsQuorum(new ProposersOf(_proposed, _proposal))) return Vote.None;
-        if (_proposed.Count == _electorate.Voters.Length || options.WaitMicros == 0) return Decide(_proposal);
-        if (_decideAt == Instant.Never) _decideAt = now + options.WaitMicros;
+        if (_proposal.Leader.IsNone || !_electorate!.IsQuorum(new ProposersOf(_proposed, _proposal)))
+            return Vote.None;
+        if (_proposed.Count == _electorate.Voters.Length || options.WaitMicros == 0)
+            return Decide(_proposal);
+        if (_decideAt == Instant.Never)
+            _decideAt = now + options.WaitMicros;
         return Vote.None;
     }
 
@@ -160,7 +182,8 @@ internal sealed class FastLeaderElection(ElectionOptions options) : IElection
         _repeatAt = now + _pause;
         var message = new Notification(Own);
         foreach (var voter in _electorate.Voters)
-            if (voter != _electorate.Self) outbox.Send(voter, message);
+            if (voter != _electorate.Self)
+                outbox.Send(voter, message);
     }
 
     public IElection Copy()

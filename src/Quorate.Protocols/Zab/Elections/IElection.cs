@@ -47,7 +47,12 @@ internal interface IElection
 }
 
 /// <summary>The state that a voter reports to a looking voter.</summary>
-internal enum ElectionState : byte { Looking, Following, Leading }
+internal enum ElectionState : byte
+{
+    Looking,
+    Following,
+    Leading,
+}
 
 /// <summary>A proposed leader and the end of its log. A voter that cannot lead and knows of no candidate proposes none.</summary>
 internal readonly record struct Vote(ReplicaId Leader, LogEnd End)
@@ -58,9 +63,11 @@ internal readonly record struct Vote(ReplicaId Leader, LogEnd End)
     public bool Outranks(in Vote other)
     {
 #if MUTANTS
-        if (Mutants.On(Mutant.ZabRankedByLength) && !Leader.IsNone && !other.Leader.IsNone) return End.Index != other.End.Index ? End.Index > other.End.Index : Leader > other.Leader;
+        if (Mutants.On(Mutant.ZabRankedByLength) && !Leader.IsNone && !other.Leader.IsNone)
+            return End.Index != other.End.Index ? End.Index > other.End.Index : Leader > other.Leader;
 #endif
-        if (Leader.IsNone || other.Leader.IsNone) return !Leader.IsNone && other.Leader.IsNone;
+        if (Leader.IsNone || other.Leader.IsNone)
+            return !Leader.IsNone && other.Leader.IsNone;
         return End != other.End ? other.End.IsBehind(End) : Leader > other.Leader;
     }
 }

@@ -11,10 +11,11 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
     private ReceivedVotes _heard = new();
     private Electorate? _electorate;
     private bool _looking;
-    private Vote _own, _vote;
+    private Vote _own,
+        _vote;
     private VoterState _leader;
     private long _election; // replies from earlier elections are ignored
-    private int _asked;     // the index of the voter being polled; past the last voter, the pause between rounds
+    private int _asked; // the index of the voter being polled; past the last voter, the pause between rounds
     private long _deadline = Instant.Never;
 
     public long NextWake => _deadline;
@@ -43,12 +44,14 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
 
     public void OnLinkUp(ReplicaId peer, Outbox outbox)
     {
-        if (_looking && _asked < _electorate!.Voters.Length && _electorate.Voters[_asked] == peer) outbox.Send(peer, new VoteQuery(_election));
+        if (_looking && _asked < _electorate!.Voters.Length && _electorate.Voters[_asked] == peer)
+            outbox.Send(peer, new VoteQuery(_election));
     }
 
     public Vote Wake(long now, Outbox outbox)
     {
-        if (now < _deadline) return Vote.None;
+        if (now < _deadline)
+            return Vote.None;
         return _asked < _electorate!.Voters.Length ? AskNext(now, outbox) : BeginRound(now, outbox); // skip a voter that does not reply
     }
 
@@ -56,10 +59,12 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
     {
         if (message is VoteQuery query)
         {
-            if (!Own.Vote.Leader.IsNone || _looking) outbox.Send(from.Id, new VoteReply(query.Election, Own));
+            if (!Own.Vote.Leader.IsNone || _looking)
+                outbox.Send(from.Id, new VoteReply(query.Election, Own));
             return Vote.None;
         }
-        if (message is not VoteReply reply || !_looking || reply.Election != _election || !_electorate!.Counts(from.Id, from.Directory)) return Vote.None;
+        if (message is not VoteReply reply || !_looking || reply.Election != _election || !_electorate!.Counts(from.Id, from.Directory))
+            return Vote.None;
         _heard.Take(from.Id, from.Directory, reply.Word);
         return _asked < _electorate.Voters.Length && _electorate.Voters[_asked] == from.Id ? AskNext(now, outbox) : Vote.None;
     }
@@ -79,7 +84,8 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
             _heard.Take(_electorate.Self, _electorate.Directory, Own);
             _asked++;
         }
-        if (_asked >= _electorate.Voters.Length) return Tally(now);
+        if (_asked >= _electorate.Voters.Length)
+            return Tally(now);
         _deadline = now + options.AnswerMicros;
         outbox.Send(_electorate.Voters[_asked], new VoteQuery(_election));
         return Vote.None;
@@ -92,9 +98,12 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
         foreach (var h in _heard.All)
         {
             var vote = h.Word.Vote;
-            if (vote.Leader.IsNone || Declines(vote) || !_electorate!.MayLead(vote.Leader)) continue;
-            if (_electorate.IsQuorum(new VotesFor(_heard, vote.Leader))) return Decide(vote);
-            if (vote.Outranks(best)) best = vote;
+            if (vote.Leader.IsNone || Declines(vote) || !_electorate!.MayLead(vote.Leader))
+                continue;
+            if (_electorate.IsQuorum(new VotesFor(_heard, vote.Leader)))
+                return Decide(vote);
+            if (vote.Outranks(best))
+                best = vote;
         }
         Mutants.Swap(Mutant.ElectionVoteKept, ref best, best.Leader.IsNone ? _vote : best);
         // If no candidate replied, revert to the initial vote. Otherwise voters could keep voting for a dead member (ZOOKEEPER-569).
@@ -105,7 +114,12 @@ internal sealed class LeaderElection(ElectionOptions options) : IElection
 
     /// <summary>Returns whether a candidate did not reply, or declines to lead by voting for a member that does not outrank it.</summary>
     private bool Declines(in Vote vote) =>
-        _heard.Of(vote.Leader) is not { } w || (vote.Leader == _electorate!.Self ? _own.Leader.IsNone : w.State == ElectionState.Looking && w.Vote.Leader != vote.Leader && !w.Vote.Outranks(vote));
+        _heard.Of(vote.Leader) is not { } w
+        || (
+            vote.Leader == _electorate!.Self
+                ? _own.Leader.IsNone
+                : w.State == ElectionState.Looking && w.Vote.Leader != vote.Leader && !w.Vote.Outranks(vote)
+        );
 
     private Vote Decide(in Vote vote)
     {

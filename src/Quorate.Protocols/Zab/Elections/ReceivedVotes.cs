@@ -16,22 +16,27 @@ internal sealed class ReceivedVotes
     public void Take(ReplicaId id, ulong directory, in VoterState voterState)
     {
         int at = 0;
-        while (at < _heard.Count && _heard[at].Id < id) at++;
-        if (at < _heard.Count && _heard[at].Id == id) _heard[at] = new Heard(id, directory, voterState);
-        else _heard.Insert(at, new Heard(id, directory, voterState));
+        while (at < _heard.Count && _heard[at].Id < id)
+            at++;
+        if (at < _heard.Count && _heard[at].Id == id)
+            _heard[at] = new Heard(id, directory, voterState);
+        else
+            _heard.Insert(at, new Heard(id, directory, voterState));
     }
 
     public VoterState? Of(ReplicaId id)
     {
         foreach (var h in _heard)
-            if (h.Id == id) return h.Word;
+            if (h.Id == id)
+                return h.Word;
         return null;
     }
 
     public VoterState? Of(ReplicaId id, ulong directory)
     {
         foreach (var h in _heard)
-            if (h.Id == id && h.Directory == directory) return h.Word;
+            if (h.Id == id && h.Directory == directory)
+                return h.Word;
         return null;
     }
 
@@ -77,9 +82,11 @@ internal readonly struct FollowersOf(ReceivedVotes heard, VoterState voterState,
 {
     public long ValueOf(ConfiguredMember voter)
     {
-        if (heard.Of(voter.Id, voter.Directory) is not { } w || w.Vote.Leader != voterState.Vote.Leader) return 0;
+        if (heard.Of(voter.Id, voter.Directory) is not { } w || w.Vote.Leader != voterState.Vote.Leader)
+            return 0;
 #if MUTANTS
-        if (Mutants.On(Mutant.ElectionWholeVotesCompared)) return w.Vote == voterState.Vote && w.Round == voterState.Round && w.Epoch == voterState.Epoch ? 1 : 0;
+        if (Mutants.On(Mutant.ElectionWholeVotesCompared))
+            return w.Vote == voterState.Vote && w.Round == voterState.Round && w.Epoch == voterState.Epoch ? 1 : 0;
 #endif
         return anyEpoch || w.Epoch == voterState.Epoch ? 1 : 0;
     }

@@ -40,21 +40,23 @@ internal sealed partial class ZabCodec
                 w.Int64(m.Tag);
                 Write(w, m.Word);
                 break;
-            default: throw new ArgumentException($"{message.GetType().Name} is not an election message", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not an election message", nameof(message));
         }
     }
 
-    private static ElectionMessage? ReadElection(ref ByteReader r, Kind kind) => kind switch
-    {
-        Kind.Notification => new Notification(ReadVoterState(ref r)),
-        Kind.VoteQuery => new VoteQuery(r.Int64()),
-        Kind.VoteReply => new VoteReply(r.Int64(), ReadVoterState(ref r)),
-        Kind.ChallengeRequest => new ChallengeRequest(r.Int64()),
-        Kind.Challenge => new Challenge(r.Int64(), r.UInt64()),
-        Kind.ChallengedVote => new ChallengedVote(r.Int64(), r.UInt64(), ReadVoterState(ref r)),
-        Kind.VoteAck => new VoteAck(r.Int64(), ReadVoterState(ref r)),
-        _ => null,
-    };
+    private static ElectionMessage? ReadElection(ref ByteReader r, Kind kind) =>
+        kind switch
+        {
+            Kind.Notification => new Notification(ReadVoterState(ref r)),
+            Kind.VoteQuery => new VoteQuery(r.Int64()),
+            Kind.VoteReply => new VoteReply(r.Int64(), ReadVoterState(ref r)),
+            Kind.ChallengeRequest => new ChallengeRequest(r.Int64()),
+            Kind.Challenge => new Challenge(r.Int64(), r.UInt64()),
+            Kind.ChallengedVote => new ChallengedVote(r.Int64(), r.UInt64(), ReadVoterState(ref r)),
+            Kind.VoteAck => new VoteAck(r.Int64(), ReadVoterState(ref r)),
+            _ => null,
+        };
 
     private static void Write(ByteWriter w, in VoterState voterState)
     {
@@ -68,7 +70,8 @@ internal sealed partial class ZabCodec
     private static VoterState ReadVoterState(ref ByteReader r)
     {
         var state = (ElectionState)r.Byte();
-        if (state > ElectionState.Leading) r.Fail();
+        if (state > ElectionState.Leading)
+            r.Fail();
         return new VoterState(state, new Vote(new ReplicaId(r.Byte()), ReadEnd(ref r)), r.Int64(), r.UInt64());
     }
 }

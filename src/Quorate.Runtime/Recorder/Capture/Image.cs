@@ -55,16 +55,31 @@ internal sealed class ImageExternals
 {
     private static readonly string[] s_assemblies =
     [
-        "Quorate.Kernel", "Quorate.Protocols", "Quorate.Primitives", "Quorate.Storage", "Quorate.Transport", "Quorate.Runtime",
-        "Quorate.ZooKeeper", "Quorate.Typed", "Quorate.Wire",
+        "Quorate.Kernel",
+        "Quorate.Protocols",
+        "Quorate.Primitives",
+        "Quorate.Storage",
+        "Quorate.Transport",
+        "Quorate.Runtime",
+        "Quorate.ZooKeeper",
+        "Quorate.Typed",
+        "Quorate.Wire",
     ];
 
     /// <summary>The namespaces whose objects hold threads, sockets, files or keys, and are therefore never copied.</summary>
     private static readonly string[] s_ioNamespaces =
     [
-        "Quorate.Wire.Tls", "Quorate.Storage.FileSystem", "Quorate.Transport.Sockets", "Quorate.Runtime.Signatures.Cryptography",
-        "Quorate.Runtime.Recorder.Capture", "Quorate.Runtime.Recorder.Doors", "Quorate.Client", "Quorate.Hosting", "Quorate.Shell",
-        "Quorate.Doors", "Quorate.Commands",
+        "Quorate.Wire.Tls",
+        "Quorate.Storage.FileSystem",
+        "Quorate.Transport.Sockets",
+        "Quorate.Runtime.Signatures.Cryptography",
+        "Quorate.Runtime.Recorder.Capture",
+        "Quorate.Runtime.Recorder.Doors",
+        "Quorate.Client",
+        "Quorate.Hosting",
+        "Quorate.Shell",
+        "Quorate.Doors",
+        "Quorate.Commands",
     ];
 
     private readonly Dictionary<object, string> _names = new(ReferenceEqualityComparer.Instance);
@@ -79,13 +94,26 @@ internal sealed class ImageExternals
         string here = Path.GetDirectoryName(typeof(ImageExternals).Assembly.Location)!;
         foreach (string assembly in s_assemblies)
         {
-            if (!File.Exists(Path.Join(here, assembly + ".dll"))) continue; // this program does not include the assembly
+            if (!File.Exists(Path.Join(here, assembly + ".dll")))
+                continue; // this program does not include the assembly
             foreach (var type in Assembly.Load(assembly).GetTypes())
             {
-                if (type.ContainsGenericParameters || IsIO(type)) continue;
-                if (type is { IsClass: true, IsAbstract: false } && !type.IsAssignableTo(typeof(Delegate)) && !type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(Attribute))) Classes.Add(type);
-                foreach (var field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
-                    if (field is { IsLiteral: false, IsInitOnly: true, FieldType.IsValueType: false } && field.GetValue(null) is { } value) Add($"{type.FullName}|{field.Name}", value);
+                if (type.ContainsGenericParameters || IsIO(type))
+                    continue;
+                if (
+                    type is { IsClass: true, IsAbstract: false }
+                    && !type.IsAssignableTo(typeof(Delegate))
+                    && !type.IsAssignableTo(typeof(Exception))
+                    && !type.IsAssignableTo(typeof(Attribute))
+                )
+                    Classes.Add(type);
+                foreach (
+                    var field in type.GetFields(
+                        BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly
+                    )
+                )
+                    if (field is { IsLiteral: false, IsInitOnly: true, FieldType.IsValueType: false } && field.GetValue(null) is { } value)
+                        Add($"{type.FullName}|{field.Name}", value);
             }
         }
     }
@@ -108,10 +136,13 @@ internal sealed class ImageExternals
     public bool IsForeign(Type type)
     {
         for (var t = type; t is not null; t = t.DeclaringType)
-            if (_deterministic.Contains(t)) return false;
+            if (_deterministic.Contains(t))
+                return false;
         string space = type.Namespace ?? "";
-        if (space.Length == 0) return type.Assembly.GetName().Name?.StartsWith("Quorate", StringComparison.Ordinal) != true; // what the compiler makes of a collection expression
-        if (space.StartsWith("Quorate", StringComparison.Ordinal)) return IsIO(type);
+        if (space.Length == 0)
+            return type.Assembly.GetName().Name?.StartsWith("Quorate", StringComparison.Ordinal) != true; // what the compiler makes of a collection expression
+        if (space.StartsWith("Quorate", StringComparison.Ordinal))
+            return IsIO(type);
         return !(space is "System" or "System.Text" || space.StartsWith("System.Collections", StringComparison.Ordinal));
     }
 
@@ -128,24 +159,30 @@ internal static class ImageNames
 
     public static string Of(Type type)
     {
-        if (type.IsArray) return Of(type.GetElementType()!) + "[]";
-        if (!type.IsGenericType) return $"{type.FullName}, {type.Assembly.GetName().Name}";
+        if (type.IsArray)
+            return Of(type.GetElementType()!) + "[]";
+        if (!type.IsGenericType)
+            return $"{type.FullName}, {type.Assembly.GetName().Name}";
         var arguments = string.Join(";", type.GetGenericArguments().Select(a => "<" + Of(a) + ">"));
         return $"{type.GetGenericTypeDefinition().FullName}{{{arguments}}}, {type.Assembly.GetName().Name}";
     }
 
     public static Type Find(string name)
     {
-        if (name.EndsWith("[]", StringComparison.Ordinal)) return Find(name[..^2]).MakeArrayType();
+        if (name.EndsWith("[]", StringComparison.Ordinal))
+            return Find(name[..^2]).MakeArrayType();
         int open = name.IndexOf('{', StringComparison.Ordinal);
-        if (open < 0) return Type.GetType(name) ?? throw ImageException.Missing($"the type {name}");
+        if (open < 0)
+            return Type.GetType(name) ?? throw ImageException.Missing($"the type {name}");
         int close = name.LastIndexOf('}');
         var definition = Type.GetType(name[..open] + name[(close + 1)..]) ?? throw ImageException.Missing($"the type {name}");
         var arguments = new List<Type>();
         for (int at = open + 1, depth = 0, from = at; at < close; at++)
         {
-            if (name[at] == '<' && depth++ == 0) from = at + 1;
-            else if (name[at] == '>' && --depth == 0) arguments.Add(Find(name[from..at]));
+            if (name[at] == '<' && depth++ == 0)
+                from = at + 1;
+            else if (name[at] == '>' && --depth == 0)
+                arguments.Add(Find(name[from..at]));
         }
         return definition.MakeGenericType([.. arguments]);
     }

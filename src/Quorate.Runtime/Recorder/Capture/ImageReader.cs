@@ -9,7 +9,12 @@ namespace Quorate.Runtime.Recorder.Capture;
 /// Rebuilds a member from a state image. Fields are matched by name. A field that the image lacks gets an empty collection or its default
 /// value, so that a build with planted bugs can read a regular record. A field that this build lacks is an error.
 /// </summary>
-internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternals externals, Func<long, string, bool, Connection> connection, Func<string?, object> handle)
+internal sealed class ImageReader(
+    Func<ReadOnlyMemory<byte>> next,
+    ImageExternals externals,
+    Func<long, string, bool, Connection> connection,
+    Func<string?, object> handle
+)
 {
     private readonly List<object?> _objects = [];
     private readonly List<(object Value, Shape Shape)> _pending = [];
@@ -37,7 +42,8 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         {
             byte b = Byte();
             value |= (ulong)(b & 0x7f) << shift;
-            if (b < 0x80) return (long)value;
+            if (b < 0x80)
+                return (long)value;
         }
     }
 
@@ -56,8 +62,10 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         for (int i = 0; i < _pending.Count; i++)
         {
             var (o, shape) = _pending[i];
-            if (o is Array array) Elements(array, shape);
-            else Fields(o, shape);
+            if (o is Array array)
+                Elements(array, shape);
+            else
+                Fields(o, shape);
         }
     }
 
@@ -66,8 +74,10 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         var kind = (ImageRef)Byte();
         switch (kind)
         {
-            case ImageRef.Null: return null;
-            case ImageRef.Known: return _objects[(int)Var()];
+            case ImageRef.Null:
+                return null;
+            case ImageRef.Known:
+                return _objects[(int)Var()];
         }
         int at = _objects.Count;
         _objects.Add(null);
@@ -117,7 +127,11 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         string name = Text();
         object? target = Ref();
         var signature = type.GetMethod("Invoke")!.GetParameters().Select(p => p.ParameterType).ToArray();
-        var flags = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly | (target is null ? BindingFlags.Static : BindingFlags.Instance | BindingFlags.Static);
+        var flags =
+            BindingFlags.Public
+            | BindingFlags.NonPublic
+            | BindingFlags.DeclaredOnly
+            | (target is null ? BindingFlags.Static : BindingFlags.Instance | BindingFlags.Static);
         var method = declaring.GetMethod(name, flags, signature) ?? throw ImageException.Missing($"the method {declaring}.{name}");
         return method.IsStatic ? Delegate.CreateDelegate(type, method) : Delegate.CreateDelegate(type, target, method);
     }
@@ -132,7 +146,8 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     private Shape TypeRef()
     {
         int at = (int)Var();
-        if (at < _shapes.Count) return _shapes[at];
+        if (at < _shapes.Count)
+            return _shapes[at];
         var type = ImageNames.Find(Text());
         var shape = new Shape { Type = type };
         _shapes.Add(shape);
@@ -140,8 +155,10 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         {
             shape.Element = type.GetElementType();
             shape.ElementKind = (ImageField)Byte();
-            if (shape.ElementKind == ImageField.Raw) shape.ElementSize = Sized(shape.Element!, (int)Var());
-            if (shape.ElementKind == ImageField.Struct) shape.Inner = TypeRef();
+            if (shape.ElementKind == ImageField.Raw)
+                shape.ElementSize = Sized(shape.Element!, (int)Var());
+            if (shape.ElementKind == ImageField.Struct)
+                shape.Inner = TypeRef();
             return shape;
         }
         var own = ImageNames.FieldsOf(type).ToDictionary(ImageNames.Key);
@@ -150,7 +167,8 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         {
             string key = Text();
             var kind = (ImageField)Byte();
-            if (!own.Remove(key, out var field)) throw ImageException.Missing($"the field {key} of {type.Name}");
+            if (!own.Remove(key, out var field))
+                throw ImageException.Missing($"the field {key} of {type.Name}");
             int size = kind == ImageField.Raw ? Sized(field.FieldType, (int)Var()) : 0;
             shape.Fields.Add((field, kind, size, kind == ImageField.Struct ? TypeRef() : null));
         }
@@ -161,23 +179,30 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     private static int Sized(Type type, int size)
     {
         int own = (int)typeof(Unsafe).GetMethod(nameof(Unsafe.SizeOf))!.MakeGenericMethod(type).Invoke(null, null)!;
-        return own == size ? size : throw new ImageException(
-            $"{type} has {own} bytes in this build, but {size} in the flight record. Replay it with the build that recorded it");
+        return own == size
+            ? size
+            : throw new ImageException(
+                $"{type} has {own} bytes in this build, but {size} in the flight record. Replay it with the build that recorded it"
+            );
     }
 
     private void Fields(object o, Shape shape)
     {
-        foreach (var (field, kind, size, inner) in shape.Fields) field!.SetValue(o, Value(field.FieldType, kind, size, inner));
+        foreach (var (field, kind, size, inner) in shape.Fields)
+            field!.SetValue(o, Value(field.FieldType, kind, size, inner));
         foreach (var field in shape.Unknown)
-            if (field.FieldType.Namespace == "System.Collections.Generic" && field.FieldType.GetConstructor([]) is not null) field.SetValue(o, Activator.CreateInstance(field.FieldType));
+            if (field.FieldType.Namespace == "System.Collections.Generic" && field.FieldType.GetConstructor([]) is not null)
+                field.SetValue(o, Activator.CreateInstance(field.FieldType));
     }
 
     private object? Value(Type type, ImageField kind, int size, Shape? inner)
     {
         switch (kind)
         {
-            case ImageField.Reference: return Ref();
-            case ImageField.Raw: return RawValue(type, Bytes(size));
+            case ImageField.Reference:
+                return Ref();
+            case ImageField.Raw:
+                return RawValue(type, Bytes(size));
             case ImageField.Struct when Nullable.GetUnderlyingType(type) is not null:
                 bool has = (bool)Value(typeof(bool), inner!.Fields[0].Kind, inner.Fields[0].Size, null)!;
                 object? held = Value(inner.Fields[1].Field!.FieldType, inner.Fields[1].Kind, inner.Fields[1].Size, inner.Fields[1].Inner);
@@ -191,7 +216,8 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
 
     private object? RawValue(Type type, byte[] bytes)
     {
-        if (!_boxers.TryGetValue(type, out var box)) _boxers.Add(type, box = s_box.MakeGenericMethod(type).CreateDelegate<Func<byte[], object?>>());
+        if (!_boxers.TryGetValue(type, out var box))
+            _boxers.Add(type, box = s_box.MakeGenericMethod(type).CreateDelegate<Func<byte[], object?>>());
         return box(bytes);
     }
 
@@ -206,14 +232,20 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
         {
             case ImageField.Raw:
                 int used = (int)Var();
-                Fill(MemoryMarshal.CreateSpan(ref MemoryMarshal.GetArrayDataReference(array), checked(array.Length * shape.ElementSize))[..used]);
+                Fill(
+                    MemoryMarshal.CreateSpan(ref MemoryMarshal.GetArrayDataReference(array), checked(array.Length * shape.ElementSize))[
+                        ..used
+                    ]
+                );
                 break;
             case ImageField.Reference:
                 var references = (object?[])array;
-                for (int i = 0; i < references.Length; i++) references[i] = Ref();
+                for (int i = 0; i < references.Length; i++)
+                    references[i] = Ref();
                 break;
             default:
-                for (int i = 0; i < array.Length; i++) array.SetValue(Value(shape.Element!, ImageField.Struct, 0, shape.Inner), i);
+                for (int i = 0; i < array.Length; i++)
+                    array.SetValue(Value(shape.Element!, ImageField.Struct, 0, shape.Inner), i);
                 break;
         }
     }
@@ -222,7 +254,8 @@ internal sealed class ImageReader(Func<ReadOnlyMemory<byte>> next, ImageExternal
     {
         while (into.Length > 0)
         {
-            if (_at == _piece.Length) (_piece, _at) = (next(), 0);
+            if (_at == _piece.Length)
+                (_piece, _at) = (next(), 0);
             int count = Math.Min(into.Length, _piece.Length - _at);
             _piece.Span.Slice(_at, count).CopyTo(into);
             _at += count;

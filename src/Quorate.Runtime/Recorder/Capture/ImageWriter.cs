@@ -50,8 +50,10 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         {
             var o = _pending[i];
             var shape = ShapeOf(_owner = o.GetType());
-            if (shape.Element is not null) shape.WriteElements!(this, (Array)o);
-            else shape.Write!(this, o);
+            if (shape.Element is not null)
+                shape.WriteElements!(this, (Array)o);
+            else
+                shape.Write!(this, o);
             FlushIfFull();
         }
         _pending.Clear();
@@ -62,7 +64,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     /// <summary>Compiles the writers of all deterministic types in advance, because each takes a millisecond.</summary>
     public void Prepare()
     {
-        foreach (var type in externals.Classes) ShapeOf(type);
+        foreach (var type in externals.Classes)
+            ShapeOf(type);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)] // inlining it for every field of every class would add seconds to a start
@@ -80,17 +83,25 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
             return;
         }
         _known.Add(o, _known.Count);
-        if (externals.TryName(o, out string name)) Named(ImageRef.External, name);
-        else if (o is string text) Named(ImageRef.Text, text);
-        else if (o is Connection connection and not Wire.ChannelConnection) ConnectionRef(connection);
+        if (externals.TryName(o, out string name))
+            Named(ImageRef.External, name);
+        else if (o is string text)
+            Named(ImageRef.Text, text);
+        else if (o is Connection connection and not Wire.ChannelConnection)
+            ConnectionRef(connection);
         else if (o is IRecordedHandle handle)
         {
-            if (handle.Path is { } path) Named(ImageRef.File, path);
-            else _out.Byte((byte)ImageRef.Handle);
+            if (handle.Path is { } path)
+                Named(ImageRef.File, path);
+            else
+                _out.Byte((byte)ImageRef.Handle);
         }
-        else if (o is Delegate call) Call(call);
-        else if (o is Type type) Named(ImageRef.TypeOf, ImageNames.Of(type));
-        else Object(o);
+        else if (o is Delegate call)
+            Call(call);
+        else if (o is Type type)
+            Named(ImageRef.TypeOf, ImageNames.Of(type));
+        else
+            Object(o);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)] // as for Ref
@@ -114,7 +125,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         var type = o.GetType();
         _out.Byte((byte)(o is Array ? ImageRef.Array : ImageRef.Object));
         TypeRef(type);
-        if (o is Array array) _out.Var(array.Length);
+        if (o is Array array)
+            _out.Var(array.Length);
         _pending.Add(o);
     }
 
@@ -135,8 +147,10 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         if (shape.Element is not null)
         {
             _out.Byte((byte)shape.ElementKind);
-            if (shape.ElementKind == ImageField.Raw) _out.Var(shape.ElementSize);
-            if (shape.ElementKind == ImageField.Struct) TypeRef(shape.Element);
+            if (shape.ElementKind == ImageField.Raw)
+                _out.Var(shape.ElementSize);
+            if (shape.ElementKind == ImageField.Struct)
+                TypeRef(shape.Element);
             return;
         }
         _out.Var(shape.Fields.Length);
@@ -144,8 +158,10 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         {
             _out.Text(key);
             _out.Byte((byte)kind);
-            if (kind == ImageField.Raw) _out.Var(size);
-            if (kind == ImageField.Struct) TypeRef(fieldType);
+            if (kind == ImageField.Raw)
+                _out.Var(size);
+            if (kind == ImageField.Struct)
+                TypeRef(fieldType);
         }
     }
 
@@ -155,7 +171,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     private void Call(Delegate call)
     {
         var calls = call.GetInvocationList();
-        if (calls.Length != 1) throw new ImageException($"{call.GetType()} is a multicast delegate, which cannot be recorded");
+        if (calls.Length != 1)
+            throw new ImageException($"{call.GetType()} is a multicast delegate, which cannot be recorded");
         if (call.Method.DeclaringType is not { } declaring || externals.IsForeign(declaring))
         {
             Named(ImageRef.Silent, ImageNames.Of(call.GetType()));
@@ -169,7 +186,8 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
 
     private void FlushIfFull()
     {
-        if (_out.Length >= PieceBytes) _out = _full(_out);
+        if (_out.Length >= PieceBytes)
+            _out = _full(_out);
     }
 
     private void RawBytes(ReadOnlySpan<byte> bytes)
@@ -186,26 +204,40 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
 
     private Shape ShapeOf(Type type)
     {
-        if (_shapes.TryGetValue(type, out var shape)) return shape;
-        shape = type.IsArray ? ArrayShape(type) : new Shape
-        {
-            Name = ImageNames.Of(type),
-            Fields = [.. ImageNames.FieldsOf(type).Select(f => (ImageNames.Key(f), KindOf(f.FieldType, out int size), f.FieldType, size))],
-        };
+        if (_shapes.TryGetValue(type, out var shape))
+            return shape;
+        shape = type.IsArray
+            ? ArrayShape(type)
+            : new Shape
+            {
+                Name = ImageNames.Of(type),
+                Fields =
+                [
+                    .. ImageNames.FieldsOf(type).Select(f => (ImageNames.Key(f), KindOf(f.FieldType, out int size), f.FieldType, size)),
+                ],
+            };
         _shapes.Add(type, shape);
-        if (!type.IsArray && !type.IsValueType) shape.Write = WriterOf(type);
+        if (!type.IsArray && !type.IsValueType)
+            shape.Write = WriterOf(type);
         return shape;
     }
 
     private static Shape ArrayShape(Type type)
     {
-        if (type.GetArrayRank() != 1) throw new ImageException($"{type} is a multidimensional array, which cannot be recorded");
+        if (type.GetArrayRank() != 1)
+            throw new ImageException($"{type} is a multidimensional array, which cannot be recorded");
         var element = type.GetElementType()!;
-        var shape = new Shape { Name = ImageNames.Of(type), Element = element, ElementKind = KindOf(element, out int size) };
+        var shape = new Shape
+        {
+            Name = ImageNames.Of(type),
+            Element = element,
+            ElementKind = KindOf(element, out int size),
+        };
         shape.ElementSize = size;
         shape.WriteElements = shape.ElementKind switch
         {
-            ImageField.Raw => (w, a) => w.RawBytes(MemoryMarshal.CreateReadOnlySpan(ref MemoryMarshal.GetArrayDataReference(a), checked(a.Length * size))),
+            ImageField.Raw => (w, a) =>
+                w.RawBytes(MemoryMarshal.CreateReadOnlySpan(ref MemoryMarshal.GetArrayDataReference(a), checked(a.Length * size))),
             ImageField.Reference => static (w, a) => w.References((object?[])a),
             _ => ElementsOf(element),
         };
@@ -224,9 +256,12 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     private static ImageField KindOf(Type type, out int size)
     {
         size = 0;
-        if (!type.IsValueType) return ImageField.Reference;
-        if (type.IsByRefLike) throw new ImageException($"{type} is a ref struct, which cannot be recorded");
-        if ((bool)s_holds.MakeGenericMethod(type).Invoke(null, null)!) return ImageField.Struct;
+        if (!type.IsValueType)
+            return ImageField.Reference;
+        if (type.IsByRefLike)
+            throw new ImageException($"{type} is a ref struct, which cannot be recorded");
+        if ((bool)s_holds.MakeGenericMethod(type).Invoke(null, null)!)
+            return ImageField.Struct;
         size = (int)s_size.MakeGenericMethod(type).Invoke(null, null)!;
         return ImageField.Raw;
     }
@@ -235,7 +270,10 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
     private static readonly MethodInfo s_size = typeof(Unsafe).GetMethod(nameof(Unsafe.SizeOf))!;
     private static readonly MethodInfo s_raw = typeof(ImageWriter).GetMethod(nameof(Raw), BindingFlags.Instance | BindingFlags.NonPublic)!;
     private static readonly MethodInfo s_ref = typeof(ImageWriter).GetMethod(nameof(Ref))!;
-    private static readonly MethodInfo s_structs = typeof(ImageWriter).GetMethod(nameof(Structs), BindingFlags.Static | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo s_structs = typeof(ImageWriter).GetMethod(
+        nameof(Structs),
+        BindingFlags.Static | BindingFlags.NonPublic
+    )!;
 
     private static Action<ImageWriter, object> WriterOf(Type type)
     {
@@ -254,18 +292,21 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         var body = new List<Expression>();
         AddFields(body, writer, value, element);
         body.Add(Expression.Empty());
-        var one = Expression.Lambda(typeof(Action<,>).MakeGenericType(typeof(ImageWriter), element), Expression.Block(body), writer, value).Compile();
+        var one = Expression
+            .Lambda(typeof(Action<,>).MakeGenericType(typeof(ImageWriter), element), Expression.Block(body), writer, value)
+            .Compile();
         return (Action<ImageWriter, Array>)s_structs.MakeGenericMethod(element).Invoke(null, [one])!;
     }
 
-    private static Action<ImageWriter, Array> Structs<T>(Action<ImageWriter, T> one) => (writer, array) =>
-    {
-        foreach (var value in (T[])array)
+    private static Action<ImageWriter, Array> Structs<T>(Action<ImageWriter, T> one) =>
+        (writer, array) =>
         {
-            one(writer, value);
-            writer.FlushIfFull();
-        }
-    };
+            foreach (var value in (T[])array)
+            {
+                one(writer, value);
+                writer.FlushIfFull();
+            }
+        };
 
     private static void AddFields(List<Expression> body, Expression writer, Expression instance, Type type)
     {
@@ -274,12 +315,19 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
             var value = Expression.Field(instance, field);
             switch (KindOf(field.FieldType, out _))
             {
-                case ImageField.Raw: body.Add(Expression.Call(writer, s_raw.MakeGenericMethod(field.FieldType), value)); break;
-                case ImageField.Reference: body.Add(Expression.Call(writer, s_ref, Expression.Convert(value, typeof(object)))); break;
-                default: AddFields(body, writer, value, field.FieldType); break;
+                case ImageField.Raw:
+                    body.Add(Expression.Call(writer, s_raw.MakeGenericMethod(field.FieldType), value));
+                    break;
+                case ImageField.Reference:
+                    body.Add(Expression.Call(writer, s_ref, Expression.Convert(value, typeof(object))));
+                    break;
+                default:
+                    AddFields(body, writer, value, field.FieldType);
+                    break;
             }
         }
-        if (body.Count == 0) body.Add(Expression.Empty());
+        if (body.Count == 0)
+            body.Add(Expression.Empty());
     }
 }
 

@@ -19,7 +19,10 @@ internal enum RecordPiece : byte
 /// </summary>
 internal static class RecordFormat
 {
-    public const int HeadBytes = 96, PieceHeadBytes = 20, TagBytes = 16, KeyBytes = 32;
+    public const int HeadBytes = 96,
+        PieceHeadBytes = 20,
+        TagBytes = 16,
+        KeyBytes = 32;
     public const string Extension = ".record";
     private const ulong Magic = 0x3130_4345_5255_5100; // "\0QUREC01"
     private const uint PieceMagic = 0x4350_5251;
@@ -47,7 +50,12 @@ internal static class RecordFormat
         number = 0;
         continues = false;
         version = "";
-        if (head.Length < HeadBytes || BinaryPrimitives.ReadUInt64LittleEndian(head) != Magic || BinaryPrimitives.ReadUInt32LittleEndian(head[(HeadBytes - 4)..]) != Crc32C.Of(head[..(HeadBytes - 4)])) return false;
+        if (
+            head.Length < HeadBytes
+            || BinaryPrimitives.ReadUInt64LittleEndian(head) != Magic
+            || BinaryPrimitives.ReadUInt32LittleEndian(head[(HeadBytes - 4)..]) != Crc32C.Of(head[..(HeadBytes - 4)])
+        )
+            return false;
         number = BinaryPrimitives.ReadInt64LittleEndian(head[8..]);
         continues = head[16] != 0;
         version = Encoding.UTF8.GetString(head.Slice(40, 48)).TrimEnd('\0');
@@ -74,8 +82,11 @@ internal static class RecordFormat
     {
         length = BinaryPrimitives.ReadInt32LittleEndian(head[4..]);
         piece = (RecordPiece)BinaryPrimitives.ReadInt32LittleEndian(head[12..]);
-        return BinaryPrimitives.ReadUInt32LittleEndian(head) == PieceMagic && BinaryPrimitives.ReadUInt32LittleEndian(head[16..]) == Crc32C.Of(head[..16])
-            && BinaryPrimitives.ReadInt32LittleEndian(head[8..]) == index && length >= 0 && piece is RecordPiece.Opening or RecordPiece.Events;
+        return BinaryPrimitives.ReadUInt32LittleEndian(head) == PieceMagic
+            && BinaryPrimitives.ReadUInt32LittleEndian(head[16..]) == Crc32C.Of(head[..16])
+            && BinaryPrimitives.ReadInt32LittleEndian(head[8..]) == index
+            && length >= 0
+            && piece is RecordPiece.Opening or RecordPiece.Events;
     }
 
     public static void Nonce(Span<byte> nonce, int index)

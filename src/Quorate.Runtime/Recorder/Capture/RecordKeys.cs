@@ -12,8 +12,10 @@ internal static class RecordKeys
 
     public static byte[] OpenOrCreate(string file)
     {
-        if (File.Exists(file)) return Read(file);
-        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { Length: > 0 } folder) PrivateFiles.CreateDirectory(folder);
+        if (File.Exists(file))
+            return Read(file);
+        if (Path.GetDirectoryName(Path.GetFullPath(file)) is { Length: > 0 } folder)
+            PrivateFiles.CreateDirectory(folder);
         byte[] key = RandomNumberGenerator.GetBytes(RecordFormat.KeyBytes);
         string part = file + ".part";
         using (var made = RecordRing.Create(part))
@@ -30,8 +32,11 @@ internal static class RecordKeys
         try
         {
             byte[] key = File.ReadAllBytes(file);
-            return key.Length == RecordFormat.KeyBytes ? key : throw new RecordException(
-                $"{file} is not the key of a flight record: it has {key.Length} bytes, not {RecordFormat.KeyBytes}");
+            return key.Length == RecordFormat.KeyBytes
+                ? key
+                : throw new RecordException(
+                    $"{file} is not the key of a flight record: it has {key.Length} bytes, not {RecordFormat.KeyBytes}"
+                );
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {

@@ -19,7 +19,9 @@ internal sealed class RecordReader : IDisposable
     private AesGcm? _cipher;
     private RecordSegment _segment = null!;
     private byte[] _events = [];
-    private int _at, _index, _next;
+    private int _at,
+        _index,
+        _next;
     private long _pieceAt;
 
     public RecordReader(string directory, byte[] key)
@@ -48,8 +50,10 @@ internal sealed class RecordReader : IDisposable
     {
         while (_at == _events.Length)
         {
-            if (!TryPiece(out var piece, out byte[] bytes)) return RecordEvent.None;
-            if (piece == RecordPiece.Opening) continue; // the replayed member already has the state of this image
+            if (!TryPiece(out var piece, out byte[] bytes))
+                return RecordEvent.None;
+            if (piece == RecordPiece.Opening)
+                continue; // the replayed member already has the state of this image
             (_events, _at) = (bytes, 0);
         }
         return (RecordEvent)_events[_at];
@@ -59,7 +63,8 @@ internal sealed class RecordReader : IDisposable
     public RecordEvent Take()
     {
         var kind = Peek();
-        if (kind != RecordEvent.None) _at++;
+        if (kind != RecordEvent.None)
+            _at++;
         return kind;
     }
 
@@ -69,7 +74,8 @@ internal sealed class RecordReader : IDisposable
     public ReadOnlyMemory<byte> Piece()
     {
         while (TryPiece(out var piece, out byte[] bytes))
-            if (piece == RecordPiece.Events) return bytes;
+            if (piece == RecordPiece.Events)
+                return bytes;
         return default;
     }
 
@@ -89,7 +95,8 @@ internal sealed class RecordReader : IDisposable
 
     /// <summary>Reads the next chunk of the state image.</summary>
     public ReadOnlyMemory<byte> Opening() =>
-        TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening ? bytes
+        TryPiece(out var piece, out byte[] bytes) && piece == RecordPiece.Opening
+            ? bytes
             : throw new RecordException($"{File} has an incomplete state image; it ends at offset {_pieceAt}");
 
     public byte Byte() => Span(1)[0];
@@ -105,7 +112,8 @@ internal sealed class RecordReader : IDisposable
         {
             byte b = Byte();
             value |= (ulong)(b & 0x7f) << shift;
-            if (b < 0x80) return (long)value;
+            if (b < 0x80)
+                return (long)value;
         }
         throw Bad();
     }
@@ -116,7 +124,8 @@ internal sealed class RecordReader : IDisposable
 
     public ReadOnlySpan<byte> Span(int count)
     {
-        if ((uint)count > (uint)(_events.Length - _at)) throw Bad();
+        if ((uint)count > (uint)(_events.Length - _at))
+            throw Bad();
         _at += count;
         return _events.AsSpan(_at - count, count);
     }
@@ -124,7 +133,8 @@ internal sealed class RecordReader : IDisposable
     /// <summary>Opens the next segment. Returns false if there is none.</summary>
     public bool NextSegment()
     {
-        if (_next == _segments.Count) return false;
+        if (_next == _segments.Count)
+            return false;
         _file?.Dispose();
         _cipher?.Dispose();
         _segment = _segments[_next++];
@@ -146,7 +156,8 @@ internal sealed class RecordReader : IDisposable
 
     private static List<RecordSegment> ChainOf(string directory)
     {
-        if (!Directory.Exists(directory)) throw new RecordException($"{directory}: there is no such directory");
+        if (!Directory.Exists(directory))
+            throw new RecordException($"{directory}: there is no such directory");
         var chain = new List<RecordSegment>();
         foreach (string path in Directory.GetFiles(directory, "*" + RecordFormat.Extension).Order(StringComparer.Ordinal))
         {
@@ -154,18 +165,25 @@ internal sealed class RecordReader : IDisposable
             using (var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete))
             {
                 int read = file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
-                if (read < head.Length && chain.Count > 0) continue; // the process ended while creating it
+                if (read < head.Length && chain.Count > 0)
+                    continue; // the process ended while creating it
                 if (!RecordFormat.TryHead(head.AsSpan(0, read), out long number, out bool continues, out string version))
                     throw new RecordException($"{path}, offset 0: the segment header is incomplete or damaged");
-                if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1)) chain.Clear();
+                if (chain.Count > 0 && (!continues || number != chain[^1].Number + 1))
+                    chain.Clear();
                 chain.Add(new RecordSegment(path, number, version));
             }
         }
         return chain.Count > 0 ? chain : throw new RecordException($"{directory} contains no flight record");
     }
 
-    private RecordException Bad() => new(string.Create(CultureInfo.InvariantCulture,
-        $"{File}, chunk at offset {_pieceAt}: an event cannot be parsed, because another build wrote the flight record"));
+    private RecordException Bad() =>
+        new(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{File}, chunk at offset {_pieceAt}: an event cannot be parsed, because another build wrote the flight record"
+            )
+        );
 
     private bool TryPiece(out RecordPiece piece, out byte[] bytes)
     {
@@ -173,15 +191,19 @@ internal sealed class RecordReader : IDisposable
         _pieceAt = _file!.Position;
         Span<byte> head = stackalloc byte[RecordFormat.PieceHeadBytes];
         int read = _file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
-        if (read == 0) return false;
+        if (read == 0)
+            return false;
         bool last = _next == _segments.Count;
-        if (last && IsRestOfBlock(head[..read])) return false;
-        if (read < head.Length && last) return IsTorn(read);
+        if (last && IsRestOfBlock(head[..read]))
+            return false;
+        if (read < head.Length && last)
+            return IsTorn(read);
         if (read < head.Length || !RecordFormat.TryPieceHead(head, _index, out int length, out piece))
             throw new RecordException(string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: a chunk header is damaged"));
         var sealedBytes = new byte[length + RecordFormat.TagBytes];
         read = _file.ReadAtLeast(sealedBytes, sealedBytes.Length, throwOnEndOfStream: false);
-        if (read < sealedBytes.Length && last) return IsTorn(head.Length + read);
+        if (read < sealedBytes.Length && last)
+            return IsTorn(head.Length + read);
         bytes = new byte[length];
         Span<byte> nonce = stackalloc byte[12];
         RecordFormat.Nonce(nonce, _index);
@@ -191,11 +213,12 @@ internal sealed class RecordReader : IDisposable
         }
         catch (CryptographicException bad)
         {
-            string reason = _index == 0
-                ? "the first chunk cannot be decrypted: the key is wrong, or the chunk is damaged"
-                : "a chunk is damaged";
+            string reason =
+                _index == 0 ? "the first chunk cannot be decrypted: the key is wrong, or the chunk is damaged" : "a chunk is damaged";
             throw new RecordException(
-                string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: {reason} ({length} bytes)"), bad);
+                string.Create(CultureInfo.InvariantCulture, $"{File}, offset {_pieceAt}: {reason} ({length} bytes)"),
+                bad
+            );
         }
         _index++;
         return true;
@@ -204,7 +227,8 @@ internal sealed class RecordReader : IDisposable
     /// <summary>Skips the zero padding that a killed process left after its last chunk.</summary>
     private bool IsRestOfBlock(ReadOnlySpan<byte> head)
     {
-        if (_file!.Length - _pieceAt >= Limits.BlockBytes || head.ContainsAnyExcept((byte)0)) return false;
+        if (_file!.Length - _pieceAt >= Limits.BlockBytes || head.ContainsAnyExcept((byte)0))
+            return false;
         _file.Position = _file.Length;
         return true;
     }

@@ -18,12 +18,14 @@ internal sealed class RecordRing : IDisposable
     /// <summary>
     /// The size of one write, and the delay after which less is written. Each write competes with the journal for the disk.
     /// </summary>
-    private const int AtOnceBytes = 1024 * 1024, FlushMillis = 10;
+    private const int AtOnceBytes = 1024 * 1024,
+        FlushMillis = 10;
 
     private readonly Queue<Given> _given = new();
     private readonly Stack<ByteWriter> _free = new();
     private readonly object _gate = new();
-    private readonly string _directory, _version;
+    private readonly string _directory,
+        _version;
     private readonly byte[] _key;
     private readonly long _limit;
     private readonly Action<int, string> _log;
@@ -31,7 +33,11 @@ internal sealed class RecordRing : IDisposable
     private readonly List<(long Number, long Bytes)> _segments = [];
     private AppendedFile? _file;
     private AesGcm? _cipher;
-    private long _number, _total, _waiting, _written, _pooled;
+    private long _number,
+        _total,
+        _waiting,
+        _written,
+        _pooled;
     private int _index;
     private bool _ended;
     private volatile bool _failed;
@@ -53,7 +59,8 @@ internal sealed class RecordRing : IDisposable
         MakeDirectory(directory);
         foreach (string path in Directory.GetFiles(directory, "*" + RecordFormat.Extension))
         {
-            if (!long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out long number)) continue;
+            if (!long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out long number))
+                continue;
             _segments.Add((number, new FileInfo(path).Length));
             _total += _segments[^1].Bytes;
         }
@@ -72,21 +79,39 @@ internal sealed class RecordRing : IDisposable
     public bool Failed => _failed;
 
     /// <summary>Creates a file that only the member's user can read.</summary>
-    public static FileStream Create(string path) => new(path, OperatingSystem.IsWindows()
-        ? new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0 }
-        : new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+    public static FileStream Create(string path) =>
+        new(
+            path,
+            OperatingSystem.IsWindows()
+                ? new FileStreamOptions
+                {
+                    Mode = FileMode.Create,
+                    Access = FileAccess.Write,
+                    BufferSize = 0,
+                }
+                : new FileStreamOptions
+                {
+                    Mode = FileMode.Create,
+                    Access = FileAccess.Write,
+                    BufferSize = 0,
+                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                }
+        );
 
     public static void MakeDirectory(string directory)
     {
-        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(directory);
-        else Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(directory);
+        else
+            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
     public ByteWriter Take()
     {
         lock (_gate)
         {
-            if (!_free.TryPop(out var bytes)) return new ByteWriter(64 * 1024);
+            if (!_free.TryPop(out var bytes))
+                return new ByteWriter(64 * 1024);
             _pooled -= bytes.Capacity;
             return bytes;
         }
@@ -105,7 +130,8 @@ internal sealed class RecordRing : IDisposable
             _ended = true;
             Monitor.Pulse(_gate);
         }
-        if (Thread.CurrentThread != _thread) _thread.Join();
+        if (Thread.CurrentThread != _thread)
+            _thread.Join();
     }
 
     private void Enqueue(Given given)
@@ -123,7 +149,8 @@ internal sealed class RecordRing : IDisposable
         Niceness.LowerPriority();
         while (TryNext(out var given))
         {
-            if (!_failed) Guarded(() => Do(given));
+            if (!_failed)
+                Guarded(() => Do(given));
             GiveBack(given.Bytes);
         }
         Guarded(EndSegment);
@@ -144,9 +171,12 @@ internal sealed class RecordRing : IDisposable
 
     private void Do(Given given)
     {
-        if (given.What == What.Segment) BeginSegment(given.Continues);
-        else if (given.What == What.Flush) _file!.Write();
-        else Write(given.Bytes!.Written, given.Piece);
+        if (given.What == What.Segment)
+            BeginSegment(given.Continues);
+        else if (given.What == What.Flush)
+            _file!.Write();
+        else
+            Write(given.Bytes!.Written, given.Piece);
     }
 
     private bool TryNext(out Given given)
@@ -155,8 +185,10 @@ internal sealed class RecordRing : IDisposable
         {
             while (!_given.TryDequeue(out given))
             {
-                if (_ended) return false;
-                if (_failed || _file is not { Waiting: > 0 }) Monitor.Wait(_gate);
+                if (_ended)
+                    return false;
+                if (_failed || _file is not { Waiting: > 0 })
+                    Monitor.Wait(_gate);
                 else if (!Monitor.Wait(_gate, FlushMillis))
                 {
                     given = new Given(What.Flush);
@@ -169,12 +201,14 @@ internal sealed class RecordRing : IDisposable
 
     private void GiveBack(ByteWriter? bytes)
     {
-        if (bytes is null) return;
+        if (bytes is null)
+            return;
         Interlocked.Add(ref _waiting, -bytes.Length);
         bytes.Clear();
         lock (_gate)
         {
-            if (_pooled + bytes.Capacity > PooledBytes) return;
+            if (_pooled + bytes.Capacity > PooledBytes)
+                return;
             _pooled += bytes.Capacity;
             _free.Push(bytes);
         }
@@ -182,7 +216,8 @@ internal sealed class RecordRing : IDisposable
 
     private void EndSegment()
     {
-        if (!_failed && _file is { Waiting: > 0 }) _file.Write();
+        if (!_failed && _file is { Waiting: > 0 })
+            _file.Write();
         _file?.Dispose();
         _cipher?.Dispose();
     }
@@ -200,14 +235,16 @@ internal sealed class RecordRing : IDisposable
 
     private void Write(ReadOnlySpan<byte> bytes, RecordPiece piece)
     {
-        if (_cipher is null) return;
+        if (_cipher is null)
+            return;
         var all = Reserve(RecordFormat.PieceHeadBytes + bytes.Length + RecordFormat.TagBytes);
         var head = all[..RecordFormat.PieceHeadBytes];
         RecordFormat.PieceHead(head, bytes.Length, _index, piece);
         Span<byte> nonce = stackalloc byte[12];
         RecordFormat.Nonce(nonce, _index++);
         _cipher.Encrypt(nonce, bytes, all.Slice(RecordFormat.PieceHeadBytes, bytes.Length), all[^RecordFormat.TagBytes..], head);
-        if (_file!.Waiting >= AtOnceBytes) _file.Write();
+        if (_file!.Waiting >= AtOnceBytes)
+            _file.Write();
     }
 
     /// <summary>Reserves space at the end of the segment, deleting the oldest segments if the ring is full.</summary>

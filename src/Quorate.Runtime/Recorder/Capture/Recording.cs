@@ -53,9 +53,16 @@ internal sealed class Recording : NetworkTap, IDisposable
     private Func<IConnectionOwner, bool> _isClient = static _ => false;
     private ByteWriter _events = new();
     private OutputChecksum _checksum;
-    private long _now, _handedAt, _segmentBytes, _openingBytes, _retryAt, _openedAt;
+    private long _now,
+        _handedAt,
+        _segmentBytes,
+        _openingBytes,
+        _retryAt,
+        _openedAt;
     private int _sends; // counts the sends of this turn, to identify a partial one
-    private bool _on, _continues, _ended;
+    private bool _on,
+        _continues,
+        _ended;
 
     public Recording(RecordingOptions options)
     {
@@ -84,7 +91,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     public void Record(SocketNetwork network) => Name("network", network).Tap = this;
 
     /// <summary>Registers an I/O object that the member holds, so that images refer to it by name.</summary>
-    public T Name<T>(string name, T outside) where T : class
+    public T Name<T>(string name, T outside)
+        where T : class
     {
         _externals.Add(name, outside);
         return outside;
@@ -95,7 +103,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     {
         _root = root;
         _isClient = isClient;
-        foreach (var type in pollable) _externals.AddDeterministic(type);
+        foreach (var type in pollable)
+            _externals.AddDeterministic(type);
     }
 
     /// <summary>Prepares the image writer before the event loop starts, so that the first image costs no more than later ones.</summary>
@@ -122,8 +131,10 @@ internal sealed class Recording : NetworkTap, IDisposable
     {
         _now = now.Micros;
         _sends = 0;
-        if (_disk is not null) _disk.Misses = 0;
-        if (Begin(RecordEvent.Turn) is not { } e) return;
+        if (_disk is not null)
+            _disk.Misses = 0;
+        if (Begin(RecordEvent.Turn) is not { } e)
+            return;
         e.Int64(now.Micros);
         e.Int64(now.WallMillis);
     }
@@ -132,11 +143,13 @@ internal sealed class Recording : NetworkTap, IDisposable
 
     public void Ask(RecordAsk ask, ReadOnlySpan<long> numbers = default, string text = "")
     {
-        if (Begin(RecordEvent.Ask) is not { } e) return;
+        if (Begin(RecordEvent.Ask) is not { } e)
+            return;
         e.Byte((byte)ask);
         e.Text(text);
         e.Var(numbers.Length);
-        foreach (long number in numbers) e.Int64(number);
+        foreach (long number in numbers)
+            e.Int64(number);
     }
 
     /// <summary>Records a result of authentication, such as a digest. The replay needs it, because the password itself is masked.</summary>
@@ -155,10 +168,12 @@ internal sealed class Recording : NetworkTap, IDisposable
     /// <summary>Records why the member stopped, and writes all pending events.</summary>
     public void End(string reason)
     {
-        if (_ended) return;
+        if (_ended)
+            return;
         _ended = true;
         Begin(RecordEvent.End)?.Text(reason);
-        if (_on) FlushEvents();
+        if (_on)
+            FlushEvents();
         _on = false;
         _ring.Dispose();
     }
@@ -170,7 +185,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     public override void Accepted(Connection connection, Func<Connection, IConnectionOwner?> accept)
     {
         Remember(connection);
-        if (Begin(RecordEvent.Accepted) is not { } e) return;
+        if (Begin(RecordEvent.Accepted) is not { } e)
+            return;
         e.Var(connection.Number);
         e.Text(connection.RemoteAddress);
         e.Var(_listeners.IndexOf(accept));
@@ -179,7 +195,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     public override void Dialed(Connection connection)
     {
         Remember(connection);
-        if (Begin(RecordEvent.Dialled) is not { } e) return;
+        if (Begin(RecordEvent.Dialled) is not { } e)
+            return;
         e.Var(connection.Number);
         e.Text(connection.RemoteAddress);
     }
@@ -204,7 +221,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     public override void Closed(Connection connection, string reason)
     {
         _connections.Remove(connection);
-        if (Begin(RecordEvent.Closed) is not { } e) return;
+        if (Begin(RecordEvent.Closed) is not { } e)
+            return;
         e.Var(connection.Number);
         e.Text(reason);
     }
@@ -218,7 +236,8 @@ internal sealed class Recording : NetworkTap, IDisposable
     public override void Output(Connection connection, ReadOnlySpan<byte> fresh)
     {
         _sends++;
-        if (_on) _checksum.Add(connection.Number, fresh);
+        if (_on)
+            _checksum.Add(connection.Number, fresh);
     }
 
     public override void Left(Connection connection, int length, int unsent) => Sent(RecordEvent.Left, connection, length, unsent);
@@ -231,27 +250,36 @@ internal sealed class Recording : NetworkTap, IDisposable
         if (_on)
         {
             _checksum.Write(Begin(RecordEvent.TurnEnd)!.Take(OutputChecksum.Bytes));
-            if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros) FlushEvents();
-            if (_ring.Waiting > WaitingBytes + _openingBytes) Gap($"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
-                + "MiB of the flight record are pending. This segment ends here, and recording pauses until the pending data is written");
+            if (_events.Length >= PieceBytes || _now - _handedAt >= FlushMicros)
+                FlushEvents();
+            if (_ring.Waiting > WaitingBytes + _openingBytes)
+                Gap(
+                    $"the disk of {_options.Directory} is too slow: {_ring.Waiting >> 20} "
+                        + "MiB of the flight record are pending. This segment ends here, and recording pauses until the pending data is written"
+                );
         }
-        if (_ring.Failed) _on = false;
-        if (_root is null || _ring.Failed || _now < _retryAt || !_disk!.IsQuiet) return;
-        if (_on ? _segmentBytes < Math.Max(_options.Bytes / Segments, 2 * _openingBytes) : _ring.Waiting > PieceBytes) return;
+        if (_ring.Failed)
+            _on = false;
+        if (_root is null || _ring.Failed || _now < _retryAt || !_disk!.IsQuiet)
+            return;
+        if (_on ? _segmentBytes < Math.Max(_options.Bytes / Segments, 2 * _openingBytes) : _ring.Waiting > PieceBytes)
+            return;
         Open();
     }
 
     /// <summary>Begins an event, whose fields the caller appends. Returns null while recording is paused.</summary>
     internal ByteWriter? Begin(RecordEvent kind)
     {
-        if (!_on) return null;
+        if (!_on)
+            return null;
         _events.Byte((byte)kind);
         return _events;
     }
 
     internal void Completed(RecordingDisk.RecordedWork work, int misses)
     {
-        if (Begin(RecordEvent.Completed) is not { } e) return;
+        if (Begin(RecordEvent.Completed) is not { } e)
+            return;
         e.Var(misses);
         e.Var(work.Number);
         e.Bool(work.Failure is not null);
@@ -265,7 +293,8 @@ internal sealed class Recording : NetworkTap, IDisposable
 
     private void Sent(RecordEvent kind, Connection connection, int length, int unsent)
     {
-        if (Begin(kind) is not { } e) return;
+        if (Begin(kind) is not { } e)
+            return;
         e.Var(_sends);
         e.Var(connection.Number);
         e.Var(length);
@@ -275,31 +304,37 @@ internal sealed class Recording : NetworkTap, IDisposable
     private void Remember(Connection connection)
     {
         _open.Add((connection.Number, connection));
-        if (_open.Count > 256 && (_open.Count & (_open.Count - 1)) == 0) ForgetClosed();
+        if (_open.Count > 256 && (_open.Count & (_open.Count - 1)) == 0)
+            ForgetClosed();
     }
 
     private void ForgetClosed()
     {
         foreach (var (_, connection) in _open)
-            if (!SocketNetwork.TryState(connection, out _)) _connections.Remove(connection);
+            if (!SocketNetwork.TryState(connection, out _))
+                _connections.Remove(connection);
         _open.RemoveAll(static o => !SocketNetwork.TryState(o.Connection, out _));
     }
 
     /// <summary>Copies a connection's input, and masks a client's passwords. The mask must see every byte, even during a pause.</summary>
     private void Follow(Connection connection, ReadOnlySpan<byte> fresh, ByteWriter into)
     {
-        if (into == _discarded) into.Clear();
+        if (into == _discarded)
+            into.Clear();
         bool client = connection.Owner is { } owner && _isClient(owner);
-        if (!client && into == _discarded) return;
+        if (!client && into == _discarded)
+            return;
         var copy = into.Take(fresh.Length);
         fresh.CopyTo(copy);
-        if (client) CollectionsMarshal.GetValueRefOrAddDefault(_connections, connection, out _).Apply(copy);
+        if (client)
+            CollectionsMarshal.GetValueRefOrAddDefault(_connections, connection, out _).Apply(copy);
     }
 
     private void FlushEvents()
     {
         _handedAt = _now;
-        if (_events.Length == 0) return;
+        if (_events.Length == 0)
+            return;
         _segmentBytes += _events.Length;
         _ring.Give(_events, RecordPiece.Events);
         _events = _ring.Take();
@@ -335,7 +370,8 @@ internal sealed class Recording : NetworkTap, IDisposable
                 _openingBytes += piece.Length;
                 if (_openingBytes > _options.Bytes / 2)
                     throw new ImageException(
-                        $"the member's state exceeds half of the record size ({_options.Bytes} bytes): raise --record-size");
+                        $"the member's state exceeds half of the record size ({_options.Bytes} bytes): raise --record-size"
+                    );
                 _ring.Give(piece, RecordPiece.Opening);
                 return _ring.Take();
             });
@@ -348,8 +384,10 @@ internal sealed class Recording : NetworkTap, IDisposable
         {
             _on = _continues = false;
             _retryAt = _now + RetryMicros;
-            _options.Log(2,
-                $"cannot capture the member's state for the flight record: {no.Message}. Retrying in {RetryMicros / 1_000_000} s");
+            _options.Log(
+                2,
+                $"cannot capture the member's state for the flight record: {no.Message}. Retrying in {RetryMicros / 1_000_000} s"
+            );
             return;
         }
         _checksum = default;
@@ -357,8 +395,11 @@ internal sealed class Recording : NetworkTap, IDisposable
         _handedAt = _now;
         (_on, _continues) = (true, true);
         OpeningMicros = BootClock.Micros() - began;
-        if (_openedAt == 0) _options.Log(1,
-            $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took {OpeningMicros} us");
+        if (_openedAt == 0)
+            _options.Log(
+                1,
+                $"recording to {_options.Directory}: the state image has {_openingBytes >> 10} KiB and took {OpeningMicros} us"
+            );
         _openedAt = _now;
     }
 
@@ -367,7 +408,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         _image.Ref(_root);
         var w = _image.Out;
         w.Var(_listeners.Count);
-        foreach (var accept in _listeners) _image.Ref(accept);
+        foreach (var accept in _listeners)
+            _image.Ref(accept);
         _image.Out.Var(_disk!.Outstanding.Count);
         foreach (var work in _disk.Outstanding)
         {
@@ -398,7 +440,8 @@ internal sealed class Recording : NetworkTap, IDisposable
         w.Var(state.Held.Length);
         var held = w.Take(state.Held.Length);
         state.Held.Span.CopyTo(held);
-        if (connection.Owner is not { } owner || !_isClient(owner)) return;
+        if (connection.Owner is not { } owner || !_isClient(owner))
+            return;
         var mask = PasswordMask.At(state.Begun);
         mask.Apply(held);
     }

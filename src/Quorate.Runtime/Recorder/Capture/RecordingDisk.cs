@@ -7,7 +7,8 @@ namespace Quorate.Runtime.Recorder.Capture;
 /// </summary>
 internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
 {
-    [ThreadStatic] private static ByteWriter? t_work;
+    [ThreadStatic]
+    private static ByteWriter? t_work;
     private readonly Stack<RecordedWork> _free = new();
     private readonly List<RecordedWork> _outstanding = [];
     private long _works;
@@ -35,7 +36,8 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
         get
         {
             foreach (var work in _outstanding)
-                if (work.Queue is not (DiskQueue.Journal or DiskQueue.Unsynced)) return false;
+                if (work.Queue is not (DiskQueue.Journal or DiskQueue.Unsynced))
+                    return false;
             return true;
         }
     }
@@ -103,16 +105,19 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     internal ByteWriter? Log(DiskCall call, string? path, bool failed = false)
     {
         var log = t_work ?? recording.Begin(RecordEvent.Disk);
-        if (log is null) return null;
+        if (log is null)
+            return null;
         log.Byte((byte)call);
-        if (path is not null) log.Text(path);
+        if (path is not null)
+            log.Text(path);
         log.Bool(failed);
         return log;
     }
 
     internal void LogFailure(DiskCall call, string? path, DiskException failure)
     {
-        if (Log(call, path, failed: true) is not { } log) return;
+        if (Log(call, path, failed: true) is not { } log)
+            return;
         log.Byte((byte)failure.Failure);
         log.Text(failure.Message);
     }
@@ -134,9 +139,11 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
     private string[] Names(DiskCall call, string directory, Func<string, string[]> list)
     {
         string[] names = [];
-        if (Do(call, directory, d => names = list(d)) is not { } log) return names;
+        if (Do(call, directory, d => names = list(d)) is not { } log)
+            return names;
         log.Var(names.Length);
-        foreach (string name in names) log.Text(name);
+        foreach (string name in names)
+            log.Text(name);
         return names;
     }
 
@@ -157,7 +164,8 @@ internal sealed class RecordingDisk(IDisk disk, Recording recording) : IDisk
         public void End()
         {
             Work = null;
-            if (Log.Capacity > 64 * 1024) Log.Release();
+            if (Log.Capacity > 64 * 1024)
+                Log.Release();
         }
 
         public override void Run(IDisk disk)
@@ -224,7 +232,8 @@ internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile f
             throw;
         }
         uint checksum = Crc32C.Of(bytes);
-        if (Remembers(path, bytes.Length)) Remember(offset, bytes.Length, checksum);
+        if (Remembers(path, bytes.Length))
+            Remember(offset, bytes.Length, checksum);
         disk.Log(DiskCall.Write, null)?.UInt32(checksum);
     }
 
@@ -248,7 +257,8 @@ internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile f
             disk.LogFailure(DiskCall.Read, null, failure);
             throw;
         }
-        if (disk.Log(DiskCall.Read, null) is not { } log) return count;
+        if (disk.Log(DiskCall.Read, null) is not { } log)
+            return count;
         var bytes = into[..count];
         log.Var(count);
         bool given = WasGiven(offset, bytes);
@@ -263,9 +273,11 @@ internal sealed class RecordingFile(RecordingDisk disk, string path, IDiskFile f
 
     private bool WasGiven(long offset, ReadOnlySpan<byte> bytes)
     {
-        if (!Remembers(path, bytes.Length) || _opening != disk.Opening) return false;
+        if (!Remembers(path, bytes.Length) || _opening != disk.Opening)
+            return false;
         foreach (var (at, length, checksum) in _given)
-            if (at == offset && length == bytes.Length) return checksum == Crc32C.Of(bytes);
+            if (at == offset && length == bytes.Length)
+                return checksum == Crc32C.Of(bytes);
         return false;
     }
 

@@ -27,12 +27,16 @@ public sealed class ReplayOutcome
 {
     /// <summary>Gets or sets the number of turns that were replayed.</summary>
     public long Turns { get; set; }
+
     /// <summary>Gets or sets the number of segments in the replayed chain.</summary>
     public int Segments { get; set; }
+
     /// <summary>Gets or sets the number of bytes that the member sent during the replay.</summary>
     public long Bytes { get; set; }
+
     /// <summary>Gets or sets the time of the first turn, in milliseconds since the Unix epoch.</summary>
     public long FirstMillis { get; set; }
+
     /// <summary>Gets or sets the time of the last turn, in milliseconds since the Unix epoch.</summary>
     public long LastMillis { get; set; }
 
@@ -71,7 +75,8 @@ internal sealed class Replay
     private readonly Member _member;
     private readonly ReplayOutcome _outcome = new();
     private Instant _now;
-    private bool _ended, _flushed;
+    private bool _ended,
+        _flushed;
 
     /// <summary>Loads the state image. Throws <see cref="RecordException"/> or <see cref="ImageException"/> if it cannot.</summary>
     public Replay(RecordReader record, ReplayOptions options)
@@ -85,9 +90,13 @@ internal sealed class Replay
         externals.Add("secure clients", _network);
         externals.Add("secure members", _network);
         externals.Add("seed", new ReplaySeed(record));
-        foreach (var (name, outside) in options.Named) externals.Add(name, outside);
-        foreach (var type in options.DeterministicTypes) externals.AddDeterministic(type);
-        var image = new ImageReader(record.Opening, externals, _network.Named, path => path is null ? new ReplayHandle() : new ReplayFile(_disk, path));
+        foreach (var (name, outside) in options.Named)
+            externals.Add(name, outside);
+        foreach (var type in options.DeterministicTypes)
+            externals.AddDeterministic(type);
+        var image = new ImageReader(record.Opening, externals, _network.Named, path =>
+            path is null ? new ReplayHandle() : new ReplayFile(_disk, path)
+        );
         _member = ReadOpening(image);
         CheckEveryStep();
     }
@@ -96,7 +105,8 @@ internal sealed class Replay
     {
         try
         {
-            while (!_ended && _record.Peek() is var kind && kind != RecordEvent.None) Step(kind);
+            while (!_ended && _record.Peek() is var kind && kind != RecordEvent.None)
+                Step(kind);
         }
         catch (InvariantException broken)
         {
@@ -121,8 +131,12 @@ internal sealed class Replay
         return _outcome;
     }
 
-    private string DescribePosition() => string.Create(CultureInfo.InvariantCulture, $"turn {_outcome.Turns}, "
-        + $"{DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMillis):HH:mm:ss.fff} UTC, {_record.File}, chunk at offset {_record.Offset}");
+    private string DescribePosition() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"turn {_outcome.Turns}, "
+                + $"{DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMillis):HH:mm:ss.fff} UTC, {_record.File}, chunk at offset {_record.Offset}"
+        );
 
     private Member ReadOpening(ImageReader image)
     {
@@ -133,9 +147,11 @@ internal sealed class Replay
         var connections = Many(image, () => ReadConnection(image));
         image.End();
         _network.Listeners.AddRange(listeners);
-        foreach (var (number, work) in works) _disk.Resume(number, work);
+        foreach (var (number, work) in works)
+            _disk.Resume(number, work);
         _disk.CountFrom(given);
-        foreach (var (connection, owner) in connections) connection.Owner = owner;
+        foreach (var (connection, owner) in connections)
+            connection.Owner = owner;
         return member;
     }
 
@@ -146,8 +162,10 @@ internal sealed class Replay
         connection.Reading = image.Byte() != 0;
         connection.Connecting = image.Byte() != 0;
         connection.Closing = image.Byte() != 0;
-        int sent = (int)image.Var(), tapped = (int)image.Var();
-        byte[] output = image.Bytes((int)image.Var()), held = image.Bytes((int)image.Var());
+        int sent = (int)image.Var(),
+            tapped = (int)image.Var();
+        byte[] output = image.Bytes((int)image.Var()),
+            held = image.Bytes((int)image.Var());
         connection.Resume(output, sent, tapped, held);
         return (connection, (IConnectionOwner?)image.Ref());
     }
@@ -155,7 +173,8 @@ internal sealed class Replay
     private static List<T> Many<T>(ImageReader image, Func<T> one)
     {
         var all = new List<T>();
-        for (long count = image.Var(); count > 0; count--) all.Add(one());
+        for (long count = image.Var(); count > 0; count--)
+            all.Add(one());
         return all;
     }
 
@@ -163,10 +182,12 @@ internal sealed class Replay
     private void CheckEveryStep()
     {
         Set(_member.Options, nameof(MemberOptions.CheckInvariants));
-        if (_member.Host is { } host) Set(host, nameof(Runtime.Replica.ReplicaHost.CheckInvariants));
+        if (_member.Host is { } host)
+            Set(host, nameof(Runtime.Replica.ReplicaHost.CheckInvariants));
     }
 
-    private static void Set(object o, string property) => o.GetType().GetField($"<{property}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(o, true);
+    private static void Set(object o, string property) =>
+        o.GetType().GetField($"<{property}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(o, true);
 
     private void Step(RecordEvent kind)
     {
@@ -180,32 +201,55 @@ internal sealed class Replay
         _record.Take();
         switch (kind)
         {
-            case RecordEvent.Turn: Turn(); break;
+            case RecordEvent.Turn:
+                Turn();
+                break;
             case RecordEvent.Pump:
                 Trace("pump");
                 _member.Poll(_now);
                 break;
-            case RecordEvent.TurnEnd: EndTurn(); break;
-            case RecordEvent.Accepted: Accept(); break;
-            case RecordEvent.Connected: On("connected").Connected(); break;
-            case RecordEvent.Read: Read(); break;
-            case RecordEvent.Again: On("once more").Deliver([]); break;
-            case RecordEvent.Closed: Closed(); break;
-            case RecordEvent.Dropped: On("dropped").Abort(); break;
-            case RecordEvent.Took: Took(); break;
-            case RecordEvent.Ask: Ask(); break;
+            case RecordEvent.TurnEnd:
+                EndTurn();
+                break;
+            case RecordEvent.Accepted:
+                Accept();
+                break;
+            case RecordEvent.Connected:
+                On("connected").Connected();
+                break;
+            case RecordEvent.Read:
+                Read();
+                break;
+            case RecordEvent.Again:
+                On("once more").Deliver([]);
+                break;
+            case RecordEvent.Closed:
+                Closed();
+                break;
+            case RecordEvent.Dropped:
+                On("dropped").Abort();
+                break;
+            case RecordEvent.Took:
+                Took();
+                break;
+            case RecordEvent.Ask:
+                Ask();
+                break;
             case RecordEvent.SegmentEnd:
                 Trace("the next segment");
                 _member.TrimCaches(); // as the recorder did before the image
-                if (!_record.NextSegment()) _ended = true;
-                else _network.Checksum = default;
+                if (!_record.NextSegment())
+                    _ended = true;
+                else
+                    _network.Checksum = default;
                 break;
             case RecordEvent.End:
                 _outcome.Ended = _record.Text();
                 Trace("ended: " + _outcome.Ended);
                 _ended = true;
                 break;
-            default: throw new ReplayDifference($"the flight record has a {kind} event that the member did not cause");
+            default:
+                throw new ReplayDifference($"the flight record has a {kind} event that the member did not cause");
         }
     }
 
@@ -215,7 +259,8 @@ internal sealed class Replay
         _outcome.Turns++;
         _network.Sends = _disk.Misses = 0;
         _flushed = false;
-        if (_outcome.FirstMillis == 0) _outcome.FirstMillis = _now.WallMillis;
+        if (_outcome.FirstMillis == 0)
+            _outcome.FirstMillis = _now.WallMillis;
         _outcome.LastMillis = _now.WallMillis;
         _options.Clock(_now);
         Trace("turn");
@@ -242,7 +287,8 @@ internal sealed class Replay
             throw new ReplayDifference("the flight record has a connection on a listener that the member does not have");
         var connection = _network.Add(number, remote);
         connection.Owner = _network.Listeners[listener](connection);
-        if (connection.Owner is null) connection.Abort();
+        if (connection.Owner is null)
+            connection.Abort();
     }
 
     private ReplayConnection On(string what)
@@ -272,7 +318,8 @@ internal sealed class Replay
     {
         _record.Var();
         long number = _record.Var();
-        int length = (int)_record.Var(), unsent = (int)_record.Var();
+        int length = (int)_record.Var(),
+            unsent = (int)_record.Var();
         Trace($"sent c{number}: {unsent} bytes are left");
         var connection = _network[number];
         _network.HashOutput(connection);
@@ -284,34 +331,69 @@ internal sealed class Replay
         var ask = (RecordAsk)_record.Byte();
         string text = _record.Text();
         var numbers = new long[_record.Var()];
-        for (int i = 0; i < numbers.Length; i++) numbers[i] = _record.Int64();
+        for (int i = 0; i < numbers.Length; i++)
+            numbers[i] = _record.Int64();
         Trace($"asked: {ask} {(ask == RecordAsk.WriteInSession ? "" : text)} {string.Join(',', numbers)}");
         switch (ask)
         {
             case RecordAsk.Add or RecordAsk.Remove or RecordAsk.Promote:
-                var change = ask switch { RecordAsk.Add => MembershipChange.Add, RecordAsk.Remove => MembershipChange.Remove, _ => MembershipChange.Promote };
+                var change = ask switch
+                {
+                    RecordAsk.Add => MembershipChange.Add,
+                    RecordAsk.Remove => MembershipChange.Remove,
+                    _ => MembershipChange.Promote,
+                };
                 _member.Change(change, new ReplicaId((byte)numbers[0]), text, static _ => { });
                 break;
-            case RecordAsk.Keep: _member.Change(MembershipChange.Keep, new ReplicaId((byte)numbers[0]), "", static _ => { }); break;
-            case RecordAsk.Voters: _member.Membership.SetVoters([.. numbers.Select(static n => new ReplicaId((byte)n))], static _ => { }); break;
-            case RecordAsk.Transfer: _member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId((byte)numbers[0]), static (_, _) => { }); break;
-            case RecordAsk.AcceptLoss: _member.Host!.AcceptLoss(new Instant(numbers[0], numbers[1]), numbers[2..], static (_, _) => { }); break;
-            case RecordAsk.Retire: _member.Retire(); break;
-            case RecordAsk.BeginClose: _member.BeginClose(); break;
-            case RecordAsk.OpenSession: HostedSession.TryOpen(_member.Sessions, text, (int)numbers[0]); break;
-            case RecordAsk.WriteInSession: Hosted(numbers[0]).TryWrite(Convert.FromBase64String(text)); break;
-            case RecordAsk.CloseSession: Hosted(numbers[0]).Close(); break;
+            case RecordAsk.Keep:
+                _member.Change(MembershipChange.Keep, new ReplicaId((byte)numbers[0]), "", static _ => { });
+                break;
+            case RecordAsk.Voters:
+                _member.Membership.SetVoters([.. numbers.Select(static n => new ReplicaId((byte)n))], static _ => { });
+                break;
+            case RecordAsk.Transfer:
+                _member.Host!.Ask(ProposalKind.Transfer, null, new ReplicaId((byte)numbers[0]), static (_, _) => { });
+                break;
+            case RecordAsk.AcceptLoss:
+                _member.Host!.AcceptLoss(new Instant(numbers[0], numbers[1]), numbers[2..], static (_, _) => { });
+                break;
+            case RecordAsk.Retire:
+                _member.Retire();
+                break;
+            case RecordAsk.BeginClose:
+                _member.BeginClose();
+                break;
+            case RecordAsk.OpenSession:
+                HostedSession.TryOpen(_member.Sessions, text, (int)numbers[0]);
+                break;
+            case RecordAsk.WriteInSession:
+                Hosted(numbers[0]).TryWrite(Convert.FromBase64String(text));
+                break;
+            case RecordAsk.CloseSession:
+                Hosted(numbers[0]).Close();
+                break;
             case RecordAsk.Load:
                 int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
-                _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy }
-                    .WithOptionalNumbers([.. numbers.Skip(4)]));
+                _member.Measured(
+                    new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy }.WithOptionalNumbers([
+                        .. numbers.Skip(4),
+                    ])
+                );
                 break;
-            default: throw new ReplayDifference($"the flight record contains a request of unknown kind {(byte)ask}");
+            default:
+                throw new ReplayDifference($"the flight record contains a request of unknown kind {(byte)ask}");
         }
     }
 
-    private HostedSession Hosted(long number) => _member.Sessions.FindConnection(number) as HostedSession
+    private HostedSession Hosted(long number) =>
+        _member.Sessions.FindConnection(number) as HostedSession
         ?? throw new ReplayDifference("the flight record uses a session that the member does not have");
 
-    private void Trace(string what) => _options.Trace?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{_outcome.Turns,8} {(_now.Micros / 1000) % 100_000_000,10}.{_now.Micros % 1000:d3}  {what}"));
+    private void Trace(string what) =>
+        _options.Trace?.Invoke(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{_outcome.Turns, 8} {(_now.Micros / 1000) % 100_000_000, 10}.{_now.Micros % 1000:d3}  {what}"
+            )
+        );
 }

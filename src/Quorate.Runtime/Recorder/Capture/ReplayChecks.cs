@@ -100,7 +100,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : ID
         var failure = record.Bool() ? new DiskException((DiskFailure)record.Byte(), record.Text()) : null;
         byte[] log = record.Sized().ToArray();
         int at = _outstanding.FindIndex(o => o.Number == number);
-        if (at < 0) throw new ReplayDifference($"the flight record completes disk operation {number}, which the member has not submitted");
+        if (at < 0)
+            throw new ReplayDifference($"the flight record completes disk operation {number}, which the member has not submitted");
         work = _outstanding[at].Work;
         _outstanding.RemoveAt(at);
         Run(work, log);
@@ -116,17 +117,20 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : ID
         work.RunAndCatch(this); // the recorded failure replaces any failure here
         bool whole = _at == log.Length;
         _log = null;
-        if (!whole) throw new ReplayDifference($"a {work.GetType().Name} made fewer disk calls than were recorded");
+        if (!whole)
+            throw new ReplayDifference($"a {work.GetType().Name} made fewer disk calls than were recorded");
     }
 
     internal void Call(DiskCall call, string? path)
     {
-        if (_log is null) ReplayChecks.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
+        if (_log is null)
+            ReplayChecks.Expect(record, RecordEvent.Disk, $"the disk ({call} {path})");
         var recorded = (DiskCall)Byte();
         string? there = path is null || recorded != call ? null : Text();
         if (recorded != call || there != path)
             throw new ReplayDifference($"the member requests {call} {path}, but the flight record has {recorded} {there}");
-        if (Byte() == 0) return;
+        if (Byte() == 0)
+            return;
         var failure = (DiskFailure)Byte();
         throw new DiskException(failure, Text());
     }
@@ -135,8 +139,10 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : ID
 
     internal ReadOnlySpan<byte> Span(int count)
     {
-        if (_log is not { } log) return record.Span(count);
-        if ((uint)count > (uint)(log.Length - _at)) throw new ReplayDifference("a disk operation made more calls than were recorded");
+        if (_log is not { } log)
+            return record.Span(count);
+        if ((uint)count > (uint)(log.Length - _at))
+            throw new ReplayDifference("a disk operation made more calls than were recorded");
         _at += count;
         return log.AsSpan(_at - count, count);
     }
@@ -148,7 +154,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : ID
         {
             byte b = Byte();
             value |= (ulong)(b & 0x7f) << shift;
-            if (b < 0x80 || shift > 56) return (long)value;
+            if (b < 0x80 || shift > 56)
+                return (long)value;
         }
     }
 
@@ -158,7 +165,8 @@ internal sealed class ReplayDisk(RecordReader record, Action<string> trace) : ID
     {
         Call(call, directory);
         var names = new string[(int)Var()];
-        for (int i = 0; i < names.Length; i++) names[i] = Text();
+        for (int i = 0; i < names.Length; i++)
+            names[i] = Text();
         return names;
     }
 }
@@ -181,7 +189,8 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
     {
         disk.Call(DiskCall.Read, null);
         int count = (int)disk.Var();
-        if (count > into.Length) throw new ReplayDifference($"{into.Length} bytes of {path} were requested, but {count} were recorded");
+        if (count > into.Length)
+            throw new ReplayDifference($"{into.Length} bytes of {path} were requested, but {count} were recorded");
         if (disk.Byte() == 0)
         {
             int used = (int)disk.Var();
@@ -191,8 +200,12 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
         }
         int at = _given.FindIndex(g => g.Offset == offset && g.Bytes.Length == count);
         if (at < 0)
-            throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture,
-                $"{path}: the recorded read at {offset} refers to a write that the replay did not make"));
+            throw new ReplayDifference(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{path}: the recorded read at {offset} refers to a write that the replay did not make"
+                )
+            );
         _given[at].Bytes.CopyTo(into);
         return count;
     }
@@ -204,9 +217,14 @@ internal sealed class ReplayFile(ReplayDisk disk, string path) : IDiskFile
         disk.Call(DiskCall.Write, null);
         uint checksum = BitConverter.ToUInt32(disk.Span(4));
         if (checksum != Crc32C.Of(bytes))
-            throw new ReplayDifference(string.Create(CultureInfo.InvariantCulture,
-                $"{path}: {bytes.Length} bytes written at {offset} differ from the recorded bytes"));
-        if (!RecordingFile.Remembers(path, bytes.Length)) return;
+            throw new ReplayDifference(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{path}: {bytes.Length} bytes written at {offset} differ from the recorded bytes"
+                )
+            );
+        if (!RecordingFile.Remembers(path, bytes.Length))
+            return;
         int length = bytes.Length;
         _given.RemoveAll(g => g.Offset < offset + length && offset < g.Offset + g.Bytes.Length);
         _given.Add((offset, bytes.ToArray()));

@@ -7,7 +7,8 @@ namespace Quorate.Runtime.Recorder.Capture;
 internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) : INetwork
 {
     private readonly Dictionary<long, ReplayConnection> _connections = [];
-    private readonly List<ReplayConnection> _dirty = [], _urgent = [];
+    private readonly List<ReplayConnection> _dirty = [],
+        _urgent = [];
     private OutputChecksum _checksum;
 
     public List<Func<Connection, IConnectionOwner?>> Listeners { get; } = [];
@@ -20,9 +21,10 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
 
     public ref OutputChecksum Checksum => ref _checksum;
 
-    public ReplayConnection this[long number] => _connections.TryGetValue(number, out var connection)
-        ? connection
-        : throw new ReplayDifference($"the flight record refers to connection {number}, which the member does not have");
+    public ReplayConnection this[long number] =>
+        _connections.TryGetValue(number, out var connection)
+            ? connection
+            : throw new ReplayDifference($"the flight record refers to connection {number}, which the member does not have");
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         throw new ReplayDifference($"the member starts to listen on {address}, which it may do only at startup");
@@ -47,7 +49,8 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
     /// <summary>Gets or creates a connection that the state image refers to.</summary>
     public Connection Named(long number, string remote, bool open)
     {
-        if (_connections.TryGetValue(number, out var known)) return known;
+        if (_connections.TryGetValue(number, out var known))
+            return known;
         var connection = Add(number, remote);
         connection.Closed = !open;
         return connection;
@@ -78,7 +81,8 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
         for (int i = 0; i < marked.Count; i++)
         {
             var connection = marked[i];
-            if (!connection.Closed) HashOutput(connection);
+            if (!connection.Closed)
+                HashOutput(connection);
             connection.Dirty = false;
             if (record.Peek() == RecordEvent.Left && record.PeekVar() == Sends)
             {
@@ -86,10 +90,12 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
                 record.Var();
                 if (record.Var() is var number && number != connection.Number)
                     throw new ReplayDifference(
-                        $"the flight record has a send on connection {number}, but the member sends on {connection.Number}");
+                        $"the flight record has a send on connection {number}, but the member sends on {connection.Number}"
+                    );
                 connection.Left((int)record.Var(), (int)record.Var());
             }
-            else connection.AllSent();
+            else
+                connection.AllSent();
         }
         marked.Clear();
     }
@@ -99,9 +105,13 @@ internal sealed class ReplayNetwork(RecordReader record, Action<string> trace) :
 internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 {
     private byte[] _held = [];
-    private int _sent, _hashed;
+    private int _sent,
+        _hashed;
 
-    public bool Connecting, Closing, Closed, Dirty;
+    public bool Connecting,
+        Closing,
+        Closed,
+        Dirty;
 
     public override int Unsent => Output.Length - _sent;
 
@@ -119,7 +129,8 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 
     public override void Flush()
     {
-        if (Dirty || Closed) return;
+        if (Dirty || Closed)
+            return;
         Dirty = true;
         network.MarkDirty(this);
     }
@@ -128,7 +139,8 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 
     public override void Close()
     {
-        if (Closed || Closing) return;
+        if (Closed || Closing)
+            return;
         Closing = true;
         Owner = null;
         _held = [];
@@ -137,7 +149,8 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
 
     public override void Abort()
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         Owner = null;
         Shut();
     }
@@ -146,7 +159,8 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
     {
         Connecting = false;
         Owner?.OnConnected(this);
-        if (Output.Length > 0 || Closing) Flush();
+        if (Output.Length > 0 || Closing)
+            Flush();
     }
 
     /// <summary>Passes the unconsumed input and the new bytes to the owner.</summary>
@@ -155,12 +169,14 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
         byte[] all = [.. _held, .. fresh];
         _held = [];
         int consumed = Owner?.OnBytes(this, all) ?? all.Length;
-        if (consumed < all.Length && !Closed && !Closing) _held = all[consumed..];
+        if (consumed < all.Length && !Closed && !Closing)
+            _held = all[consumed..];
     }
 
     public void Broke(string reason)
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         var owner = Owner;
         Owner = null;
         Shut();
@@ -170,18 +186,21 @@ internal sealed class ReplayConnection(ReplayNetwork network) : Connection
     /// <summary>Applies the recorded length of the output buffer, and the number of its unsent bytes.</summary>
     public void Left(int length, int unsent)
     {
-        if (Closed) return;
+        if (Closed)
+            return;
         if (length > Output.Length)
             throw new ReplayDifference($"connection {Number} holds {Output.Length} bytes of output, but {length} were recorded");
         Output.Consume(Output.Length - length);
         _sent = length - unsent;
         _hashed = length;
-        if (unsent == 0 && Closing) Shut();
+        if (unsent == 0 && Closing)
+            Shut();
     }
 
     public void AllSent()
     {
-        if (!Connecting) Left(0, 0);
+        if (!Connecting)
+            Left(0, 0);
     }
 
     private void Shut()

@@ -15,7 +15,8 @@ internal sealed class ClientKeys : IDisposable
     {
         var own = MemberKey.CreateEphemeral();
         Public = own.Public;
-        foreach (var m in group.Latest.Members) _known.Add(new Signer(m.Id, m.Directory), m.Key);
+        foreach (var m in group.Latest.Members)
+            _known.Add(new Signer(m.Id, m.Directory), m.Key);
         _keys = new ThreadKeys(own, new Signer(default, Public.Number), _known, new VerifiedClaims());
         _card = new SignedLinkKey(_keys, group.Domain(KeyedGroup.Links));
         _domain = group.Domain(0);

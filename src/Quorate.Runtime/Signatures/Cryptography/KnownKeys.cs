@@ -14,5 +14,6 @@ internal sealed class KnownKeys
     /// <summary>
     /// Gets a signer's key, or none. An envelope identifies its origin by number alone, while a vote also has the member id.
     /// </summary>
-    public PublicKey Of(Signer signer) => _byNumber.TryGetValue(signer.Directory, out var known) && (signer.Id.IsNone || signer.Id == known.Id) ? known.Key : default;
+    public PublicKey Of(Signer signer) =>
+        _byNumber.TryGetValue(signer.Directory, out var known) && (signer.Id.IsNone || signer.Id == known.Id) ? known.Key : default;
 }

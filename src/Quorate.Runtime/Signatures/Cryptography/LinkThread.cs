@@ -19,7 +19,13 @@ internal sealed class LinkThread : ILinkKeys, IDisposable
     {
         var card = new SignedLinkKey(new ThreadKeys(own, self, signatures.Known, new VerifiedClaims()), group.Domain(KeyedGroup.Links)); // the thread's from here on
         Card = card.Encoded;
-        _works = new OrderedWorkerPool<CardQuery, SignedLinkKey>("quorate-links", 1, () => card, static (query, card) => query.Secret = card.SecretWith(query), wakeup);
+        _works = new OrderedWorkerPool<CardQuery, SignedLinkKey>(
+            "quorate-links",
+            1,
+            () => card,
+            static (query, card) => query.Secret = card.SecretWith(query),
+            wakeup
+        );
     }
 
     public ReadOnlyMemory<byte> Card { get; }

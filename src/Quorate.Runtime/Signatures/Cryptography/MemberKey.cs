@@ -37,14 +37,16 @@ internal sealed class MemberKey
     {
         if (File.Exists(PathIn(dataDirectory)))
             throw new StorageRefusal(
-                $"{PathIn(dataDirectory)} exists: a key is never overwritten, because a member that loses its key loses its vote");
+                $"{PathIn(dataDirectory)} exists: a key is never overwritten, because a member that loses its key loses its vote"
+            );
     }
 
     /// <summary>Creates the key file atomically. Throws <see cref="StorageRefusal"/> if it exists.</summary>
     public static MemberKey Create(string dataDirectory)
     {
         RefuseAnother(dataDirectory);
-        string path = PathIn(dataDirectory), part = path + ".part";
+        string path = PathIn(dataDirectory),
+            part = path + ".part";
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string pem = pair.ExportPkcs8PrivateKeyPem() + "\n";
         try
@@ -76,7 +78,8 @@ internal sealed class MemberKey
         catch (Exception no) when (no is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new StorageRefusal(
-                $"there is no key in {dataDirectory}: create one with `quorate keys new --id N --data {dataDirectory}`");
+                $"there is no key in {dataDirectory}: create one with `quorate keys new --id N --data {dataDirectory}`"
+            );
         }
         catch (Exception no) when (no is IOException or UnauthorizedAccessException)
         {
@@ -95,7 +98,8 @@ internal sealed class MemberKey
         try
         {
             pair.ImportFromPem(_pem);
-            if (pair.ExportParameters(includePrivateParameters: true) is { D: not null, Q.X.Length: PublicKey.Bytes / 2 }) return pair;
+            if (pair.ExportParameters(includePrivateParameters: true) is { D: not null, Q.X.Length: PublicKey.Bytes / 2 })
+                return pair;
             throw new CryptographicException("another curve, or no private key");
         }
         catch
@@ -120,7 +124,11 @@ internal sealed class MemberKey
 
     /// <summary>Creates the parameters for a point that is encoded as x followed by y.</summary>
     internal static ECParameters ParametersOf(ReadOnlySpan<byte> point) =>
-        new() { Curve = ECCurve.NamedCurves.nistP256, Q = new ECPoint { X = point[..(PublicKey.Bytes / 2)].ToArray(), Y = point[(PublicKey.Bytes / 2)..].ToArray() } };
+        new()
+        {
+            Curve = ECCurve.NamedCurves.nistP256,
+            Q = new ECPoint { X = point[..(PublicKey.Bytes / 2)].ToArray(), Y = point[(PublicKey.Bytes / 2)..].ToArray() },
+        };
 
     /// <summary>Determines whether a public key is a valid point of the curve.</summary>
     public static bool IsOnCurve(in PublicKey key)
@@ -138,7 +146,8 @@ internal sealed class MemberKey
     private static FileStreamOptions OwnerOnlyOptions()
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         return options;
     }
 }

@@ -6,7 +6,8 @@ namespace Quorate.Runtime.Signatures.Cryptography;
 /// A pool of threads that returns results in submission order. Idle threads block and never spin. Only the event loop submits work and
 /// takes results, and an exception from a work item is rethrown there.
 /// </summary>
-internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable where TTool : IDisposable
+internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable
+    where TTool : IDisposable
 {
     private sealed class WorkItem(TWork work)
     {
@@ -51,7 +52,8 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable where TTool 
     /// </summary>
     public bool TryRunInline(TWork work)
     {
-        if (_order.TryPeek(out var first) && !first.IsDone) return false;
+        if (_order.TryPeek(out var first) && !first.IsDone)
+            return false;
         var workItem = new WorkItem(work);
         _order.Enqueue(workItem);
         Run(workItem, _here ??= _open());
@@ -65,7 +67,8 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable where TTool 
         lock (_gate)
         {
             _waiting.Enqueue(workItem);
-            if (_idle > 0) Monitor.Pulse(_gate);
+            if (_idle > 0)
+                Monitor.Pulse(_gate);
         }
     }
 
@@ -90,7 +93,8 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable where TTool 
             _stopped = true;
             Monitor.PulseAll(_gate);
         }
-        foreach (var thread in _threads) thread.Join();
+        foreach (var thread in _threads)
+            thread.Join();
         _here?.Dispose();
     }
 
@@ -124,7 +128,8 @@ internal sealed class OrderedWorkerPool<TWork, TTool> : IDisposable where TTool 
         lock (_gate)
         {
             _idle++;
-            while (_waiting.Count == 0 && !_stopped) Monitor.Wait(_gate);
+            while (_waiting.Count == 0 && !_stopped)
+                Monitor.Wait(_gate);
             _idle--;
             return _stopped ? null : _waiting.Dequeue();
         }

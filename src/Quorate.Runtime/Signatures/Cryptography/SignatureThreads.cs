@@ -15,7 +15,13 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
     {
         var verified = new VerifiedClaims();
         Known.Add(self, own.Public);
-        _works = new OrderedWorkerPool<SignatureWork, ThreadKeys>("quorate-signatures", threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4), () => new ThreadKeys(own, self, Known, verified), static (work, keys) => work.Run(keys), wakeup);
+        _works = new OrderedWorkerPool<SignatureWork, ThreadKeys>(
+            "quorate-signatures",
+            threads > 0 ? threads : Math.Clamp(Environment.ProcessorCount, 1, 4),
+            () => new ThreadKeys(own, self, Known, verified),
+            static (work, keys) => work.Run(keys),
+            wakeup
+        );
     }
 
     internal KnownKeys Known { get; } = new();
@@ -30,8 +36,10 @@ internal sealed class SignatureThreads : ISignatures, IDisposable
 
     public void Submit(SignatureWork work)
     {
-        if (InlineBudget > 0 && work.IsSmall && _works.TryRunInline(work)) InlineBudget--;
-        else _works.Submit(work);
+        if (InlineBudget > 0 && work.IsSmall && _works.TryRunInline(work))
+            InlineBudget--;
+        else
+            _works.Submit(work);
     }
 
     public bool TryComplete(out SignatureWork work) => _works.TryComplete(out work);
@@ -63,11 +71,14 @@ internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, Ve
 
     public bool Verify(in SignatureClaim claim, in PublicKey key)
     {
-        if (claim.Signature.Length != SignatureBytes) return false;
-        if (verified.Contains(key, claim)) return true;
+        if (claim.Signature.Length != SignatureBytes)
+            return false;
+        if (verified.Contains(key, claim))
+            return true;
         Span<byte> hash = stackalloc byte[Digest.Bytes];
         claim.Signed.CopyTo(hash);
-        if (Opened(key)?.VerifyHash(hash, claim.Signature.Span, DSASignatureFormat.IeeeP1363FixedFieldConcatenation) != true) return false;
+        if (Opened(key)?.VerifyHash(hash, claim.Signature.Span, DSASignatureFormat.IeeeP1363FixedFieldConcatenation) != true)
+            return false;
         verified.Add(key, claim);
         return true;
     }
@@ -80,14 +91,17 @@ internal sealed class ThreadKeys(MemberKey own, Signer self, KnownKeys known, Ve
 
     private ECDsa? Opened(in PublicKey key)
     {
-        if (_open.TryGetValue(key, out var opened)) return opened;
-        if (_open.Count >= Limits.OpenKeys) CloseAll();
+        if (_open.TryGetValue(key, out var opened))
+            return opened;
+        if (_open.Count >= Limits.OpenKeys)
+            CloseAll();
         return _open[key] = MemberKey.Open(key);
     }
 
     private void CloseAll()
     {
-        foreach (var opened in _open.Values) opened?.Dispose();
+        foreach (var opened in _open.Values)
+            opened?.Dispose();
         _open.Clear();
     }
 }

@@ -31,10 +31,12 @@ internal sealed class SignedLinkKey : IDisposable
     public byte[]? SecretWith(CardQuery query)
     {
         var card = query.Card;
-        if (card.Length <= PublicKey.Bytes) return null;
+        if (card.Length <= PublicKey.Bytes)
+            return null;
         var (point, owner) = (card[..PublicKey.Bytes], new Signer(query.Id, query.Directory));
         var claim = new SignatureClaim(owner, Signed(_domain, owner, point.Span), card[PublicKey.Bytes..]);
-        if (!(query.Key.IsNone ? _keys.Verify(claim) : _keys.Verify(claim, query.Key))) return null;
+        if (!(query.Key.IsNone ? _keys.Verify(claim) : _keys.Verify(claim, query.Key)))
+            return null;
         try
         {
             using var theirs = ECDiffieHellman.Create(MemberKey.ParametersOf(point.Span));

@@ -27,23 +27,27 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
 
         public void Stamp(long slot, ulong ballot)
         {
-            if (slot >= Stamps.Length) Array.Resize(ref Stamps, (int)slot * 2);
+            if (slot >= Stamps.Length)
+                Array.Resize(ref Stamps, (int)slot * 2);
             Stamps[slot] = ballot;
         }
     }
 
-    public MultiPaxosUnderTest(CoreWorld world) : base(world, new MultiPaxosCodec(), MultiPaxosMessageClassifier.Instance)
+    public MultiPaxosUnderTest(CoreWorld world)
+        : base(world, new MultiPaxosCodec(), MultiPaxosMessageClassifier.Instance)
     {
         var plan = world.Plan;
         var chance = new Prng(world.NextSeed());
         _all = new MultiPaxosGlobalInvariants(this);
         _seen = new Seen[plan.Members + plan.Spares + 1];
-        _options = WithPlannedLimits(new MultiPaxosOptions
-        {
-            MaxOpenSlots = plan.SmallWindows ? 20 : Limits.MaxOpenSlots,
-            MaxPromiseRuns = plan.SmallWindows ? 3 : Limits.MaxPromiseRuns,
-            LeaseMicros = chance.Chance(0.25) ? chance.Between(20_000, 100_000) : 0,
-        });
+        _options = WithPlannedLimits(
+            new MultiPaxosOptions
+            {
+                MaxOpenSlots = plan.SmallWindows ? 20 : Limits.MaxOpenSlots,
+                MaxPromiseRuns = plan.SmallWindows ? 3 : Limits.MaxPromiseRuns,
+                LeaseMicros = chance.Chance(0.25) ? chance.Between(20_000, 100_000) : 0,
+            }
+        );
     }
 
     public override bool EntriesAreVotes => true;
@@ -62,8 +66,11 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
     public override void Started(CoreNode node, Recovered recovered)
     {
         _seen[node.Number].Marked = [.. recovered.Mark];
-        Invariant.That(Of(node).Promised.Term >= recovered.Promise.Term, "PromisedMonotone", // PMS §2.2, P1a
-            $"promised {Ballot.Of(recovered.Promise.Term)} before the restart, but {Of(node).Promised} after it");
+        Invariant.That(
+            Of(node).Promised.Term >= recovered.Promise.Term,
+            "PromisedMonotone", // PMS §2.2, P1a
+            $"promised {Ballot.Of(recovered.Promise.Term)} before the restart, but {Of(node).Promised} after it"
+        );
         for (long slot = recovered.Log.First; slot <= recovered.Log.Last; slot++)
         {
             recovered.Log.TryTermOf(slot, out ulong ballot);
@@ -103,12 +110,14 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         while (seen.Writes.TryPeek(out var written) && written.Ticket <= state.Durable)
         {
             seen.Writes.Dequeue();
-            for (long slot = written.First; slot <= written.Last; slot++) _all.Voted(node.Self, node.Directory, slot, written.Ballot);
+            for (long slot = written.First; slot <= written.Last; slot++)
+                _all.Voted(node.Self, node.Directory, slot, written.Ballot);
         }
         if (state.Damaged.Count != seen.Marked.Length)
         {
             foreach (var d in seen.Marked)
-                if (!state.Damaged.Contains(d)) MultiPaxosGlobalInvariants.OnDamageCleared(node.Self, state.Log, d);
+                if (!state.Damaged.Contains(d))
+                    MultiPaxosGlobalInvariants.OnDamageCleared(node.Self, state.Log, d);
             seen.Marked = [.. state.Damaged];
         }
         if (state.MayServeUntil > seen.Permitted)
@@ -116,9 +125,11 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
             seen.Permitted = state.MayServeUntil;
             Permitted(node, state.Promised.Term, seen.Permitted - _options.ServeWithoutLeaderMicros);
         }
-        if (state.Role is not (Role.Candidate or Role.Leader) || !_all.OnCampaign(state)) return;
+        if (state.Role is not (Role.Candidate or Role.Leader) || !_all.OnCampaign(state))
+            return;
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } other) MultiPaxosGlobalInvariants.Leased((MultiPaxosCore)other.Core, other.Now, state);
+            if (World.NodeAt(i) is { Alive: true } other)
+                MultiPaxosGlobalInvariants.Leased((MultiPaxosCore)other.Core, other.Now, state);
         OnLed(state.Promised.Term);
     }
 
@@ -127,21 +138,24 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, message);
 
-    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, entry.Index, entry.Kind, checksum);
+    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) =>
+        _all.Delivered(node.Self, entry.Index, entry.Kind, checksum);
 
     public override void Installed(CoreNode node, in SnapshotIdentity snapshot) => _all.Installed(node.Self, snapshot);
 
     public override void CheckAll(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive) _all.Holds(Of(node));
+            if (node.Alive)
+                _all.Holds(Of(node));
     }
 
     /// <summary>The undamaged members are not an election quorum, and the lost entries may have been chosen.</summary>
     public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive && QuorumSystem.Reached(Of(node).Configuration, QuorumPhase.Election, new Whole(nodes)) < 1) return true;
+            if (node.Alive && QuorumSystem.Reached(Of(node).Configuration, QuorumPhase.Election, new Whole(nodes)) < 1)
+                return true;
         return false;
     }
 
@@ -150,7 +164,8 @@ internal sealed class MultiPaxosUnderTest : ProtocolUnderTest, IMultiPaxosWitnes
         public long ValueOf(ConfiguredMember voter)
         {
             foreach (var node in nodes)
-                if (node.Self == voter.Id && node.Directory == voter.Directory) return node.Alive && Of(node).Damaged.Count == 0 ? 1 : 0;
+                if (node.Self == voter.Id && node.Directory == voter.Directory)
+                    return node.Alive && Of(node).Damaged.Count == 0 ? 1 : 0;
             return 0;
         }
     }

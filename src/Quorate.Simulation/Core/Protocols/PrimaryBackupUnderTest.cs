@@ -19,21 +19,25 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     private struct Seen
     {
         public ulong Ordered;
-        public long Commit, Permitted;
+        public long Commit,
+            Permitted;
     }
 
-    public PrimaryBackupUnderTest(CoreWorld world) : base(world, new PrimaryBackupCodec(), PrimaryBackupMessageClassifier.Instance)
+    public PrimaryBackupUnderTest(CoreWorld world)
+        : base(world, new PrimaryBackupCodec(), PrimaryBackupMessageClassifier.Instance)
     {
         var plan = world.Plan;
         _seed = world.NextSeed();
         var chance = new Prng(_seed);
         _seen = new Seen[plan.Members + 1];
         _minInSync = plan.Members >= 3 && chance.Chance(0.3) ? (byte)2 : (byte)1;
-        _options = WithPlannedLimits(new PrimaryBackupOptions
-        {
-            JoinLagBytes = chance.Chance(0.5) ? 0 : 10_000,
-            LeaseMicros = chance.Chance(0.7) ? 300_000 : 0, // without a lease, each read needs a round of messages
-        });
+        _options = WithPlannedLimits(
+            new PrimaryBackupOptions
+            {
+                JoinLagBytes = chance.Chance(0.5) ? 0 : 10_000,
+                LeaseMicros = chance.Chance(0.7) ? 300_000 : 0, // without a lease, each read needs a round of messages
+            }
+        );
     }
 
     public override IProtocolCore CreateCore() => new PrimaryBackupCore(_options);
@@ -47,15 +51,17 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
 
     public override void Starting(CoreNode node)
     {
-        if (_catalog is null) CreateCatalog();
+        if (_catalog is null)
+            CreateCatalog();
         _all.Started(node.Self, node.Applied);
         _seen[node.Number] = default;
     }
 
     private void CreateCatalog()
     {
-        var replicas = Enumerable.Range(1,
-            World.Plan.Members).Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
+        var replicas = Enumerable
+            .Range(1, World.Plan.Members)
+            .Select(i => new ReplicaIncarnation(World.NodeAt(i)!.Self, World.NodeAt(i)!.Directory, 0));
         var founded = View.CreateInitial(replicas, _minInSync);
         _all = new PrimaryBackupGlobalInvariants(this, founded);
         _catalog = new SimCatalog(World, founded, _all.Ruled, _seed ^ 0xCA7A);
@@ -71,14 +77,17 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
             seen.Permitted = s.MayServeUntil;
             Permitted(node, s.Term, seen.Permitted - _options.ServeWithoutLeaderMicros);
         }
-        if (!s.IsPrimary) return;
+        if (!s.IsPrimary)
+            return;
         if (s.Term != seen.Ordered)
         {
             (seen.Ordered, seen.Commit) = (s.Term, s.Commit);
             _all.Orders(s.Self, s.Term);
         }
-        if (s.Commit <= seen.Commit) return;
-        if (World.Trace.Verbose && World.Plan.Members > 2 && IsLast(node)) World.Log(node, "commits, and all others are down");
+        if (s.Commit <= seen.Commit)
+            return;
+        if (World.Trace.Verbose && World.Plan.Members > 2 && IsLast(node))
+            World.Log(node, "commits, and all others are down");
         bool opens = seen.Commit < s.TermStart;
         seen.Commit = s.Commit;
         if (opens)
@@ -92,14 +101,16 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     private bool IsLast(CoreNode node)
     {
         for (int i = 1; i <= World.NodeCount; i++)
-            if (i != node.Number && World.NodeAt(i)!.Alive) return false;
+            if (i != node.Number && World.NodeAt(i)!.Alive)
+                return false;
         return true;
     }
 
     private void CheckLeases(PrimaryBackupState by)
     {
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } other) PrimaryBackupGlobalInvariants.Answers(by, Of(other), other.Now.Micros);
+            if (World.NodeAt(i) is { Alive: true } other)
+                PrimaryBackupGlobalInvariants.Answers(by, Of(other), other.Now.Micros);
     }
 
     protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
@@ -118,13 +129,15 @@ internal sealed class PrimaryBackupUnderTest : ProtocolUnderTest, IPrimaryBackup
     public override void CheckAll(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive && Of(node).State is { TermIsOpen: true } s && s.Term == _catalog.Row.Term) CheckLeases(s);
+            if (node.Alive && Of(node).State is { TermIsOpen: true } s && s.Term == _catalog.Row.Term)
+                CheckLeases(s);
     }
 
     LogMap? IPrimaryBackupWitness.LogOfPrimary(ulong term)
     {
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } node && Of(node).State is { IsPrimary: true } s && s.Term == term) return s.Log;
+            if (World.NodeAt(i) is { Alive: true } node && Of(node).State is { IsPrimary: true } s && s.Term == term)
+                return s.Log;
         return null;
     }
 

@@ -17,15 +17,16 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
 
     protected CoreWorld World { get; } = world;
 
-    public static ProtocolUnderTest Of(string name, CoreWorld world) => name switch
-    {
-        "raft" => new RaftUnderTest(world),
-        "multi-paxos" => new MultiPaxosUnderTest(world),
-        "zab" => new ZabUnderTest(world),
-        "totem" => new TotemUnderTest(world),
-        "primary-backup" => new PrimaryBackupUnderTest(world),
-        _ => throw new ArgumentException($"the core simulation does not support the protocol '{name}'", nameof(name)),
-    };
+    public static ProtocolUnderTest Of(string name, CoreWorld world) =>
+        name switch
+        {
+            "raft" => new RaftUnderTest(world),
+            "multi-paxos" => new MultiPaxosUnderTest(world),
+            "zab" => new ZabUnderTest(world),
+            "totem" => new TotemUnderTest(world),
+            "primary-backup" => new PrimaryBackupUnderTest(world),
+            _ => throw new ArgumentException($"the core simulation does not support the protocol '{name}'", nameof(name)),
+        };
 
     /// <summary>The value of <see cref="Quorate.Storage.StorageOptions.EntriesAreVotes"/> for this protocol.</summary>
     public virtual bool EntriesAreVotes => false;
@@ -65,8 +66,10 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     /// </summary>
     public virtual void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
-        if (action.Persist != PersistKind.Append) return;
-        for (int i = 0; i < entries.Length; i++) Appended(action.First + i, action.Term, i == 0 ? termBefore : action.Term, entries[i]);
+        if (action.Persist != PersistKind.Append)
+            return;
+        for (int i = 0; i < entries.Length; i++)
+            Appended(action.First + i, action.Term, i == 0 ? termBefore : action.Term, entries[i]);
     }
 
     /// <summary>Called for each appended entry, unless <see cref="Persisted"/> is overridden.</summary>
@@ -93,15 +96,17 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     public Promise DurablePromise(ReplicaId id) => World.NodeAt(id.Value)!.Shadow.Promise;
 
     /// <summary>Returns the options with the sizes and windows that the seed selected.</summary>
-    protected T WithPlannedLimits<T>(T options) where T : ReplicationOptions => options with
-    {
-        TrailingBytes = World.Plan.TrailingBytes,
-        MaxEntryBytes = CoreWorld.MaxEntryBytes,
-        MaxInflightMessages = World.Plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
-        MaxInflightBytes = World.Plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
-        MaxAppendBytes = World.Plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
-        MaxUncommittedBytes = World.Plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
-    };
+    protected T WithPlannedLimits<T>(T options)
+        where T : ReplicationOptions =>
+        options with
+        {
+            TrailingBytes = World.Plan.TrailingBytes,
+            MaxEntryBytes = CoreWorld.MaxEntryBytes,
+            MaxInflightMessages = World.Plan.SmallWindows ? 3 : Limits.MaxInflightMessages,
+            MaxInflightBytes = World.Plan.SmallWindows ? 8_000 : Limits.MaxInflightBytes,
+            MaxAppendBytes = World.Plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
+            MaxUncommittedBytes = World.Plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
+        };
 
     /// <summary>The highest term passed to <see cref="OnLed"/>, or null.</summary>
     protected ulong? HighestLed => _led.Count == 0 ? null : _led[^1].Term;
@@ -110,7 +115,8 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     protected void OnLed(ulong term)
     {
         int at = _led.Count;
-        while (at > 0 && _led[at - 1].Term > term) at--; // the leader that was elected first may find out last
+        while (at > 0 && _led[at - 1].Term > term)
+            at--; // the leader that was elected first may find out last
         _led.Insert(at, (term, World.Schedule.NowMicros));
         World.OnNewLeader();
     }
@@ -122,7 +128,8 @@ internal abstract class ProtocolUnderTest(CoreWorld world, IProtocolCodec codec,
     protected void Permitted(CoreNode node, ulong term, long sentAt)
     {
         long sent = node.Clock.WorldOf(sentAt) - 5; // allows for the rounding of both clocks
-        for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--) CheckPermission(node.Self, term, sent, _led[i].Term, _led[i].At);
+        for (int i = _led.Count - 1; i >= 0 && _led[i].Term > term; i--)
+            CheckPermission(node.Self, term, sent, _led[i].Term, _led[i].At);
     }
 
     protected abstract void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince);

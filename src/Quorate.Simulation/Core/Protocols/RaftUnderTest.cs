@@ -16,16 +16,20 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     {
         public DamagedEntry[] Marked;
         public ulong Led;
-        public long Commit, Permitted, Ruling;
+        public long Commit,
+            Permitted,
+            Ruling;
     }
 
-    public RaftUnderTest(CoreWorld world) : base(world, new RaftCodec(), RaftMessageClassifier.Instance)
+    public RaftUnderTest(CoreWorld world)
+        : base(world, new RaftCodec(), RaftMessageClassifier.Instance)
     {
         var plan = world.Plan;
         _all = new RaftGlobalInvariants(this);
         _seen = new Seen[plan.Members + plan.Spares + 1];
         _frozen = new FrozenRaftCodec[_seen.Length];
-        for (int i = 0; i < _frozen.Length; i++) _frozen[i] = new FrozenRaftCodec();
+        for (int i = 0; i < _frozen.Length; i++)
+            _frozen[i] = new FrozenRaftCodec();
         _options = WithPlannedLimits(new RaftOptions());
     }
 
@@ -45,10 +49,16 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     {
         var state = Of(node);
         _seen[node.Number].Marked = [.. recovered.Mark];
-        Invariant.That(state.Term >= recovered.Promise.Term, "TermMonotone", // P Figure 2: the term survives a restart
-            $"term {recovered.Promise.Term} before the restart, but {state.Term} after it");
-        Invariant.That(state.Term > recovered.Promise.Term || recovered.Promise.Vote == 0 || state.VotedFor.Value == recovered.Promise.Vote,
-            "VoteOncePerTerm", $"the restart lost the vote of {recovered.Promise}");
+        Invariant.That(
+            state.Term >= recovered.Promise.Term,
+            "TermMonotone", // P Figure 2: the term survives a restart
+            $"term {recovered.Promise.Term} before the restart, but {state.Term} after it"
+        );
+        Invariant.That(
+            state.Term > recovered.Promise.Term || recovered.Promise.Vote == 0 || state.VotedFor.Value == recovered.Promise.Vote,
+            "VoteOncePerTerm",
+            $"the restart lost the vote of {recovered.Promise}"
+        );
     }
 
     public override void Stepped(CoreNode node)
@@ -58,7 +68,8 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         if (state.Damaged.Count != seen.Marked.Length)
         {
             foreach (var d in seen.Marked)
-                if (!state.Damaged.Contains(d)) _all.OnDamageCleared(node.Self, state.Log, d);
+                if (!state.Damaged.Contains(d))
+                    _all.OnDamageCleared(node.Self, state.Log, d);
             seen.Marked = [.. state.Damaged];
         }
         if (state.Latest.Index != seen.Ruling)
@@ -71,14 +82,16 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
             seen.Permitted = state.MayServeUntil;
             Permitted(node, state.Term, seen.Permitted - _options.ServeWithoutLeaderMicros);
         }
-        if (state.Role != Role.Leader) return;
+        if (state.Role != Role.Leader)
+            return;
         if (state.Term != seen.Led)
         {
             (seen.Led, seen.Commit) = (state.Term, state.Commit);
             _all.Led(state);
             OnLed(state.Term);
         }
-        if (state.Commit <= seen.Commit) return;
+        if (state.Commit <= seen.Commit)
+            return;
         seen.Commit = state.Commit;
         _all.Committed(state);
     }
@@ -86,19 +99,23 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     protected override void Appended(long index, ulong term, ulong termBefore, in Entry entry) =>
         _all.Appended(index, term, termBefore, entry.Kind, entry.Payload.Checksum);
 
-    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
+    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) =>
+        _all.OnSend(node.Self, node.Directory, to, message);
 
-    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, Of(node).Term, entry.Index, entry.Term, entry.Kind, checksum);
+    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) =>
+        _all.Delivered(node.Self, Of(node).Term, entry.Index, entry.Term, entry.Kind, checksum);
 
     public override void Installed(CoreNode node, in SnapshotIdentity snapshot) => _all.Installed(node.Self, snapshot);
 
     public override void CheckAll(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive) _all.Holds(Of(node), node.Machine.Configuration?.Index ?? 0);
+            if (node.Alive)
+                _all.Holds(Of(node), node.Machine.Configuration?.Index ?? 0);
         foreach (var node in nodes)
-            foreach (var other in nodes)
-                if (other.Number > node.Number && node.Alive && other.Alive) RaftGlobalInvariants.Match(Of(node), Of(other));
+        foreach (var other in nodes)
+            if (other.Number > node.Number && node.Alive && other.Alive)
+                RaftGlobalInvariants.Match(Of(node), Of(other));
     }
 
     /// <summary>The undamaged members are not a majority, and none of them has a log recent enough to win an election.</summary>
@@ -110,14 +127,21 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
         // A member that lost its base snapshot acknowledges nothing until it receives one at or after its log's start. Without a majority
         // that acknowledges, no member can create one (core simulation, seed 5059).
         var baseless = here.FindAll(n => Of(n).BaseLost);
-        if (here.Count - baseless.Count <= members / 2 && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex))) return true;
-        if (whole.Count > members / 2) return false;
+        if (
+            here.Count - baseless.Count <= members / 2
+            && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex))
+        )
+            return true;
+        if (whole.Count > members / 2)
+            return false;
         foreach (var node in whole)
-            if (here.Count(n => !IsBehind(Of(node).Log, Of(n).Log)) > members / 2) return false;
+            if (here.Count(n => !IsBehind(Of(node).Log, Of(n).Log)) > members / 2)
+                return false;
         return true;
     }
 
-    private static bool IsBehind(LogMap log, LogMap other) => log.LastTerm < other.LastTerm || (log.LastTerm == other.LastTerm && log.Last < other.Last);
+    private static bool IsBehind(LogMap log, LogMap other) =>
+        log.LastTerm < other.LastTerm || (log.LastTerm == other.LastTerm && log.Last < other.Last);
 
     protected override void CheckPermission(ReplicaId id, ulong term, long sentAt, ulong higherTerm, long higherSince) =>
         RaftGlobalInvariants.OnServePermitted(id, term, sentAt, higherTerm, higherSince);
@@ -125,7 +149,8 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
     LogMap? IRaftWitness.LogOfLeader(ulong term)
     {
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } node && Of(node) is { Role: Role.Leader } state && state.Term == term) return state.Log;
+            if (World.NodeAt(i) is { Alive: true } node && Of(node) is { Role: Role.Leader } state && state.Term == term)
+                return state.Log;
         return null;
     }
 
@@ -133,15 +158,18 @@ internal sealed class RaftUnderTest : ProtocolUnderTest, IRaftWitness
 
     public override string Describe(ProtocolMessage message) => Format(message);
 
-    internal static string Format(ProtocolMessage message) => message switch
-    {
-        Append a => $"Append t{a.Term} prev {a.PrevIndex}/{a.PrevTerm} last {a.Last} commit {a.Commit}",
-        AppendReply r => r.Ok ? $"AppendReply t{r.Term} match {r.Match}" : $"AppendReply t{r.Term} no at {r.RejectedPrev}, hint {r.HintIndex}/{r.HintTerm}",
-        RequestVote v => $"RequestVote t{v.Term} last {v.LastIndex}/{v.LastTerm}",
-        VoteReply v => $"VoteReply t{v.Term} {v.Granted}",
-        PreVote v => $"PreVote t{v.NextTerm} last {v.LastIndex}/{v.LastTerm}",
-        PreVoteReply v => $"PreVoteReply t{v.Term} {v.Granted}",
-        InstallSnapshot s => $"InstallSnapshot t{s.Term} at {s.Body.Snapshot.Index}",
-        _ => message.GetType().Name,
-    };
+    internal static string Format(ProtocolMessage message) =>
+        message switch
+        {
+            Append a => $"Append t{a.Term} prev {a.PrevIndex}/{a.PrevTerm} last {a.Last} commit {a.Commit}",
+            AppendReply r => r.Ok
+                ? $"AppendReply t{r.Term} match {r.Match}"
+                : $"AppendReply t{r.Term} no at {r.RejectedPrev}, hint {r.HintIndex}/{r.HintTerm}",
+            RequestVote v => $"RequestVote t{v.Term} last {v.LastIndex}/{v.LastTerm}",
+            VoteReply v => $"VoteReply t{v.Term} {v.Granted}",
+            PreVote v => $"PreVote t{v.NextTerm} last {v.LastIndex}/{v.LastTerm}",
+            PreVoteReply v => $"PreVoteReply t{v.Term} {v.Granted}",
+            InstallSnapshot s => $"InstallSnapshot t{s.Term} at {s.Body.Snapshot.Index}",
+            _ => message.GetType().Name,
+        };
 }

@@ -9,12 +9,16 @@ namespace Quorate.Simulation.Core;
 /// </summary>
 internal sealed class SimCatalog
 {
-    private const long TimeoutMicros = 250_000, HastyMicros = 110_000, LookEveryMicros = 20_000;
+    private const long TimeoutMicros = 250_000,
+        HastyMicros = 110_000,
+        LookEveryMicros = 20_000;
     private readonly CoreWorld _world;
     private readonly Action<View> _ruled;
-    private readonly double _loss, _double;
+    private readonly double _loss,
+        _double;
     private readonly bool _hasty; // a short failure timeout, on which no guarantee may depend
-    private readonly long _lateMicros, _awayEvery;
+    private readonly long _lateMicros,
+        _awayEvery;
     private readonly long[] _awayUntil; // by node; index 0 applies to all nodes
     private Prng _prng;
     private ViewWatch _watch;
@@ -27,13 +31,17 @@ internal sealed class SimCatalog
         _prng = new Prng(seed);
         _loss = _prng.Chance(0.5) ? 0.1 : 0;
         _double = _prng.Chance(0.5) ? 0.2 : 0;
-        _lateMicros = _prng.Chance(0.5) ? 2_000 : _prng.Chance(0.5) ? 30_000 : 300_000;
+        _lateMicros =
+            _prng.Chance(0.5) ? 2_000
+            : _prng.Chance(0.5) ? 30_000
+            : 300_000;
         _awayEvery = _prng.Chance(0.5) ? 400_000 : 0;
         _awayUntil = new long[world.Plan.Members + 1];
         _hasty = _prng.Chance(0.5);
         _watch = NewWatch(world.Schedule.NowMicros);
         WatchReplicas();
-        if (_awayEvery > 0) ScheduleOutage();
+        if (_awayEvery > 0)
+            ScheduleOutage();
     }
 
     public View Row { get; private set; }
@@ -47,14 +55,21 @@ internal sealed class SimCatalog
             throw new BreachException("CodecWhole", $"n{node.Number} sent a request that the catalog cannot decode");
         if (!request.Encode().Span.SequenceEqual(query.Span))
             throw new BreachException("CodecWhole", $"{request} changes when it is encoded again");
-        if (IsUnreachable(node.Number)) return;
-        int copies = _world.Healed ? 1 : _prng.Chance(_loss) ? 0 : _prng.Chance(_double) ? 2 : 1;
+        if (IsUnreachable(node.Number))
+            return;
+        int copies =
+            _world.Healed ? 1
+            : _prng.Chance(_loss) ? 0
+            : _prng.Chance(_double) ? 2
+            : 1;
         for (int i = 0; i < copies; i++)
         {
-            if (request.Kind != ViewRequestKind.Report) _inFlight++;
+            if (request.Kind != ViewRequestKind.Report)
+                _inFlight++;
             _world.Schedule.After(Delay(), () =>
             {
-                if (request.Kind != ViewRequestKind.Report) _inFlight--;
+                if (request.Kind != ViewRequestKind.Report)
+                    _inFlight--;
                 Receive(node, request);
             });
         }
@@ -62,10 +77,13 @@ internal sealed class SimCatalog
 
     private void Receive(CoreNode node, ViewRequest request)
     {
-        if (IsUnreachable(node.Number)) return;
-        if (request.Kind == ViewRequestKind.Report) _watch.Receive(_world.Schedule.NowMicros, request);
+        if (IsUnreachable(node.Number))
+            return;
+        if (request.Kind == ViewRequestKind.Report)
+            _watch.Receive(_world.Schedule.NowMicros, request);
         Decide(request);
-        if (request.Kind != ViewRequestKind.Report || request.Version < Row.Version) Notify(node);
+        if (request.Kind != ViewRequestKind.Report || request.Version < Row.Version)
+            Notify(node);
     }
 
     private void Decide(ViewRequest request)
@@ -73,20 +91,24 @@ internal sealed class SimCatalog
         var (row, refusal) = ViewRules.Decide(Row, request);
         if (_world.Trace.Verbose && request.Kind != ViewRequestKind.Report)
             _world.Trace.Line(_world.Schedule.NowMicros, "m", $"{request}: {refusal ?? "granted"}; {row}");
-        if (ReferenceEquals(row, Row)) return;
+        if (ReferenceEquals(row, Row))
+            return;
         _ruled(Row = row);
         for (int i = 1; i <= _world.NodeCount; i++)
-            if (_world.NodeAt(i) is { Alive: true } node) Notify(node);
+            if (_world.NodeAt(i) is { Alive: true } node)
+                Notify(node);
     }
 
     private void Notify(CoreNode node)
     {
-        if (IsUnreachable(node.Number) || (!_world.Healed && _prng.Chance(_loss))) return;
+        if (IsUnreachable(node.Number) || (!_world.Healed && _prng.Chance(_loss)))
+            return;
         var encoded = Row.Encode();
         int life = node.Incarnation;
         _world.Schedule.After(Delay(), () =>
         {
-            if (node.Incarnation == life) node.Notify(new Told(encoded));
+            if (node.Incarnation == life)
+                node.Notify(new Told(encoded));
         });
     }
 
@@ -109,10 +131,12 @@ internal sealed class SimCatalog
     {
         _world.Schedule.After(_awayEvery / 4 + _prng.Below(_awayEvery), () =>
         {
-            if (_world.Healed) return;
+            if (_world.Healed)
+                return;
             int target = (int)_prng.Below(_awayUntil.Length);
             _awayUntil[target] = _world.Schedule.NowMicros + _prng.Below(600_000);
-            if (target == 0) _watch = NewWatch(_awayUntil[0]);
+            if (target == 0)
+                _watch = NewWatch(_awayUntil[0]);
             ScheduleOutage();
         });
     }

@@ -12,12 +12,14 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     /// <summary>The node state at the previous check, so that only the changes of each step are checked.</summary>
     private sealed class Seen
     {
-        public long Commit, Permitted;
+        public long Commit,
+            Permitted;
         public ulong Planned;
         public SortedDictionary<long, ulong> Staged { get; } = []; // the term of each staged index
     }
 
-    public TotemUnderTest(CoreWorld world) : base(world, new TotemCodec(), TotemMessageClassifier.Instance)
+    public TotemUnderTest(CoreWorld world)
+        : base(world, new TotemCodec(), TotemMessageClassifier.Instance)
     {
         var plan = world.Plan;
         ulong own = world.NextSeed();
@@ -31,8 +33,14 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
             MaxEntryBytes = CoreWorld.MaxEntryBytes,
             AcceleratedMessages = (int)chance.Below(10),
             MaxMessages = plan.SmallWindows ? 3 : 17,
-            WindowMessages = narrow ? 3 : plan.SmallWindows ? 10 : 50,
-            MessageBytes = narrow ? 1 : plan.SmallWindows ? 3_000 : 64 * 1024,
+            WindowMessages =
+                narrow ? 3
+                : plan.SmallWindows ? 10
+                : 50,
+            MessageBytes =
+                narrow ? 1
+                : plan.SmallWindows ? 3_000
+                : 64 * 1024,
             SupplyBytes = plan.SmallWindows ? 3_000 : Limits.MaxAppendBytes,
             MaxUncommittedBytes = plan.SmallWindows ? 40_000 : Limits.MaxUncommittedBytes,
             AheadBytes = plan.SmallWindows ? 20_000 : 8 * 1024 * 1024,
@@ -51,8 +59,11 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     }
 
     public override void Started(CoreNode node, Recovered recovered) =>
-        Invariant.That(Of(node).Ring.State.Promise.Term >= recovered.Promise.Term, "RingSeqGrowsAndIsDurable",
-            $"ring {recovered.Promise.Term} before the restart, but {Of(node).Ring.State.Promise.Term} after it");
+        Invariant.That(
+            Of(node).Ring.State.Promise.Term >= recovered.Promise.Term,
+            "RingSeqGrowsAndIsDurable",
+            $"ring {recovered.Promise.Term} before the restart, but {Of(node).Ring.State.Promise.Term} after it"
+        );
 
     public override void Stepped(CoreNode node)
     {
@@ -68,9 +79,11 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
         {
             _all.Committed(s, seen.Commit);
             seen.Commit = s.Commit;
-            if (HighestLed is not { } highest || _all.DecidedEpoch > highest) OnLed(_all.DecidedEpoch);
+            if (HighestLed is not { } highest || _all.DecidedEpoch > highest)
+                OnLed(_all.DecidedEpoch);
         }
-        if (s.MayServeUntil <= seen.Permitted) return;
+        if (s.MayServeUntil <= seen.Permitted)
+            return;
         seen.Permitted = s.MayServeUntil;
         Permitted(node, s.Epoch, seen.Permitted - _options.ServeWithoutLeaderMicros);
     }
@@ -81,50 +94,61 @@ internal sealed class TotemUnderTest : ProtocolUnderTest, ITotemWitness
     /// <summary>A staged entry follows the previously staged entry rather than the log.</summary>
     public override void Persisted(CoreNode node, in OutboxAction action, ReadOnlySpan<Entry> entries, ulong termBefore)
     {
-        if (action.Persist is not (PersistKind.Append or PersistKind.Stage)) return;
+        if (action.Persist is not (PersistKind.Append or PersistKind.Stage))
+            return;
         var staged = _seen[node.Number].Staged;
         bool stages = action.Persist == PersistKind.Stage;
-        if (stages && entries.Length == 0) staged.Clear();
-        if (stages && staged.TryGetValue(action.First - 1, out ulong before)) termBefore = before;
+        if (stages && entries.Length == 0)
+            staged.Clear();
+        if (stages && staged.TryGetValue(action.First - 1, out ulong before))
+            termBefore = before;
         for (int i = 0; i < entries.Length; i++)
         {
             _all.Appended(action.First + i, action.Term, termBefore, entries[i].Kind, entries[i].Payload.Checksum);
             termBefore = action.Term;
-            if (stages) staged[action.First + i] = action.Term;
+            if (stages)
+                staged[action.First + i] = action.Term;
         }
     }
 
     public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, message);
 
-    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, entry.Index, entry.Term, entry.Kind, checksum);
+    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) =>
+        _all.Delivered(node.Self, entry.Index, entry.Term, entry.Kind, checksum);
 
     public override void Installed(CoreNode node, in SnapshotIdentity snapshot) => _all.Installed(node.Self, snapshot);
 
     public override void CheckAll(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive) _all.Holds(Of(node).State);
+            if (node.Alive)
+                _all.Holds(Of(node).State);
     }
 
     /// <summary>The log reports of the running members are not enough to start an epoch.</summary>
-    public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) => EpochPlan.Of([.. nodes.Where(n => n.Alive).Select(n => Of(n).LogReport)]) is null;
+    public override bool MarksForbidProgress(IReadOnlyList<CoreNode> nodes) =>
+        EpochPlan.Of([.. nodes.Where(n => n.Alive).Select(n => Of(n).LogReport)]) is null;
 
-    bool ITotemWitness.IsDamaged(ReplicaId id, long index) => World.NodeAt(id.Value) is { Alive: true } node && Of(node).State.Mark.Exists(d => d.Index == index);
+    bool ITotemWitness.IsDamaged(ReplicaId id, long index) =>
+        World.NodeAt(id.Value) is { Alive: true } node && Of(node).State.Mark.Exists(d => d.Index == index);
 
     public override string Describe(ProtocolMessage message) => Format(message);
 
-    internal static string Format(ProtocolMessage message) => message switch
-    {
-        Regular { Content: RingContent.Old } m => $"Regular {m.Ring} {m.Seq}: old {m.Old!.Ring} {m.Old.Seq}",
-        Regular m => $"Regular {m.Ring} {m.Seq}: {(m.Content == RingContent.LogWord ? "of its log" : $"{m.Entries.Length} entries")}",
-        Token m => $"Token {m.Ring} seq {m.Fields.Seq}, aru {m.Fields.Aru}, held {string.Join(",", m.Marks)}",
-        Join m => $"Join [{m.Proposed}] without [{m.Failed}], hears [{m.Heard}]",
-        Probe m => $"Probe {m.Ring} [{m.On}]{(m.Feeds ? ", feeds" : "")}",
-        CommitToken m => $"CommitToken {m.Ring} hop {m.Hop}",
-        Held m => $"Held {m.Mark}, decided {m.Decided}",
-        Fetch m => $"Fetch behind {m.Prev}/{m.PrevTerm}",
-        Supply m => m.SnapshotComes ? "Supply: a snapshot comes" : $"Supply {(m.Matches ? "" : "differs ")}behind {m.Prev}/{m.PrevTerm} to {m.Last}",
-        SupplySnapshot m => $"SupplySnapshot at {m.Body.Snapshot.Index}",
-        _ => message.GetType().Name,
-    };
+    internal static string Format(ProtocolMessage message) =>
+        message switch
+        {
+            Regular { Content: RingContent.Old } m => $"Regular {m.Ring} {m.Seq}: old {m.Old!.Ring} {m.Old.Seq}",
+            Regular m => $"Regular {m.Ring} {m.Seq}: {(m.Content == RingContent.LogWord ? "of its log" : $"{m.Entries.Length} entries")}",
+            Token m => $"Token {m.Ring} seq {m.Fields.Seq}, aru {m.Fields.Aru}, held {string.Join(",", m.Marks)}",
+            Join m => $"Join [{m.Proposed}] without [{m.Failed}], hears [{m.Heard}]",
+            Probe m => $"Probe {m.Ring} [{m.On}]{(m.Feeds ? ", feeds" : "")}",
+            CommitToken m => $"CommitToken {m.Ring} hop {m.Hop}",
+            Held m => $"Held {m.Mark}, decided {m.Decided}",
+            Fetch m => $"Fetch behind {m.Prev}/{m.PrevTerm}",
+            Supply m => m.SnapshotComes
+                ? "Supply: a snapshot comes"
+                : $"Supply {(m.Matches ? "" : "differs ")}behind {m.Prev}/{m.PrevTerm} to {m.Last}",
+            SupplySnapshot m => $"SupplySnapshot at {m.Body.Snapshot.Index}",
+            _ => message.GetType().Name,
+        };
 }

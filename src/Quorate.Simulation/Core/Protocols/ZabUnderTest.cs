@@ -13,18 +13,28 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     private struct Seen
     {
         public DamagedEntry[] Marked;
-        public long Commit, Permitted, Ruling;
+        public long Commit,
+            Permitted,
+            Ruling;
     }
 
-    public ZabUnderTest(CoreWorld world) : base(world, new ZabCodec(), ZabMessageClassifier.Instance)
+    public ZabUnderTest(CoreWorld world)
+        : base(world, new ZabCodec(), ZabMessageClassifier.Instance)
     {
         var plan = world.Plan;
         _all = new ZabGlobalInvariants(this);
         _seen = new Seen[plan.Members + plan.Spares + 1];
-        _options = WithPlannedLimits(new ZabOptions
-        {
-            Election = (world.NextSeed() % 8) switch { 0 => ElectionKind.Leader, 1 => ElectionKind.Auth, _ => ElectionKind.Fast },
-        });
+        _options = WithPlannedLimits(
+            new ZabOptions
+            {
+                Election = (world.NextSeed() % 8) switch
+                {
+                    0 => ElectionKind.Leader,
+                    1 => ElectionKind.Auth,
+                    _ => ElectionKind.Fast,
+                },
+            }
+        );
     }
 
     public override IProtocolCore CreateCore() => new ZabCore(_options);
@@ -43,10 +53,16 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     {
         var state = Of(node);
         _seen[node.Number].Marked = [.. recovered.Mark];
-        Invariant.That(state.Accepted >= recovered.Promise.Term, "Z-EPOCH-ORDER", // DSN'11, Alg. 1
-            $"accepted epoch {recovered.Promise.Term} before the restart, but {state.Accepted} after it");
-        Invariant.That(state.Accepted > recovered.Promise.Term || state.PromisedTo.Value == recovered.Promise.Vote, "Z-EPOCH-ONE",
-            $"the restart lost the promise {recovered.Promise}");
+        Invariant.That(
+            state.Accepted >= recovered.Promise.Term,
+            "Z-EPOCH-ORDER", // DSN'11, Alg. 1
+            $"accepted epoch {recovered.Promise.Term} before the restart, but {state.Accepted} after it"
+        );
+        Invariant.That(
+            state.Accepted > recovered.Promise.Term || state.PromisedTo.Value == recovered.Promise.Vote,
+            "Z-EPOCH-ONE",
+            $"the restart lost the promise {recovered.Promise}"
+        );
     }
 
     public override void Stepped(CoreNode node)
@@ -56,7 +72,8 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         if (state.Damaged.Count != seen.Marked.Length)
         {
             foreach (var d in seen.Marked)
-                if (!state.Damaged.Contains(d)) _all.OnDamageCleared(state, d);
+                if (!state.Damaged.Contains(d))
+                    _all.OnDamageCleared(state, d);
             seen.Marked = [.. state.Damaged];
         }
         if (state.Latest.Index != seen.Ruling)
@@ -71,8 +88,10 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         }
         if (state.Role == Role.Leader)
         {
-            if (_all.Led(state)) OnLed(state.Accepted);
-            if (state.Commit > seen.Commit) Committed(node.Self, state, seen.Commit);
+            if (_all.Led(state))
+                OnLed(state.Accepted);
+            if (state.Commit > seen.Commit)
+                Committed(node.Self, state, seen.Commit);
         }
         seen.Commit = state.Commit;
     }
@@ -84,24 +103,33 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         for (int i = 1; i < leader.Configurations.Count; i++)
         {
             var (before, c) = (leader.Configurations[i - 1], leader.Configurations[i]);
-            if (c.Index > from && c.Index <= leader.Commit && before.Configuration.VoterCount > 0 && leader.Log.TryTermOf(c.Index, out ulong epoch)) _all.ConfigurationCommitted(id, before, c.Index, epoch);
+            if (
+                c.Index > from
+                && c.Index <= leader.Commit
+                && before.Configuration.VoterCount > 0
+                && leader.Log.TryTermOf(c.Index, out ulong epoch)
+            )
+                _all.ConfigurationCommitted(id, before, c.Index, epoch);
         }
     }
 
     protected override void Appended(long index, ulong term, ulong termBefore, in Entry entry) =>
         _all.Appended(index, term, termBefore, entry.Kind, entry.Payload.Checksum);
 
-    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) => _all.OnSend(node.Self, node.Directory, to, message);
+    public override void Leaves(CoreNode node, ReplicaId to, ProtocolMessage message) =>
+        _all.OnSend(node.Self, node.Directory, to, message);
 
     /// <summary>Skips the zxid check, because register commands do not consume zxids.</summary>
-    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) => _all.Delivered(node.Self, Of(node).Accepted, entry.Index, entry.Term, entry.Kind, checksum, counts: false);
+    public override void Delivered(CoreNode node, in EntryView entry, uint checksum) =>
+        _all.Delivered(node.Self, Of(node).Accepted, entry.Index, entry.Term, entry.Kind, checksum, counts: false);
 
     public override void Installed(CoreNode node, in SnapshotIdentity snapshot) => _all.Installed(node.Self, snapshot);
 
     public override void CheckAll(IReadOnlyList<CoreNode> nodes)
     {
         foreach (var node in nodes)
-            if (node.Alive) _all.Holds(Of(node));
+            if (node.Alive)
+                _all.Holds(Of(node));
     }
 
     public override bool LostBasesForbidProgress(IReadOnlyList<CoreNode> nodes)
@@ -109,7 +137,9 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         int members = World.Plan.Members;
         var here = nodes.Where(n => n.Number <= members && n.Alive).ToList();
         var baseless = here.FindAll(n => Of(n).BaseLost);
-        return baseless.Count > 0 && here.Count - baseless.Count <= members / 2 && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex));
+        return baseless.Count > 0
+            && here.Count - baseless.Count <= members / 2
+            && !here.Exists(n => !Of(n).BaseLost && Of(n).Snapshot.Index >= baseless.Min(b => Of(b).Log.BeginIndex));
     }
 
     /// <summary>
@@ -120,9 +150,11 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
         int members = World.Plan.Members;
         var here = nodes.Where(n => n.Number <= members && n.Alive).ToList();
         var whole = here.FindAll(n => Of(n).Damaged.Count == 0);
-        if (whole.Count > members / 2) return false;
+        if (whole.Count > members / 2)
+            return false;
         foreach (var node in whole)
-            if (here.Count(n => !Of(node).End.IsBehind(Of(n).End) && !Of(node).End.IsBehind(Of(n).DamagedEnd)) > members / 2) return false;
+            if (here.Count(n => !Of(node).End.IsBehind(Of(n).End) && !Of(node).End.IsBehind(Of(n).DamagedEnd)) > members / 2)
+                return false;
         return true;
     }
 
@@ -132,7 +164,8 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
     LogMap? IZabWitness.LogOfLeader(ulong epoch)
     {
         for (int i = 1; i <= World.NodeCount; i++)
-            if (World.NodeAt(i) is { Alive: true } node && Of(node) is { Role: Role.Leader } state && state.Accepted == epoch) return state.Log;
+            if (World.NodeAt(i) is { Alive: true } node && Of(node) is { Role: Role.Leader } state && state.Accepted == epoch)
+                return state.Log;
         return null;
     }
 
@@ -140,18 +173,19 @@ internal sealed class ZabUnderTest : ProtocolUnderTest, IZabWitness
 
     public override string Describe(ProtocolMessage message) => Format(message);
 
-    internal static string Format(ProtocolMessage message) => message switch
-    {
-        Propose m => $"Propose e{m.Epoch} behind {m.PrevIndex}/{m.PrevEpoch} to {m.Last}, commit {m.Commit}",
-        Ping m => $"Ping e{m.Epoch} commit {m.Commit}, round {m.Round}",
-        Ack m => $"Ack e{m.Epoch} match {m.Match}, round {m.Round}",
-        Call m => $"Call, log to {m.End.Index}/{m.End.Epoch}",
-        CEpoch m => $"CEpoch {(m.Turns ? "turns" : "does not turn")}, accepted {m.Accepted}, log to {m.End.Index}/{m.End.Epoch}",
-        NewEpoch m => $"NewEpoch {m.Epoch}{(m.Elected ? ", elected" : "")}",
-        AckEpoch m => $"AckEpoch {m.Epoch} {m.Answer}, log to {m.End.Index}/{m.End.Epoch}, stream {m.Attempt}",
-        Snap m => $"Snap e{m.Epoch} at {m.Body.Snapshot.Index}",
-        HandOver m => $"HandOver to n{m.To.Value}",
-        Notification m => $"Notification {m.Word.State}, n{m.Word.Vote.Leader.Value}, round {m.Word.Round}",
-        _ => message.GetType().Name,
-    };
+    internal static string Format(ProtocolMessage message) =>
+        message switch
+        {
+            Propose m => $"Propose e{m.Epoch} behind {m.PrevIndex}/{m.PrevEpoch} to {m.Last}, commit {m.Commit}",
+            Ping m => $"Ping e{m.Epoch} commit {m.Commit}, round {m.Round}",
+            Ack m => $"Ack e{m.Epoch} match {m.Match}, round {m.Round}",
+            Call m => $"Call, log to {m.End.Index}/{m.End.Epoch}",
+            CEpoch m => $"CEpoch {(m.Turns ? "turns" : "does not turn")}, accepted {m.Accepted}, log to {m.End.Index}/{m.End.Epoch}",
+            NewEpoch m => $"NewEpoch {m.Epoch}{(m.Elected ? ", elected" : "")}",
+            AckEpoch m => $"AckEpoch {m.Epoch} {m.Answer}, log to {m.End.Index}/{m.End.Epoch}, stream {m.Attempt}",
+            Snap m => $"Snap e{m.Epoch} at {m.Body.Snapshot.Index}",
+            HandOver m => $"HandOver to n{m.To.Value}",
+            Notification m => $"Notification {m.Word.State}, n{m.Word.Vote.Leader.Value}, round {m.Word.Round}",
+            _ => message.GetType().Name,
+        };
 }

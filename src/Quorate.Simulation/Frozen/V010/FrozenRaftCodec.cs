@@ -13,20 +13,48 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     private TermedEntry[] _entries = [];
     private int _used;
 
-    private enum Kind : byte { PreVote = 1, PreVoteReply, RequestVote, VoteReply, Append, AppendReply, InstallSnapshot, InstallReply, TimeoutNow, ReadIndex, ReadIndexReply, LossQuestion, LossAnswer }
+    private enum Kind : byte
+    {
+        PreVote = 1,
+        PreVoteReply,
+        RequestVote,
+        VoteReply,
+        Append,
+        AppendReply,
+        InstallSnapshot,
+        InstallReply,
+        TimeoutNow,
+        ReadIndex,
+        ReadIndexReply,
+        LossQuestion,
+        LossAnswer,
+    }
 
     public EntryRead Encode(ProtocolMessage message, IEntrySource entries, ByteWriter into)
     {
         into.Byte(Format);
         switch (message)
         {
-            case PreVote m: WriteAsk(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false); return EntryRead.Here;
-            case PreVoteReply m: WriteVerdict(into, Kind.PreVoteReply, m.Term, m.Granted); return EntryRead.Here;
-            case RequestVote m: WriteAsk(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer); return EntryRead.Here;
-            case VoteReply m: WriteVerdict(into, Kind.VoteReply, m.Term, m.Granted); return EntryRead.Here;
-            case Append m: return WriteAppend(into, m, entries);
-            case AppendReply m: WriteAppendReply(into, m); return EntryRead.Here;
-            case InstallSnapshot m: WriteInstall(into, m); return EntryRead.Here;
+            case PreVote m:
+                WriteAsk(into, Kind.PreVote, m.NextTerm, m.LastIndex, m.LastTerm, false);
+                return EntryRead.Here;
+            case PreVoteReply m:
+                WriteVerdict(into, Kind.PreVoteReply, m.Term, m.Granted);
+                return EntryRead.Here;
+            case RequestVote m:
+                WriteAsk(into, Kind.RequestVote, m.Term, m.LastIndex, m.LastTerm, m.Transfer);
+                return EntryRead.Here;
+            case VoteReply m:
+                WriteVerdict(into, Kind.VoteReply, m.Term, m.Granted);
+                return EntryRead.Here;
+            case Append m:
+                return WriteAppend(into, m, entries);
+            case AppendReply m:
+                WriteAppendReply(into, m);
+                return EntryRead.Here;
+            case InstallSnapshot m:
+                WriteInstall(into, m);
+                return EntryRead.Here;
             case InstallReply m:
                 into.Byte((byte)Kind.InstallReply);
                 into.UInt64(m.Term);
@@ -63,16 +91,19 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
                 into.UInt64(m.Asked);
                 into.UInt64(m.Run);
                 WriteLost(into, m.Entries);
-                foreach (var word in m.Words) into.Byte((byte)word);
+                foreach (var word in m.Words)
+                    into.Byte((byte)word);
                 return EntryRead.Here;
-            default: throw new ArgumentException($"{message.GetType().Name} is not one of Raft's messages", nameof(message));
+            default:
+                throw new ArgumentException($"{message.GetType().Name} is not one of Raft's messages", nameof(message));
         }
     }
 
     public ProtocolMessage? Decode(ReadOnlySpan<byte> bytes, PayloadChunks chunks, BodyHandle body)
     {
         var r = new ByteReader(bytes);
-        if (r.Byte() != Format) return null;
+        if (r.Byte() != Format)
+            return null;
         ProtocolMessage? message = (Kind)r.Byte() switch
         {
             Kind.PreVote => new PreVote(r.UInt64(), r.Int64(), ReadAskEnd(ref r, out _)),
@@ -130,10 +161,13 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         ulong term = m.PrevTerm;
         for (long i = m.First; i <= m.Last; i++)
         {
-            if (entries.Read(i, out var e) is var read and not EntryRead.Here) return read;
-            if (e.Term > m.Term || e.Term < term) return EntryRead.Gone; // overwritten since by another leader's: the range is gone
+            if (entries.Read(i, out var e) is var read and not EntryRead.Here)
+                return read;
+            if (e.Term > m.Term || e.Term < term)
+                return EntryRead.Gone; // overwritten since by another leader's: the range is gone
             w.Byte((byte)((byte)e.Kind | (e.Term == term ? 0 : NewTerm)));
-            if (e.Term != term) w.UInt64(term = e.Term);
+            if (e.Term != term)
+                w.UInt64(term = e.Term);
             w.UInt32(e.Checksum);
             w.Sized(e.Payload);
         }
@@ -143,8 +177,10 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
     /// <summary>The buffer of the entries that are decoded; what the message before left behind the new ones is forgotten, or its chunks would live on.</summary>
     private TermedEntry[] Room(int count)
     {
-        if (_entries.Length < count) _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
-        else if (_used > count) Array.Clear(_entries, count, _used - count);
+        if (_entries.Length < count)
+            _entries = new TermedEntry[Math.Max(count, _entries.Length * 2)];
+        else if (_used > count)
+            Array.Clear(_entries, count, _used - count);
         _used = count;
         return _entries;
     }
@@ -154,10 +190,13 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         ulong term = r.UInt64();
         long prevIndex = r.Int64();
         ulong prevTerm = r.UInt64();
-        long commit = r.Int64(), round = r.Int64(), proven = r.Int64();
+        long commit = r.Int64(),
+            round = r.Int64(),
+            proven = r.Int64();
         ulong provenRun = r.UInt64();
         int count = r.Count(LeastEntryBytes);
-        if (r.Failed || prevIndex < 0 || prevTerm > term) return null;
+        if (r.Failed || prevIndex < 0 || prevTerm > term)
+            return null;
         var entries = Room(count);
         ulong at = prevTerm;
         for (int i = 0; i < count; i++)
@@ -166,17 +205,36 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
             if ((kind & NewTerm) != 0)
             {
                 ulong next = r.UInt64();
-                if (next <= at || next > term) return null;
+                if (next <= at || next > term)
+                    return null;
                 at = next;
             }
             uint checksum = r.UInt32();
             var payload = r.Sized();
             var entryKind = (EntryKind)(kind & ~NewTerm);
-            if (r.Failed || payload.Length > maxEntryBytes || at == 0 || entryKind is not (EntryKind.Command or EntryKind.TermOpened or EntryKind.Configuration)) return null;
-            if (Crc32C.Of(payload) != checksum) return null; // made where it entered the cluster: nothing rotten is passed on
+            if (
+                r.Failed
+                || payload.Length > maxEntryBytes
+                || at == 0
+                || entryKind is not (EntryKind.Command or EntryKind.TermOpened or EntryKind.Configuration)
+            )
+                return null;
+            if (Crc32C.Of(payload) != checksum)
+                return null; // made where it entered the cluster: nothing rotten is passed on
             entries[i] = new TermedEntry(at, new Entry(entryKind, chunks.Copy(payload, checksum)));
         }
-        return new Append { Term = term, PrevIndex = prevIndex, PrevTerm = prevTerm, Last = prevIndex + count, Commit = commit, Round = round, ProvenMicros = proven, ProvenRun = provenRun, Entries = entries.AsMemory(0, count) };
+        return new Append
+        {
+            Term = term,
+            PrevIndex = prevIndex,
+            PrevTerm = prevTerm,
+            Last = prevIndex + count,
+            Commit = commit,
+            Round = round,
+            ProvenMicros = proven,
+            ProvenRun = provenRun,
+            Entries = entries.AsMemory(0, count),
+        };
     }
 
     private static void WriteAppendReply(ByteWriter w, AppendReply m)
@@ -193,18 +251,19 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         w.Int64(m.SentMicros);
     }
 
-    private static AppendReply ReadAppendReply(ref ByteReader r) => new()
-    {
-        Term = r.UInt64(),
-        Ok = r.Bool(),
-        Match = r.Int64(),
-        RejectedPrev = r.Int64(),
-        HintIndex = r.Int64(),
-        HintTerm = r.UInt64(),
-        Round = r.Int64(),
-        Run = r.UInt64(),
-        SentMicros = r.Int64(),
-    };
+    private static AppendReply ReadAppendReply(ref ByteReader r) =>
+        new()
+        {
+            Term = r.UInt64(),
+            Ok = r.Bool(),
+            Match = r.Int64(),
+            RejectedPrev = r.Int64(),
+            HintIndex = r.Int64(),
+            HintTerm = r.UInt64(),
+            Round = r.Int64(),
+            Run = r.UInt64(),
+            SentMicros = r.Int64(),
+        };
 
     private static void WriteInstall(ByteWriter w, InstallSnapshot m)
     {
@@ -224,7 +283,15 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         var snapshot = new SnapshotIdentity(r.Int64(), r.UInt64(), r.UInt64());
         long index = r.Int64();
         var bytes = r.Sized();
-        if (r.Failed || snapshot.Index <= 0 || index < 0 || index > snapshot.Index || snapshot.Term > term || ClusterConfiguration.Decode(bytes) is not { } configuration) return null;
+        if (
+            r.Failed
+            || snapshot.Index <= 0
+            || index < 0
+            || index > snapshot.Index
+            || snapshot.Term > term
+            || ClusterConfiguration.Decode(bytes) is not { } configuration
+        )
+            return null;
         return new InstallSnapshot(term, new ConfigurationAt(index, configuration), body with { Snapshot = snapshot });
     }
 
@@ -244,26 +311,32 @@ internal sealed class FrozenRaftCodec(int maxEntryBytes = Limits.MaxEntryBytes) 
         for (int i = 0; i < entries.Length; i++)
         {
             entries[i] = new DamagedEntry(r.UInt64(), r.Int64());
-            if (r.Failed || entries[i].Index <= 0 || (i > 0 && entries[i].Index <= entries[i - 1].Index)) return null;
+            if (r.Failed || entries[i].Index <= 0 || (i > 0 && entries[i].Index <= entries[i - 1].Index))
+                return null;
         }
         return r.Failed || entries.Length is 0 or > Limits.MaxLossEntries ? null : entries;
     }
 
     private static LossQuestion? ReadQuestion(ref ByteReader r)
     {
-        ulong term = r.UInt64(), run = r.UInt64();
+        ulong term = r.UInt64(),
+            run = r.UInt64();
         return ReadLost(ref r) is { } entries ? new LossQuestion(term, run, entries) : null;
     }
 
     private static LossAnswer? ReadLossAnswer(ref ByteReader r)
     {
-        ulong term = r.UInt64(), asked = r.UInt64(), run = r.UInt64();
-        if (ReadLost(ref r) is not { } entries || asked > term) return null;
+        ulong term = r.UInt64(),
+            asked = r.UInt64(),
+            run = r.UInt64();
+        if (ReadLost(ref r) is not { } entries || asked > term)
+            return null;
         var words = new LossEvidence[entries.Length];
         for (int i = 0; i < words.Length; i++)
         {
             words[i] = (LossEvidence)r.Byte();
-            if (words[i] is not (LossEvidence.Had or LossEvidence.NotThisEntry or LossEvidence.NothingOfItsTerm)) return null;
+            if (words[i] is not (LossEvidence.Had or LossEvidence.NotThisEntry or LossEvidence.NothingOfItsTerm))
+                return null;
         }
         return new LossAnswer(term, asked, run, entries, words);
     }

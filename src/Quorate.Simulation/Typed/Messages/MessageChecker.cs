@@ -19,19 +19,24 @@ internal sealed class MessageChecker
     public void Receive((int Client, long Connection) listener, (int Client, long Connection) publisher, long number)
     {
         if (!_heard.Add((listener.Client, publisher.Client, number)))
-            throw new BreachException("MessagesOnce",
-                $"client {listener.Client} received message {number} of client {publisher.Client} twice");
+            throw new BreachException(
+                "MessagesOnce",
+                $"client {listener.Client} received message {number} of client {publisher.Client} twice"
+            );
         var way = (listener.Client, listener.Connection, publisher.Client, publisher.Connection);
         if (_last.TryGetValue(way, out long last) && number <= last)
-            throw new BreachException("MessagesInOrder",
-                $"client {listener.Client} received message {number} of client {publisher.Client} after message {last}");
+            throw new BreachException(
+                "MessagesInOrder",
+                $"client {listener.Client} received message {number} of client {publisher.Client} after message {last}"
+            );
         _last[way] = number;
     }
 
     /// <summary>Records that a responder received a request.</summary>
     public void Seen(long query)
     {
-        if (!_asked.Add(query)) throw new BreachException("MessagesOnce", $"request {query} was delivered twice");
+        if (!_asked.Add(query))
+            throw new BreachException("MessagesOnce", $"request {query} was delivered twice");
     }
 
     public void Replied(long query, long reply)
@@ -44,7 +49,9 @@ internal sealed class MessageChecker
     public void Check()
     {
         if (Heard < 10 || Replies == 0)
-            throw new BreachException("SeesEnough",
-                $"only {Heard} messages and {Replies} replies were received, so this run proves nothing");
+            throw new BreachException(
+                "SeesEnough",
+                $"only {Heard} messages and {Replies} replies were received, so this run proves nothing"
+            );
     }
 }

@@ -15,8 +15,13 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     private readonly MessageDeduplicator _heard = new();
     private readonly List<Take> _later = [];
     private Prng _prng = new(seed);
-    private bool _listens, _answers, _finishing, _hearsItself, _isAnswered;
-    private long _published, _since;
+    private bool _listens,
+        _answers,
+        _finishing,
+        _hearsItself,
+        _isAnswered;
+    private long _published,
+        _since;
     private int _open;
 
     public long ActsAt { get; private set; }
@@ -28,17 +33,25 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
 
     public void Act(Instant now)
     {
-        if (now.Micros < ActsAt) return;
+        if (now.Micros < ActsAt)
+            return;
         ActsAt = client.Core.IsClosed ? Instant.Never : now.Micros + 1_000 + _prng.Below(200_000);
-        if (client.Core.IsClosed) return;
-        foreach (var take in _later) client.Core.Queries.Submit(take);
+        if (client.Core.IsClosed)
+            return;
+        foreach (var take in _later)
+            client.Core.Queries.Submit(take);
         _later.Clear();
-        if (!_listens) client.Core.Queries.Submit(new Take(this, TopicRole.Subscriber, now.Micros));
-        if (!_answers) client.Core.Queries.Submit(new Take(this, TopicRole.Answerer, now.Micros));
+        if (!_listens)
+            client.Core.Queries.Submit(new Take(this, TopicRole.Subscriber, now.Micros));
+        if (!_answers)
+            client.Core.Queries.Submit(new Take(this, TopicRole.Answerer, now.Micros));
         _listens = _answers = true;
-        if (Done) return; // it keeps responding to the others
-        if (_open < MaxOpen) client.Core.Queries.Submit(new Publish(this, ++_published));
-        if (_open < MaxOpen && (_finishing || _prng.Chance(0.3))) client.Core.Queries.Submit(new RequestOperation(this, world.NextValue()));
+        if (Done)
+            return; // it keeps responding to the others
+        if (_open < MaxOpen)
+            client.Core.Queries.Submit(new Publish(this, ++_published));
+        if (_open < MaxOpen && (_finishing || _prng.Chance(0.3)))
+            client.Core.Queries.Submit(new RequestOperation(this, world.NextValue()));
     }
 
     public void Finish()
@@ -63,7 +76,8 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         }
         var publisher = ((int)value.Int64(), value.Int64());
         long number = value.Int64();
-        if (!isNew) return;
+        if (!isNew)
+            return;
         world.Messages.Receive((client.Number, client.Connections), publisher, number);
         _hearsItself |= publisher.Item1 == client.Number && number > _since;
     }
@@ -71,10 +85,12 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
     /// <summary>The base class of operations on the topic.</summary>
     private abstract class TopicOperation : Query
     {
-        protected TopicOperation(MessageUser user, MessageOperation operation) : base(MessageLimits.Kind, s_topic, (byte)operation)
+        protected TopicOperation(MessageUser user, MessageOperation operation)
+            : base(MessageLimits.Kind, s_topic, (byte)operation)
         {
             (User, IsLinearizable, WaitsIndefinitely) = (user, false, true);
-            if (operation != MessageOperation.Take) user._open++;
+            if (operation != MessageOperation.Take)
+                user._open++;
         }
 
         protected MessageUser User { get; }
@@ -122,7 +138,8 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
             base.OnReply(code, ref rest);
-            if ((MessageOutcome)rest.Byte() != MessageOutcome.Taken) return;
+            if ((MessageOutcome)rest.Byte() != MessageOutcome.Taken)
+                return;
             User.World.Messages.Replied(value, rest.Int64());
             User._isAnswered = true;
         }
@@ -155,8 +172,10 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest)
         {
             Check(code, ref rest);
-            for (int left = rest.Int32(); left > 0; left--) User.Receive(ref rest);
-            if (!rest.Ok || !rest.AtEnd) throw new BreachException("AnswersFit", $"client {User.Number} cannot read its messages");
+            for (int left = rest.Int32(); left > 0; left--)
+                User.Receive(ref rest);
+            if (!rest.Ok || !rest.AtEnd)
+                throw new BreachException("AnswersFit", $"client {User.Number} cannot read its messages");
             User.GoOn(new Take(User, role, number));
         }
 
@@ -168,8 +187,10 @@ internal sealed class MessageUser(ServedWorld world, TypedClient client, ulong s
 
     private void GoOn(Take next)
     {
-        if (!_finishing && _prng.Chance(0.1)) _later.Add(next);
-        else client.Core.Queries.Submit(next);
+        if (!_finishing && _prng.Chance(0.1))
+            _later.Add(next);
+        else
+            client.Core.Queries.Submit(next);
     }
 
     private ServedWorld World => world;

@@ -17,9 +17,13 @@ internal enum Outcome
 internal delegate void CommandCallback(Outcome outcome, AnswerCode code, ref ByteReader rest);
 
 /// <summary>A command with a completion callback.</summary>
-internal sealed class CallbackCommand(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments,
-    CommandCallback callback)
-    : Command(kind, name, operation)
+internal sealed class CallbackCommand(
+    PrimitiveKind kind,
+    byte[] name,
+    byte operation,
+    Action<ByteWriter> arguments,
+    CommandCallback callback
+) : Command(kind, name, operation)
 {
     private bool _isOver;
 
@@ -29,7 +33,8 @@ internal sealed class CallbackCommand(PrimitiveKind kind, byte[] name, byte oper
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
-        if (code == AnswerCode.Invalid) throw new BreachException("AnswersFit", $"a command to {Kind} is refused: {rest.Text()}");
+        if (code == AnswerCode.Invalid)
+            throw new BreachException("AnswersFit", $"a command to {Kind} is refused: {rest.Text()}");
         Notify(code == AnswerCode.NoRoom ? Outcome.Never : Outcome.Answered, code, ref rest);
     }
 
@@ -45,7 +50,8 @@ internal sealed class CallbackCommand(PrimitiveKind kind, byte[] name, byte oper
 
     private void Notify(Outcome outcome, AnswerCode code, ref ByteReader rest)
     {
-        if (_isOver) return;
+        if (_isOver)
+            return;
         _isOver = true;
         callback(outcome, code, ref rest);
     }

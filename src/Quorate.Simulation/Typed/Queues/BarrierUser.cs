@@ -28,7 +28,8 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
     protected override void OnTimeout()
     {
-        if (_arrival is not { } arrival) return;
+        if (_arrival is not { } arrival)
+            return;
         Client.Core.Waiters.Leave(arrival);
         End(arrival);
     }
@@ -36,7 +37,8 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
     /// <summary>Ends an arrival whose outcome is unknown.</summary>
     private void End(Arrival arrival)
     {
-        if (arrival != _arrival) return;
+        if (arrival != _arrival)
+            return;
         _arrival = null;
         Work.Barrier.OnAbandoned();
         Over();
@@ -50,7 +52,8 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
         protected internal override void OnGranted()
         {
             user.Client.TraceLine($"goes on in phase 0x{Token:x}");
-            if (user._arrival != this) return;
+            if (user._arrival != this)
+                return;
             user._arrival = null;
             user.Work.Barrier.OnReleased(Token, called, user.World.NextOrder());
             user.Client.Core.Waiters.Leave(this);
@@ -59,7 +62,8 @@ internal sealed class BarrierUser(ServedWorld world, TypedClient client, ulong s
 
         protected internal override void OnEnded(WaitFailure end, string reason)
         {
-            if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"a client may not arrive at the barrier: {reason}");
+            if (end == WaitFailure.Invalid)
+                throw new BreachException("AnswersFit", $"a client may not arrive at the barrier: {reason}");
             user.End(this);
         }
 
@@ -79,12 +83,15 @@ internal sealed class BarrierChecker(WorkStats stats)
 
     public void OnReleased(long phase, long called, long returned)
     {
-        if (!_phases.TryGetValue(phase, out var those)) _phases.Add(phase, those = []);
+        if (!_phases.TryGetValue(phase, out var those))
+            _phases.Add(phase, those = []);
         those.Add((called, returned));
         stats.Together++;
         if (those.Count > BarrierUser.Participants || those.Exists(t => t.Returned < called))
-            throw new BreachException("Together",
-                $"{those.Count} participants passed in phase 0x{phase:x}: too many, or one passed before the last arrived");
+            throw new BreachException(
+                "Together",
+                $"{those.Count} participants passed in phase 0x{phase:x}: too many, or one passed before the last arrived"
+            );
     }
 
     /// <summary>Records that a participant gave up or lost its session. The barrier may have counted it.</summary>

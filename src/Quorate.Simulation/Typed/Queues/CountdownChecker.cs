@@ -37,7 +37,8 @@ internal sealed class CountdownChecker
 
     public void Applied(in RowChange change)
     {
-        if (change.Version <= _states[^1].Version) return;
+        if (change.Version <= _states[^1].Version)
+            return;
         long left = CountdownRow.Read(change.Value).Left;
         _unexplained.Add(change.Version, (_states[^1].Left, left));
         _states.Add((change.Version, left));
@@ -49,13 +50,16 @@ internal sealed class CountdownChecker
     public void Told(SimCountdownOperation asked, long left, long version)
     {
         asked.Left = left;
-        if (asked.Reset is { } count && count != left) throw new BreachException("AnswersFit", $"{asked} left {left}");
-        if (version <= 0) return;
+        if (asked.Reset is { } count && count != left)
+            throw new BreachException("AnswersFit", $"{asked} left {left}");
+        if (version <= 0)
+            return;
         asked.IsFound = true;
         bool isLate = asked.Reset is null && left == 0 && LeftAt(version) == 0; // zero stays zero
         if (!_unexplained.Remove(version, out var change))
         {
-            if (!isLate) throw new BreachException("ExactlyOnce", $"{asked} left {left} at 0x{version:x}, and changed nothing");
+            if (!isLate)
+                throw new BreachException("ExactlyOnce", $"{asked} left {left} at 0x{version:x}, and changed nothing");
         }
         else if (change.After != left || (asked.Reset is null && change.Before != left + 1))
             throw new BreachException("ExactlyOnce", $"{asked} left {left} at 0x{version:x}, and {change.Before} became {change.After}");
@@ -70,9 +74,13 @@ internal sealed class CountdownChecker
         bool wasZero = false;
         for (int i = 0; i < _states.Count && _states[i].Version <= heard; i++)
             wasZero |= _states[i].Left == 0 && (i + 1 == _states.Count || _states[i + 1].Version > begun);
-        if (wasZero == goesOn) return;
-        throw new BreachException("WaitersHearZero", $"a client waited from 0x{begun:x} to 0x{heard:x} for a countdown that was " +
-            (goesOn ? "never zero, but was released" : "zero meanwhile, but was not released"));
+        if (wasZero == goesOn)
+            return;
+        throw new BreachException(
+            "WaitersHearZero",
+            $"a client waited from 0x{begun:x} to 0x{heard:x} for a countdown that was "
+                + (goesOn ? "never zero, but was released" : "zero meanwhile, but was not released")
+        );
     }
 
     /// <summary>Checks that the requests without a known version explain the remaining changes.</summary>
@@ -82,8 +90,11 @@ internal sealed class CountdownChecker
         int must = open.Count(static a => a.Left is not null && (a.Reset is not null || a.Left > 0));
         if (_unexplained.Count < must || _unexplained.Count > open.Count)
         {
-            throw new BreachException("ExactlyOnce", $"the countdown changed {_unexplained.Count} times through requests with unknown " +
-                $"versions, but {open.Count} such requests were sent and {must} were answered");
+            throw new BreachException(
+                "ExactlyOnce",
+                $"the countdown changed {_unexplained.Count} times through requests with unknown "
+                    + $"versions, but {open.Count} such requests were sent and {must} were answered"
+            );
         }
         foreach (var jumps in _unexplained.Values.Where(static c => c.After != c.Before - 1).GroupBy(static c => c.After))
             if (jumps.Count() > open.Count(a => a.Reset == jumps.Key))

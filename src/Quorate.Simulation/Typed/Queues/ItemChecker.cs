@@ -12,7 +12,10 @@ internal sealed class ItemChecker(WorkStats stats)
     /// <summary>The known state of one item.</summary>
     private sealed class Item
     {
-        public bool IsAdded, IsNever, IsDone, MayBeDone;
+        public bool IsAdded,
+            IsNever,
+            IsDone,
+            MayBeDone;
         public long Token;
     }
 
@@ -24,7 +27,8 @@ internal sealed class ItemChecker(WorkStats stats)
     public void Never(long value)
     {
         _items[value].IsNever = true;
-        if (_items[value].Token != 0) throw new BreachException("ExactlyOnce", $"item {value} was refused but also delivered");
+        if (_items[value].Token != 0)
+            throw new BreachException("ExactlyOnce", $"item {value} was refused but also delivered");
     }
 
     /// <summary>Records that a client received an item.</summary>
@@ -32,9 +36,11 @@ internal sealed class ItemChecker(WorkStats stats)
     {
         if (!_items.TryGetValue(value, out var item) || item.IsNever)
             throw new BreachException("ExactlyOnce", $"{holding} received item {value}, which was never added");
-        if (item.IsDone) throw new BreachException("ExactlyOnce", $"{holding} is given item {value}, which was completed");
+        if (item.IsDone)
+            throw new BreachException("ExactlyOnce", $"{holding} is given item {value}, which was completed");
         _holders.Granted((int)value, holding);
-        if (item.Token != 0) stats.TakenOver++;
+        if (item.Token != 0)
+            stats.TakenOver++;
         item.Token = holding.Token;
         stats.Given++;
     }
@@ -45,7 +51,8 @@ internal sealed class ItemChecker(WorkStats stats)
     public void Completed(long value, long token)
     {
         var item = _items[value];
-        if (item.IsDone) throw new BreachException("ExactlyOnce", $"item {value} is completed a second time, by 0x{token:x}");
+        if (item.IsDone)
+            throw new BreachException("ExactlyOnce", $"item {value} is completed a second time, by 0x{token:x}");
         if (item.Token != token)
             throw new BreachException("ExactlyOnce", $"item {value} is completed by 0x{token:x}, and 0x{item.Token:x} got it later");
         item.IsDone = true;

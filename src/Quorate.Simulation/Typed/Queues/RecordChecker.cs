@@ -20,7 +20,8 @@ internal sealed class SubmittedRecord
 /// </summary>
 internal sealed class RecordChecker(string what)
 {
-    private readonly SortedDictionary<long, SubmittedRecord> _byValue = [], _byPosition = [];
+    private readonly SortedDictionary<long, SubmittedRecord> _byValue = [],
+        _byPosition = [];
 
     /// <summary>The highest acknowledged position.</summary>
     public long LastTold { get; private set; }
@@ -44,11 +45,14 @@ internal sealed class RecordChecker(string what)
     {
         if (!_byValue.TryGetValue(value, out var asked) || asked.IsNever)
             throw new BreachException("ExactlyOnce", $"the {what} has {value} at {position}, which was never appended");
-        if (asked.Position == 0 && _byPosition.TryAdd(position, asked)) asked.Position = position;
+        if (asked.Position == 0 && _byPosition.TryAdd(position, asked))
+            asked.Position = position;
         if (asked.Position != position)
         {
-            throw new BreachException("ExactlyOnce", $"the {what} has {value} at {position} and at {asked.Position}, " +
-                $"where {_byPosition[position].Value} was seen");
+            throw new BreachException(
+                "ExactlyOnce",
+                $"the {what} has {value} at {position} and at {asked.Position}, " + $"where {_byPosition[position].Value} was seen"
+            );
         }
     }
 
@@ -56,7 +60,8 @@ internal sealed class RecordChecker(string what)
     public void SeenAll(IReadOnlyList<long> positions, long told)
     {
         for (int i = 0; i < positions.Count; i++)
-            if (positions[i] != i + 1) throw new BreachException("NothingAcknowledgedLost", $"the {what} has a hole before {positions[i]}");
+            if (positions[i] != i + 1)
+                throw new BreachException("NothingAcknowledgedLost", $"the {what} has a hole before {positions[i]}");
         if (positions.Count < told)
             throw new BreachException("NothingAcknowledgedLost", $"the {what} ends at {positions.Count}, and {told} was appended before");
     }
@@ -67,8 +72,10 @@ internal sealed class RecordChecker(string what)
         foreach (var (position, asked) in _byPosition)
         {
             if (asked.Returned < latest)
-                throw new BreachException("Linearizable",
-                    $"the {what} has {asked.Value} at {position}, after a record that was appended later");
+                throw new BreachException(
+                    "Linearizable",
+                    $"the {what} has {asked.Value} at {position}, after a record that was appended later"
+                );
             latest = Math.Max(latest, asked.Called);
         }
     }

@@ -5,11 +5,17 @@ using Quorate.Wire;
 namespace Quorate.Simulation.Typed.Queues;
 
 /// <summary>A consumer's waiter in a queue, and the item that it received.</summary>
-internal sealed class SimTakeRequest(ServedWorld world, TypedClient client, QueueUser user, PrimitiveKind kind, byte[] name,
-    TakeTerms terms)
-    : Waiter(kind, name)
+internal sealed class SimTakeRequest(
+    ServedWorld world,
+    TypedClient client,
+    QueueUser user,
+    PrimitiveKind kind,
+    byte[] name,
+    TakeTerms terms
+) : Waiter(kind, name)
 {
-    private bool _hasFailed, _isOver;
+    private bool _hasFailed,
+        _isOver;
 
     public long Id { get; private set; }
     public long Value { get; private set; }
@@ -25,7 +31,8 @@ internal sealed class SimTakeRequest(ServedWorld world, TypedClient client, Queu
     public void Forget()
     {
         _isOver = true;
-        if (Holding is not null) world.Work.Items.Over(Value, Holding);
+        if (Holding is not null)
+            world.Work.Items.Over(Value, Holding);
     }
 
     protected internal override void WriteJoin(ByteWriter into, string client)
@@ -48,8 +55,9 @@ internal sealed class SimTakeRequest(ServedWorld world, TypedClient client, Queu
 
     protected internal override void OnGranted()
     {
-        Holding = new Holding(client.Number, new SimWaiterId(client.Core.SessionId, JoinNumber), Token,
-            () => !_isOver && State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil));
+        Holding = new Holding(client.Number, new SimWaiterId(client.Core.SessionId, JoinNumber), Token, () =>
+            !_isOver && State == WaiterState.Held && client.Now.Micros < Math.Min(client.Core.LostAt, HeldUntil)
+        );
         client.TraceLine($"has item {Value}: {Holding}");
         world.Work.Items.Given(Value, Holding);
         user.Granted(this);
@@ -57,7 +65,8 @@ internal sealed class SimTakeRequest(ServedWorld world, TypedClient client, Queu
 
     protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not take an item: {reason}");
+        if (end == WaitFailure.Invalid)
+            throw new BreachException("AnswersFit", $"client {client.Number} may not take an item: {reason}");
         user.Over(this);
     }
 
@@ -98,15 +107,19 @@ internal sealed class SimCapacityRequest(ServedWorld world, TypedClient client, 
     protected internal override void OnGranted()
     {
         world.Work.Items.Added(value);
-        if (_hasWaited) client.Core.Waiters.Leave(this); // removes the waiter's row
-        else client.Core.Waiters.Drop(this);
+        if (_hasWaited)
+            client.Core.Waiters.Leave(this); // removes the waiter's row
+        else
+            client.Core.Waiters.Drop(this);
         user.Over(this);
     }
 
     protected internal override void OnEnded(WaitFailure end, string reason)
     {
-        if (end == WaitFailure.Invalid) throw new BreachException("AnswersFit", $"client {client.Number} may not add an item: {reason}");
-        if (end == WaitFailure.NoRoom) world.Work.Items.Never(value);
+        if (end == WaitFailure.Invalid)
+            throw new BreachException("AnswersFit", $"client {client.Number} may not add an item: {reason}");
+        if (end == WaitFailure.NoRoom)
+            world.Work.Items.Never(value);
         user.Over(this);
     }
 

@@ -12,7 +12,9 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
 {
     private Prng _prng = new(seed);
     private Listening? _follow;
-    private bool _isPaused, _finishing, _hasMissed;
+    private bool _isPaused,
+        _finishing,
+        _hasMissed;
     private long _last;
 
     public long ActsAt { get; private set; }
@@ -23,7 +25,8 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
 
     public void Act(Instant now)
     {
-        if (now.Micros < ActsAt) return;
+        if (now.Micros < ActsAt)
+            return;
         ActsAt = _finishing ? Instant.Never : now.Micros + _prng.Below(2_000_000);
         if (_follow is null)
         {
@@ -34,8 +37,10 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
         else if (_isPaused || (!_finishing && _prng.Chance(0.3)))
         {
             _isPaused = !_isPaused;
-            if (_isPaused) client.Core.Follows.Pause(_follow);
-            else client.Core.Follows.Resume(_follow);
+            if (_isPaused)
+                client.Core.Follows.Pause(_follow);
+            else
+                client.Core.Follows.Resume(_follow);
         }
     }
 
@@ -47,7 +52,8 @@ internal sealed class TopicListener(ServedWorld world, TypedClient client, ulong
 
     public void Verify()
     {
-        if (!Done) throw new BreachException("SeesEnough", $"client {client.Number} {this} at the end");
+        if (!Done)
+            throw new BreachException("SeesEnough", $"client {client.Number} {this} at the end");
     }
 
     private void Receive(long position, long value)

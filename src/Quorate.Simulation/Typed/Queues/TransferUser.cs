@@ -16,41 +16,63 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
 
     protected override void SendFinalRequest() => Read(0);
 
-    private void Read(int account) => Look(PrimitiveKind.Map, TransferChecker.Names[account], (byte)DataOperation.Get, w =>
-    {
-        default(FenceMark).Write(w);
-        w.Sized([]);
-    }, (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
-    {
-        if (outcome != Outcome.Answered) return;
-        long version = code == AnswerCode.Done ? rest.Int64() : 0;
-        _seen[account] = (code == AnswerCode.Done ? DataRows.Number(rest.Sized()) : TransferChecker.Each, version);
-        if (account == 0) Read(1);
-        else Move((int)Random.Below(2));
-    });
+    private void Read(int account) =>
+        Look(
+            PrimitiveKind.Map,
+            TransferChecker.Names[account],
+            (byte)DataOperation.Get,
+            w =>
+            {
+                default(FenceMark).Write(w);
+                w.Sized([]);
+            },
+            (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
+            {
+                if (outcome != Outcome.Answered)
+                    return;
+                long version = code == AnswerCode.Done ? rest.Int64() : 0;
+                _seen[account] = (code == AnswerCode.Done ? DataRows.Number(rest.Sized()) : TransferChecker.Each, version);
+                if (account == 0)
+                    Read(1);
+                else
+                    Move((int)Random.Below(2));
+            }
+        );
 
     private void Move(int from)
     {
         Work.Transfers.Asked();
-        Do(PrimitiveKind.Transaction, TransferChecker.Names[0], (byte)TransactionOperation.Run, w =>
-        {
-            w.Int32(5);
-            for (int i = 0; i < 2; i++) Write(w, i, new DataChange
+        Do(
+            PrimitiveKind.Transaction,
+            TransferChecker.Names[0],
+            (byte)TransactionOperation.Run,
+            w =>
             {
-                Action = DataAction.Check, Condition = _seen[i].Version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion,
-                Version = _seen[i].Version,
-            });
-            for (int i = 0; i < 2; i++) Write(w, i, new DataChange
+                w.Int32(5);
+                for (int i = 0; i < 2; i++)
+                    Write(
+                        w,
+                        i,
+                        new DataChange
+                        {
+                            Action = DataAction.Check,
+                            Condition = _seen[i].Version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion,
+                            Version = _seen[i].Version,
+                        }
+                    );
+                for (int i = 0; i < 2; i++)
+                    Write(w, i, new DataChange { Action = DataAction.Set, Value = DataRows.Bytes(_seen[i].Value + (i == from ? -1 : 1)) });
+                Write(w, 2, new DataChange { Action = DataAction.Add, Value = DataRows.Bytes(1) });
+            },
+            (Outcome outcome, AnswerCode code, ref ByteReader _) =>
             {
-                Action = DataAction.Set, Value = DataRows.Bytes(_seen[i].Value + (i == from ? -1 : 1)),
-            });
-            Write(w, 2, new DataChange { Action = DataAction.Add, Value = DataRows.Bytes(1) });
-        }, (Outcome outcome, AnswerCode code, ref ByteReader _) =>
-        {
-            if (outcome == Outcome.Answered) Work.Transfers.Told(code == AnswerCode.Done);
-            if (outcome == Outcome.Never) Work.Transfers.Told(false);
-            _hasMoved |= IsFinishing && outcome == Outcome.Answered && code == AnswerCode.Done;
-        });
+                if (outcome == Outcome.Answered)
+                    Work.Transfers.Told(code == AnswerCode.Done);
+                if (outcome == Outcome.Never)
+                    Work.Transfers.Told(false);
+                _hasMoved |= IsFinishing && outcome == Outcome.Answered && code == AnswerCode.Done;
+            }
+        );
     }
 
     private static void Write(ByteWriter into, int row, in DataChange change) =>
@@ -63,7 +85,13 @@ internal sealed class TransferUser(ServedWorld world, TypedClient client, ulong 
         default(FenceMark).Write(arguments);
         arguments.Int32(1);
         change.Write(arguments);
-        new TransactionPart { Kind = kind, Name = name, Operation = (byte)DataOperation.Change, Arguments = arguments.Written }.Write(into);
+        new TransactionPart
+        {
+            Kind = kind,
+            Name = name,
+            Operation = (byte)DataOperation.Change,
+            Arguments = arguments.Written,
+        }.Write(into);
     }
 }
 
@@ -83,17 +111,22 @@ internal sealed class TransferChecker(WorkStats stats)
 
     public void Told(bool done)
     {
-        if (done) stats.Moves++;
-        else (_asked, stats.Conflicts) = (_asked - 1, stats.Conflicts + 1);
+        if (done)
+            stats.Moves++;
+        else
+            (_asked, stats.Conflicts) = (_asked - 1, stats.Conflicts + 1);
     }
 
     public void Applied(in RowChange change)
     {
         int row = -1;
         for (int i = 0; i < Names.Length; i++)
-            if (change.Name.SequenceEqual(Names[i])) row = i;
-        if (row < 0 || change.Version < _states.Keys.Last()) return;
-        if (!_states.TryGetValue(change.Version, out long[]? state)) _states.Add(change.Version, state = [.. _states.Values.Last()]);
+            if (change.Name.SequenceEqual(Names[i]))
+                row = i;
+        if (row < 0 || change.Version < _states.Keys.Last())
+            return;
+        if (!_states.TryGetValue(change.Version, out long[]? state))
+            _states.Add(change.Version, state = [.. _states.Values.Last()]);
         state[row] = DataRows.Number(change.Value);
     }
 
@@ -104,7 +137,9 @@ internal sealed class TransferChecker(WorkStats stats)
             if (state[0] + state[1] != 2 * Each || state[2] != moves++)
                 throw new BreachException("AllOrNothing", $"at 0x{version:x} there are {state[0]} and {state[1]} after {state[2]} moves");
         if (--moves < stats.Moves || moves > _asked)
-            throw new BreachException("ExactlyOnce",
-                $"{moves} transfers took effect, but {stats.Moves} were acknowledged and {_asked} requested");
+            throw new BreachException(
+                "ExactlyOnce",
+                $"{moves} transfers took effect, but {stats.Moves} were acknowledged and {_asked} requested"
+            );
     }
 }

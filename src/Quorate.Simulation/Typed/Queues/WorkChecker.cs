@@ -25,8 +25,10 @@ internal sealed class WorkChecker
 
     public void Applied(in RowChange change)
     {
-        if (change.Kind == PrimitiveKind.Countdown) Countdown.Applied(change);
-        else Transfers.Applied(change);
+        if (change.Kind == PrimitiveKind.Countdown)
+            Countdown.Applied(change);
+        else
+            Transfers.Applied(change);
     }
 
     /// <summary>Describes the rows that remain in the queues, for failure messages.</summary>
@@ -38,7 +40,11 @@ internal sealed class WorkChecker
             w.Append("; ").Append(kind).Append(':');
             var rows = member.Machine.Store.RowsOf(kind, QueueUser.Name);
             for (bool any = rows.TryGetFrom([], out var row); any; any = rows.TryGetAfter(row.Key, out row))
-                w.Append(' ').Append((QueueRow)row.Key[0]).Append(' ').Append(Convert.ToHexString(row.Key[1..])).Append('=')
+                w.Append(' ')
+                    .Append((QueueRow)row.Key[0])
+                    .Append(' ')
+                    .Append(Convert.ToHexString(row.Key[1..]))
+                    .Append('=')
                     .Append(Convert.ToHexString(row.Value));
         }
         return w.Append(member.Machine.Store.HasDue(long.MaxValue) ? "; rows are due" : "; no row is due").ToString();

@@ -25,21 +25,25 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
 
     public void Act(Instant now)
     {
-        if (now.Micros < ActsAt) return;
+        if (now.Micros < ActsAt)
+            return;
         ActsAt = Instant.Never;
         if (_waits)
         {
             OnTimeout();
             return;
         }
-        if (Done) return;
-        if (IsFinishing) SendFinalRequest();
+        if (Done)
+            return;
+        if (IsFinishing)
+            SendFinalRequest();
         else if (world.Loaded && client.Draw() is { } own)
         {
             _prng = own;
             Ask();
         }
-        if (!_waits) Think();
+        if (!_waits)
+            Think();
     }
 
     public void Finish()
@@ -85,17 +89,19 @@ internal abstract class Worker(ServedWorld world, TypedClient client, ulong seed
     {
         Wait();
         client.Core.Queries.Submit(
-            new CallbackQuery(kind, name, operation, arguments, AndThink(callback)) { WaitsIndefinitely = WaitsIndefinitely });
+            new CallbackQuery(kind, name, operation, arguments, AndThink(callback)) { WaitsIndefinitely = WaitsIndefinitely }
+        );
     }
 
     protected bool WaitsIndefinitely => IsFinishing || _prng.Chance(0.5);
 
-    private CommandCallback AndThink(CommandCallback callback) => (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
-    {
-        Over();
-        callback(outcome, code, ref rest);
-    };
+    private CommandCallback AndThink(CommandCallback callback) =>
+        (Outcome outcome, AnswerCode code, ref ByteReader rest) =>
+        {
+            Over();
+            callback(outcome, code, ref rest);
+        };
 
-    private void Think() => ActsAt = Done ? Instant.Never
-        : client.Now.Micros + 1 + _prng.Below(IsFinishing ? 2_000 : world.Plan.ThinkMicros);
+    private void Think() =>
+        ActsAt = Done ? Instant.Never : client.Now.Micros + 1 + _prng.Below(IsFinishing ? 2_000 : world.Plan.ThinkMicros);
 }

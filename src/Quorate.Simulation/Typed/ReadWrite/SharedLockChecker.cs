@@ -31,14 +31,17 @@ internal sealed class SharedLockChecker
         _highestTold = Math.Max(_highestTold, holding.Token);
         ThrowIfOtherwise(holding);
         _holdings.Add(holding);
-        if (holding.IsShared) Stats.Reads++;
-        else Stats.Writes++;
+        if (holding.IsShared)
+            Stats.Reads++;
+        else
+            Stats.Writes++;
     }
 
     /// <summary>Records a requested downgrade. No writer may be granted until the reader releases the lock or loses its session.</summary>
     public void Became(Holding writer, Holding reader)
     {
-        if (writer.Token != reader.Token) throw new BreachException("FencingGrows", $"{writer} became {reader}");
+        if (writer.Token != reader.Token)
+            throw new BreachException("FencingGrows", $"{writer} became {reader}");
         _holdings.Remove(writer);
         _holdings.Add(reader);
     }
@@ -58,8 +61,10 @@ internal sealed class SharedLockChecker
     private void ThrowIfOtherwise(Holding told)
     {
         if (_waitQueue.Find(told.Entry) is { } entry && (entry.Token != told.Token || entry.IsShared != told.IsShared))
-            throw new BreachException("AnswersFit",
-                $"{told} was granted a {(told.IsShared ? "read" : "write")} lock, but its waiter is {entry}");
+            throw new BreachException(
+                "AnswersFit",
+                $"{told} was granted a {(told.IsShared ? "read" : "write")} lock, but its waiter is {entry}"
+            );
     }
 
     private void Admit(SimWaiterId entry, bool isShared)
@@ -68,8 +73,11 @@ internal sealed class SharedLockChecker
         foreach (var other in _holdings)
             if (other.Entry != entry && !(isShared && other.IsShared))
             {
-                throw new BreachException("LockExclusion", $"{entry} may {(isShared ? "read" : "write")}, and {other} still " +
-                    $"{(other.IsShared ? "reads" : "writes")} by its own clock");
+                throw new BreachException(
+                    "LockExclusion",
+                    $"{entry} may {(isShared ? "read" : "write")}, and {other} still "
+                        + $"{(other.IsShared ? "reads" : "writes")} by its own clock"
+                );
             }
     }
 }

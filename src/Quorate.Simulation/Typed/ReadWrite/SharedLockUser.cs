@@ -26,12 +26,17 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
     /// <summary>Stops waiting, or downgrades or releases the lock.</summary>
     protected override void OnTimeout()
     {
-        if (_waiter is not { } place) return;
+        if (_waiter is not { } place)
+            return;
         if (place is { IsHeld: true, IsShared: false } && (IsFinishing || Random.Chance(0.7)))
         {
             _waiter = new SharedWaiter(this, isShared: true) { IsUnrepeatable = true, WaitsIndefinitely = true };
             // The user may release the lock before the downgrade is acknowledged.
-            Wait(IsFinishing ? Instant.Never : Random.Chance(0.3) ? Random.Below(3_000) : HoldMicros());
+            Wait(
+                IsFinishing ? Instant.Never
+                : Random.Chance(0.3) ? Random.Below(3_000)
+                : HoldMicros()
+            );
             place.Become(_waiter);
             return;
         }
@@ -44,26 +49,34 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
     {
         bool tries = !IsFinishing && Random.Chance(0.2);
         _waiter = new SharedWaiter(this, isShared) { WaitDeadline = tries ? 0 : Instant.Never, WaitsIndefinitely = WaitsIndefinitely };
-        Wait(IsFinishing ? Instant.Never : Random.Chance(0.2) ? Random.Below(3_000) : Random.Below(3_000_000));
+        Wait(
+            IsFinishing ? Instant.Never
+            : Random.Chance(0.2) ? Random.Below(3_000)
+            : Random.Below(3_000_000)
+        );
         Client.Enter(_waiter);
     }
 
     private void Granted(SharedWaiter place)
     {
-        if (place != _waiter) return;
+        if (place != _waiter)
+            return;
         _hasShared |= IsFinishing && place.WasWriter;
         Wait(HoldMicros());
     }
 
     private void End(SharedWaiter place)
     {
-        if (place != _waiter) return;
+        if (place != _waiter)
+            return;
         _waiter = null;
         Over();
     }
 
-    private long HoldMicros() => IsFinishing ? Random.Below(2_000)
-        : Random.Chance(0.03) ? Random.Below(World.Plan.LongestRest) : Random.Below(20_000);
+    private long HoldMicros() =>
+        IsFinishing ? Random.Below(2_000)
+        : Random.Chance(0.03) ? Random.Below(World.Plan.LongestRest)
+        : Random.Below(20_000);
 
     /// <summary>The caller's waiter, from request to release. It remains the same across a downgrade.</summary>
     private sealed class SharedWaiter : Waiter
@@ -71,7 +84,8 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
         private readonly SharedLockUser _user;
         private Holding? _holding;
 
-        public SharedWaiter(SharedLockUser user, bool isShared) : base(PrimitiveKind.ReaderWriterLock, s_name)
+        public SharedWaiter(SharedLockUser user, bool isShared)
+            : base(PrimitiveKind.ReaderWriterLock, s_name)
         {
             _user = user;
             IsShared = isShared;
@@ -99,13 +113,15 @@ internal sealed class SharedLockUser(ServedWorld world, TypedClient client, ulon
 
         public void Forget()
         {
-            if (_holding is not null) _user.World.Shared.Over(_holding);
+            if (_holding is not null)
+                _user.World.Shared.Over(_holding);
             _holding = null;
         }
 
         protected internal override void OnGranted()
         {
-            if (WasWriter) _user.World.Shared.OnShared(_holding!);
+            if (WasWriter)
+                _user.World.Shared.OnShared(_holding!);
             else
             {
                 _holding = new Holding(_user.Client.Number, Entry, Token, () => IsHeld) { IsShared = IsShared };

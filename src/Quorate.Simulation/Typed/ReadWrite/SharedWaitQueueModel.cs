@@ -26,19 +26,26 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
     /// <summary>Applies a change, unless another member has already reported it.</summary>
     public void Applied(in RowChange change)
     {
-        if (change.Version < _version) return;
-        if (change.Version > _version) Check();
+        if (change.Version < _version)
+            return;
+        if (change.Version > _version)
+            Check();
         _version = change.Version;
         if (change.Key.Length == WaitQueueKeys.PositionBytes)
         {
             long came = WaitQueueKeys.PositionOf(change.Key);
-            if (change.Exists) _places[came] = NameOf(change.Value);
-            else _places.Remove(came);
+            if (change.Exists)
+                _places[came] = NameOf(change.Value);
+            else
+                _places.Remove(came);
         }
-        if (change.Key.Length != WaitQueueKeys.EntryBytes) return;
+        if (change.Key.Length != WaitQueueKeys.EntryBytes)
+            return;
         var name = NameOf(change.Key);
-        if (change.Exists) Change(name, change);
-        else _gone.Add(name);
+        if (change.Exists)
+            Change(name, change);
+        else
+            _gone.Add(name);
     }
 
     /// <summary>Checks that the queue is empty after all sessions have ended.</summary>
@@ -57,9 +64,11 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
         var before = _known.GetValueOrDefault(name, entry with { Token = 0 });
         if (before.Token != 0 && entry.Token != before.Token)
             throw new BreachException("FencingGrows", $"the token of {name} was 0x{before.Token:x} and is 0x{entry.Token:x}");
-        if (before.IsShared && !entry.IsShared) throw new BreachException("OneHolder", $"{name} read, and now it writes");
+        if (before.IsShared && !entry.IsShared)
+            throw new BreachException("OneHolder", $"{name} read, and now it writes");
         _known[name] = entry;
-        if (before.Token != 0 || entry.Token == 0) return;
+        if (before.Token != 0 || entry.Token == 0)
+            return;
         if (entry.Token != change.Version)
             throw new BreachException("FencingGrows", $"{name} was granted at 0x{change.Version:x} with token 0x{entry.Token:x}");
         letIn(name, entry.IsShared);
@@ -68,20 +77,28 @@ internal sealed class SharedWaitQueueModel(Action<SimWaiterId, bool> letIn)
     /// <summary>Checks the queue at the end of a transaction.</summary>
     private void Check()
     {
-        SimWaiterId? writer = null, reader = null, next = null;
+        SimWaiterId? writer = null,
+            reader = null,
+            next = null;
         foreach (var name in _places.Values)
         {
             var entry = _known[name];
-            if (entry.Token == 0) next ??= name;
+            if (entry.Token == 0)
+                next ??= name;
             else if (next is not null)
                 throw new BreachException("InTurn", $"{name} was granted before {next}, which is ahead of it in the queue");
             else if (writer is not null || (reader is not null && !entry.IsShared))
-                throw new BreachException("OneHolder",
-                    $"at 0x{_version:x}, {writer ?? reader} and {name} both hold the lock, and one is a writer");
-            else if (entry.IsShared) reader = name;
-            else writer = name;
+                throw new BreachException(
+                    "OneHolder",
+                    $"at 0x{_version:x}, {writer ?? reader} and {name} both hold the lock, and one is a writer"
+                );
+            else if (entry.IsShared)
+                reader = name;
+            else
+                writer = name;
         }
-        if (next is not { } first || _gone.Contains(first)) return; // the queue advances when it processes the session's end
+        if (next is not { } first || _gone.Contains(first))
+            return; // the queue advances when it processes the session's end
         if (writer is null && (reader is null || _known[first].IsShared))
             throw new BreachException("InTurn", $"at 0x{_version:x}, {first} is next and could be granted, but still waits");
     }

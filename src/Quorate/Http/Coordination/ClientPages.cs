@@ -18,21 +18,31 @@ internal static class ClientPages
 
     public static async Task ListAsync(CoordinationRequest request)
     {
-        if (request.Query.From.Length is not (0 or PositionBytes)) throw JsonPage.InvalidPosition();
+        if (request.Query.From.Length is not (0 or PositionBytes))
+            throw JsonPage.InvalidPosition();
         string search = request.Query.Search;
-        var page = await request.MergeAsync<QuorateSessionInfo>(async (partition, from, max, cancellation) =>
-        {
-            int first = from.Length == 0 ? -1 : BinaryPrimitives.ReadInt32BigEndian(from);
-            if (partition.Number < first) return new([], [], 0);
-            long lowest = partition.Number == first ? BinaryPrimitives.ReadInt64BigEndian(from.AsSpan(sizeof(int))) : 1;
-            int count = search.Length == 0 ? max : SessionLimits.SessionsPerPage;
-            var (records, hasMore) = await partition.ListAsync(lowest, count, cancellation).ConfigureAwait(false);
-            var sessions = await partition.DescribeAsync(records, cancellation).ConfigureAwait(false);
-            var text = new TextSearch(search);
-            var matching = records.Select(record => PositionOf(partition, record.Id)).Zip(sessions)
-                .Where(one => !IsIdleMember(one.Second) && (search.Length == 0 ? !SeemsIdleHttp(one.Second) : Matches(one.Second, text)));
-            return new([.. matching], hasMore ? PositionOf(partition, records[^1].Id + 1) : [], records.Count * Weight);
-        }).ConfigureAwait(false);
+        var page = await request
+            .MergeAsync<QuorateSessionInfo>(
+                async (partition, from, max, cancellation) =>
+                {
+                    int first = from.Length == 0 ? -1 : BinaryPrimitives.ReadInt32BigEndian(from);
+                    if (partition.Number < first)
+                        return new([], [], 0);
+                    long lowest = partition.Number == first ? BinaryPrimitives.ReadInt64BigEndian(from.AsSpan(sizeof(int))) : 1;
+                    int count = search.Length == 0 ? max : SessionLimits.SessionsPerPage;
+                    var (records, hasMore) = await partition.ListAsync(lowest, count, cancellation).ConfigureAwait(false);
+                    var sessions = await partition.DescribeAsync(records, cancellation).ConfigureAwait(false);
+                    var text = new TextSearch(search);
+                    var matching = records
+                        .Select(record => PositionOf(partition, record.Id))
+                        .Zip(sessions)
+                        .Where(one =>
+                            !IsIdleMember(one.Second) && (search.Length == 0 ? !SeemsIdleHttp(one.Second) : Matches(one.Second, text))
+                        );
+                    return new([.. matching], hasMore ? PositionOf(partition, records[^1].Id + 1) : [], records.Count * Weight);
+                }
+            )
+            .ConfigureAwait(false);
         await request.SendAsync("clients", page, SessionJson.Write).ConfigureAwait(false);
     }
 
@@ -40,9 +50,11 @@ internal static class ClientPages
     public static async Task ShowAsync(CoordinationRequest request)
     {
         string text = request.Required("session");
-        if (!SessionId.TryParse(text, out var id)) throw new FormatException($"session: '{text}' is not an id like 0x100000000000005@0");
+        if (!SessionId.TryParse(text, out var id))
+            throw new FormatException($"session: '{text}' is not an id like 0x100000000000005@0");
         byte[] from = request.Query.From.Length == 0 ? [0, 0] : request.Query.From;
-        if (!BinaryPrimitives.TryReadUInt16BigEndian(from, out ushort skipped)) throw JsonPage.InvalidPosition();
+        if (!BinaryPrimitives.TryReadUInt16BigEndian(from, out ushort skipped))
+            throw JsonPage.InvalidPosition();
         var partition = await request.Sessions.PartitionOfAsync(id with { Partition = id.Partition ?? 0 }, default).ConfigureAwait(false);
         if (partition is null || await partition.FindAsync(id.Number, default).ConfigureAwait(false) is not { } record)
         {
@@ -51,16 +63,21 @@ internal static class ClientPages
         }
         var all = await partition.ListResourcesAsync(id.Number, from[2..], default).ConfigureAwait(false);
         int end = skipped + request.Query.Max;
-        byte[] next = end < all.Items.Count ? [(byte)(end >> 8), (byte)end, .. from[2..]] : all.Next.Length > 0 ? [0, 0, .. all.Next] : [];
+        byte[] next =
+            end < all.Items.Count ? [(byte)(end >> 8), (byte)end, .. from[2..]]
+            : all.Next.Length > 0 ? [0, 0, .. all.Next]
+            : [];
         record = record with { Resources = new([.. all.Items.Take(skipped..end)], next) };
         var session = (await partition.DescribeAsync([record], default).ConfigureAwait(false))[0];
-        await request.SendAsync(next, all.Items.Count * Weight, json =>
-        {
-            json.WriteStartObject("session");
-            SessionJson.Write(json, session);
-            json.WriteNumber("releaseSeconds", PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds);
-            json.WriteEndObject();
-        }).ConfigureAwait(false);
+        await request
+            .SendAsync(next, all.Items.Count * Weight, json =>
+            {
+                json.WriteStartObject("session");
+                SessionJson.Write(json, session);
+                json.WriteNumber("releaseSeconds", PartitionSessions.ReleaseDelayOf(session.Timeout).TotalSeconds);
+                json.WriteEndObject();
+            })
+            .ConfigureAwait(false);
     }
 
     /// <summary>Members have sessions of their own in every partition, which would bury those of applications.</summary>
@@ -69,8 +86,10 @@ internal static class ClientPages
 
     /// <summary>Recognizes a member's HTTP client by its name. Any client can choose that name, so a search ignores this rule.</summary>
     private static bool SeemsIdleHttp(QuorateSessionInfo session) =>
-        session.Resources.Count == 0 && session.ClientName.Split(' ') is ["HTTP", "of", var address]
-        && IPEndPoint.TryParse(address, out var endpoint) && endpoint.Port != 0;
+        session.Resources.Count == 0
+        && session.ClientName.Split(' ') is ["HTTP", "of", var address]
+        && IPEndPoint.TryParse(address, out var endpoint)
+        && endpoint.Port != 0;
 
     private static bool Matches(QuorateSessionInfo session, TextSearch search) =>
         new[] { session.Id, session.ClientName, session.User, session.Address, session.Protocol }.Any(search.Matches);

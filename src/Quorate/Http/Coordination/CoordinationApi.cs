@@ -9,10 +9,14 @@ namespace Quorate.Http.Coordination;
 internal sealed class CoordinationApi(MemberClient member, DataRequestRunner runner)
 {
     public HttpRoute[] Routes =>
-    [
-        Route("locks", ListLocksAsync), Route("lock", ShowLockAsync), Route("queues", ListQueuesAsync), Route("queue", ShowQueueAsync),
-        Route("clients", ClientPages.ListAsync), Route("client", ClientPages.ShowAsync),
-    ];
+        [
+            Route("locks", ListLocksAsync),
+            Route("lock", ShowLockAsync),
+            Route("queues", ListQueuesAsync),
+            Route("queue", ShowQueueAsync),
+            Route("clients", ClientPages.ListAsync),
+            Route("client", ClientPages.ShowAsync),
+        ];
 
     private HttpRoute Route(string name, Func<CoordinationRequest, Task> handle) =>
         new("/api/coordination/" + name, runner.Wrap(context => handle(new(context, member.Open(context)))));
@@ -22,21 +26,28 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
         string show = request.Choice("show", "all", "waiting", "stuck");
         var query = request.Query with
         {
-            Kind = request.Text("kind") is { } kind ? (PrimitiveKind)SessionJson.ParseKind(kind) : default, IsContended = show != "all",
+            Kind = request.Text("kind") is { } kind ? (PrimitiveKind)SessionJson.ParseKind(kind) : default,
+            IsContended = show != "all",
             GrantedBy = show == "stuck" ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - CoordinationJson.StuckMillis : long.MaxValue,
         };
-        var page = await ListAsync(request, InventoryOperation.Locks, query,
-            static part => part.Locks.Select(static one => (one.Kind, one.Name, one))).ConfigureAwait(false);
-        var writer = await request.DescribeAsync(page.Items.Select(static one => (one.Partition, one.Record.Oldest?.Session ?? 0)))
+        var page = await ListAsync(request, InventoryOperation.Locks, query, static part =>
+                part.Locks.Select(static one => (one.Kind, one.Name, one))
+            )
+            .ConfigureAwait(false);
+        var writer = await request
+            .DescribeAsync(page.Items.Select(static one => (one.Partition, one.Record.Oldest?.Session ?? 0)))
             .ConfigureAwait(false);
         await request.SendAsync("locks", page, (json, one) => writer.Write(json, one.Partition, one.Record)).ConfigureAwait(false);
     }
 
     private static async Task ListQueuesAsync(CoordinationRequest request)
     {
-        var page = await ListAsync(request, InventoryOperation.Queues, request.Query,
-            static part => part.Queues.Select(static one => (one.Kind, one.Name, one))).ConfigureAwait(false);
-        await request.SendAsync("queues", page, static (json, one) => CoordinationJson.Write(json, one.Partition, one.Record))
+        var page = await ListAsync(request, InventoryOperation.Queues, request.Query, static part =>
+                part.Queues.Select(static one => (one.Kind, one.Name, one))
+            )
+            .ConfigureAwait(false);
+        await request
+            .SendAsync("queues", page, static (json, one) => CoordinationJson.Write(json, one.Partition, one.Record))
             .ConfigureAwait(false);
     }
 
@@ -44,11 +55,13 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
     {
         var query = request.Query with { Kind = (PrimitiveKind)SessionJson.ParseKind(request.Text("kind") ?? "lock") };
         var (partition, page, writer) = await ReadOneAsync(request, InventoryOperation.Lock, query).ConfigureAwait(false);
-        await request.SendAsync(page.Next, page.Examined, json =>
-        {
-            writer.Write(json, partition, page.Locks[0]);
-            SessionJson.WriteArray(json, "requests", page.Requests, (json, one) => writer.Write(json, partition, one));
-        }).ConfigureAwait(false);
+        await request
+            .SendAsync(page.Next, page.Examined, json =>
+            {
+                writer.Write(json, partition, page.Locks[0]);
+                SessionJson.WriteArray(json, "requests", page.Requests, (json, one) => writer.Write(json, partition, one));
+            })
+            .ConfigureAwait(false);
     }
 
     private static async Task ShowQueueAsync(CoordinationRequest request)
@@ -59,15 +72,20 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
             View = Enum.Parse<ItemView>(request.Choice("show", "items", "taken", "dead"), ignoreCase: true),
         };
         var (partition, page, writer) = await ReadOneAsync(request, InventoryOperation.Queue, query).ConfigureAwait(false);
-        await request.SendAsync(page.Next, page.Examined, json =>
-        {
-            CoordinationJson.Write(json, partition, page.Queues[0]);
-            SessionJson.WriteArray(json, "items", page.Items, (json, one) => writer.Write(json, partition, one));
-        }).ConfigureAwait(false);
+        await request
+            .SendAsync(page.Next, page.Examined, json =>
+            {
+                CoordinationJson.Write(json, partition, page.Queues[0]);
+                SessionJson.WriteArray(json, "items", page.Items, (json, one) => writer.Write(json, partition, one));
+            })
+            .ConfigureAwait(false);
     }
 
     private static async Task<(PartitionSessions, CoordinationPage, CoordinationJson)> ReadOneAsync(
-        CoordinationRequest request, InventoryOperation operation, CoordinationQuery query)
+        CoordinationRequest request,
+        InventoryOperation operation,
+        CoordinationQuery query
+    )
     {
         string name = request.Required("name");
         var partition = await request.Sessions.PartitionOfAsync(name, request.Text("group"), CancellationToken.None).ConfigureAwait(false);
@@ -76,15 +94,20 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
     }
 
     private static Task<MergedPage<(PartitionSessions Partition, T Record)>> ListAsync<T>(
-        CoordinationRequest request, InventoryOperation operation, CoordinationQuery query,
-        Func<CoordinationPage, IEnumerable<(PrimitiveKind Kind, string Name, T Record)>> select) =>
-        request.MergeAsync<(PartitionSessions, T)>(async (partition, from, max, cancellation) =>
-        {
-            var range = query with { From = from, Max = max };
-            var part = await request.ReadAsync(partition, operation, InventoryQuery.Name, range, cancellation).ConfigureAwait(false);
-            var items = select(part).Select(one => (PositionOf(one.Kind, one.Name), (partition, one.Record)));
-            return new([.. items], part.Next, part.Examined);
-        });
+        CoordinationRequest request,
+        InventoryOperation operation,
+        CoordinationQuery query,
+        Func<CoordinationPage, IEnumerable<(PrimitiveKind Kind, string Name, T Record)>> select
+    ) =>
+        request.MergeAsync<(PartitionSessions, T)>(
+            async (partition, from, max, cancellation) =>
+            {
+                var range = query with { From = from, Max = max };
+                var part = await request.ReadAsync(partition, operation, InventoryQuery.Name, range, cancellation).ConfigureAwait(false);
+                var items = select(part).Select(one => (PositionOf(one.Kind, one.Name), (partition, one.Record)));
+                return new([.. items], part.Next, part.Examined);
+            }
+        );
 
     private static byte[] PositionOf(PrimitiveKind kind, string name) => [(byte)kind, .. Encoding.UTF8.GetBytes(name)];
 }

@@ -16,11 +16,16 @@ internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> cl
         WriteName(json, partition, one.Kind, one.Name);
         json.WriteNumber("holders", one.Holders);
         json.WriteNumber("waiters", one.Waiters);
-        json.WriteBoolean("stuck",
-            one is { Kind: not PrimitiveKind.Election, Waiters: > 0, Oldest: { } held } && AgeOf(held) >= StuckMillis);
-        if (one.Kind == PrimitiveKind.Semaphore) json.WriteNumber("permits", one.Capacity);
-        if (one.Successor.Length > 0) json.WriteString("successor", one.Successor);
-        if (one.Oldest is null) return;
+        json.WriteBoolean(
+            "stuck",
+            one is { Kind: not PrimitiveKind.Election, Waiters: > 0, Oldest: { } held } && AgeOf(held) >= StuckMillis
+        );
+        if (one.Kind == PrimitiveKind.Semaphore)
+            json.WriteNumber("permits", one.Capacity);
+        if (one.Successor.Length > 0)
+            json.WriteString("successor", one.Successor);
+        if (one.Oldest is null)
+            return;
         json.WriteStartObject("holder");
         Write(json, partition, one.Oldest);
         json.WriteEndObject();
@@ -32,14 +37,16 @@ internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> cl
         json.WriteString("name", request.Name);
         json.WriteNumber("permits", request.Permits);
         json.WriteBoolean("shared", request.IsShared);
-        if (request.Token == 0) json.WriteNumber("place", request.Place);
+        if (request.Token == 0)
+            json.WriteNumber("place", request.Place);
         else
         {
             json.WriteString("token", EntryJson.VersionOf(request.Token));
             json.WriteString("since", InventoryJson.TimeOf(DateTimeOffset.FromUnixTimeMilliseconds(request.SinceMillis)));
             json.WriteNumber("heldSeconds", AgeOf(request) / 1000);
         }
-        if (request.Session != 0) WriteSession(json, partition.IdOf(request.Session));
+        if (request.Session != 0)
+            WriteSession(json, partition.IdOf(request.Session));
         else
         {
             json.WriteBoolean("revoked", (request.Flags & EntryFlags.Revoked) != 0);
@@ -60,15 +67,18 @@ internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> cl
         json.WriteString("id", EntryJson.VersionOf(item.Id));
         json.WriteString("state", item.Status.ToString().ToLowerInvariant());
         json.WriteNumber("attempts", item.Attempts);
-        if (item.Error.Length > 0) json.WriteString("error", item.Error);
+        if (item.Error.Length > 0)
+            json.WriteString("error", item.Error);
         ValuePreview.Write(json, item.Start, item.Size);
-        if (item.Session != 0) WriteSession(json, partition.IdOf(item.Session));
+        if (item.Session != 0)
+            WriteSession(json, partition.IdOf(item.Session));
     }
 
     private void WriteSession(Utf8JsonWriter json, string id)
     {
         json.WriteString("session", id);
-        if (!clients.TryGetValue(id, out var session)) return;
+        if (!clients.TryGetValue(id, out var session))
+            return;
         json.WriteString("client", session.ClientName);
         json.WriteString("address", session.Address);
         json.WriteBoolean("revoked", session.IsRevoked);

@@ -11,10 +11,12 @@ namespace Quorate.Http.Coordination;
 /// <summary>The parameters, reads and paging fields that the routes of <see cref="CoordinationApi"/> share, for one request.</summary>
 internal sealed class CoordinationRequest(HttpContext context, ConnectedClient client)
 {
-    private const int DefaultLimit = 50, MinRefreshSeconds = 2;
+    private const int DefaultLimit = 50,
+        MinRefreshSeconds = 2;
 
     /// <summary>The work that a caller causes per second if it repeats a request as advised.</summary>
-    private const int ReadsPerSecond = 16, ExaminedPerSecond = 1_000;
+    private const int ReadsPerSecond = 16,
+        ExaminedPerSecond = 1_000;
 
     private readonly ConcurrentDictionary<string, SessionRecord> _sessions = [];
 
@@ -30,11 +32,18 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
     public string Required(string name) => Text(name) ?? throw new FormatException($"{name}: the parameter is required");
 
     /// <summary>Gets a parameter that has one of the specified values. The first one is its default.</summary>
-    public string Choice(string name, params string[] values) => Text(name) is not { } text ? values[0] : values.Contains(text) ? text
+    public string Choice(string name, params string[] values) =>
+        Text(name) is not { } text ? values[0]
+        : values.Contains(text) ? text
         : throw new FormatException($"{name}: '{text}' is not allowed; it must be one of {string.Join(", ", values)}");
 
     public async Task<CoordinationPage> ReadAsync(
-        PartitionSessions partition, InventoryOperation operation, string name, CoordinationQuery query, CancellationToken cancellation)
+        PartitionSessions partition,
+        InventoryOperation operation,
+        string name,
+        CoordinationQuery query,
+        CancellationToken cancellation
+    )
     {
         var rows = new DataRows(partition.Client, PrimitiveKind.Inventory, name).WithReads(partition.Reads);
         var call = partition.Client.Calls.Begin(rows);
@@ -43,7 +52,8 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
         var r = new ByteReader(call.Bytes.Written);
         var page = CoordinationPage.Read(ref r);
         call.Recycle();
-        foreach (var session in page.Sessions) _sessions[partition.IdOf(session.Id)] = session;
+        foreach (var session in page.Sessions)
+            _sessions[partition.IdOf(session.Id)] = session;
         return r.Ok ? page : throw rows.Unreadable();
     }
 
@@ -58,7 +68,8 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
     /// <summary>Describes the clients of sessions in the pages that were read. Only an administrator's pages include any.</summary>
     public async Task<CoordinationJson> DescribeAsync(IEnumerable<(PartitionSessions Partition, long Session)> shown)
     {
-        var reads = shown.Distinct()
+        var reads = shown
+            .Distinct()
             .GroupBy(static one => one.Partition, one => _sessions.GetValueOrDefault(one.Partition.IdOf(one.Session)))
             .Select(static records => records.Key.DescribeAsync([.. records.OfType<SessionRecord>()], CancellationToken.None));
         var clients = (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(static described => described);
@@ -78,20 +89,25 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
         });
 
     public Task SendAsync(byte[] next, long examined, Action<Utf8JsonWriter> content) => MapApi.SendAsync(context, json =>
-    {
-        content(json);
-        if (next.Length > 0) json.WriteString("next", Convert.ToHexStringLower(next));
-        json.WriteNumber("refreshSeconds", Math.Max(MinRefreshSeconds, examined / ExaminedPerSecond));
-    });
+        {
+            content(json);
+            if (next.Length > 0)
+                json.WriteString("next", Convert.ToHexStringLower(next));
+            json.WriteNumber("refreshSeconds", Math.Max(MinRefreshSeconds, examined / ExaminedPerSecond));
+        });
 
     private static CoordinationQuery ParseQuery(HttpContext context)
     {
-        string text = context.Request.Query["limit"].ToString(), search = context.Request.Query["search"].ToString();
-        int limit = text.Length == 0 ? DefaultLimit
-            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int n) ? n : 0;
+        string text = context.Request.Query["limit"].ToString(),
+            search = context.Request.Query["search"].ToString();
+        int limit =
+            text.Length == 0 ? DefaultLimit
+            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int n) ? n
+            : 0;
         if (limit is < 1 or > CoordinationQuery.MaxPage)
             throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {CoordinationQuery.MaxPage}");
-        return search.Length <= PrimitiveRequest.MaxNameBytes ? new(default, JsonPage.BytesFrom(context), limit) { Search = search }
+        return search.Length <= PrimitiveRequest.MaxNameBytes
+            ? new(default, JsonPage.BytesFrom(context), limit) { Search = search }
             : throw new FormatException($"search: the text may have at most {PrimitiveRequest.MaxNameBytes} characters");
     }
 }

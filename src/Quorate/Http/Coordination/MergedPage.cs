@@ -16,7 +16,8 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
     /// <summary>The number of reads that may follow the first read of each partition.</summary>
     public const int MaxRefills = 64;
 
-    private const int MinShare = 8, TimeoutMillis = 3_000;
+    private const int MinShare = 8,
+        TimeoutMillis = 3_000;
 
     private readonly Comparer<byte[]> _order = Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b));
     private readonly List<(byte[] Position, T Item)> _found = [];
@@ -32,7 +33,8 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
     {
         int share = Math.Min(limit, Math.Max(MinShare, 2 * limit / partitions.Count));
         var firstReads = partitions.Select(partition => ReadAsync(partition, from, share, cancellationToken));
-        foreach (var first in await Task.WhenAll(firstReads).ConfigureAwait(false)) Add(first);
+        foreach (var first in await Task.WhenAll(firstReads).ConfigureAwait(false))
+            Add(first);
         var time = Stopwatch.StartNew();
         for (int refills = 0; _unread.Count > 0; refills++)
         {
@@ -55,7 +57,8 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
         byte[] last = [];
         foreach (var (position, item) in _found.OrderBy(static found => found.Position, _order))
         {
-            if (Next.Length > 0 && _order.Compare(position, Next) >= 0) return;
+            if (Next.Length > 0 && _order.Compare(position, Next) >= 0)
+                return;
             if (Items.Count >= limit && _order.Compare(position, last) > 0)
             {
                 Next = position;
@@ -77,7 +80,8 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
         }
         Examined += page.Examined;
         _found.AddRange(page.Items);
-        if (page.Next.Length > 0) _unread[outcome.Partition] = page.Next;
+        if (page.Next.Length > 0)
+            _unread[outcome.Partition] = page.Next;
     }
 
     private async Task<Outcome> ReadAsync(PartitionSessions partition, byte[] from, int max, CancellationToken cancellationToken)

@@ -23,14 +23,19 @@ internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> R
         var parts = await map.SplitAsync(CancellationToken.None).ConfigureAwait(false);
         var share = query with
         {
-            MaxRows = PrimitivePages.ShareOf(query.MaxRows, parts.Length), Work = Math.Max(query.Work / parts.Length, MinWork),
+            MaxRows = PrimitivePages.ShareOf(query.MaxRows, parts.Length),
+            Work = Math.Max(query.Work / parts.Length, MinWork),
         };
         var pages = await Task.WhenAll(parts.Select(part => ReadPartAsync(part, share))).ConfigureAwait(false);
         byte[]? next = pages.Select(static page => page.Next).OfType<byte[]>().Min(s_order);
-        var rows = pages.SelectMany(static page => page.Rows).Where(row => next is null || s_order.Compare(row.Key, next) < 0)
-            .OrderBy(static row => row.Key, s_order).ToList();
+        var rows = pages
+            .SelectMany(static page => page.Rows)
+            .Where(row => next is null || s_order.Compare(row.Key, next) < 0)
+            .OrderBy(static row => row.Key, s_order)
+            .ToList();
         var family = pages.Select(static page => page.Family).FirstOrDefault(static recorded => recorded.IsKnown);
-        if (rows.Count > query.MaxRows) (rows, next) = (rows[..query.MaxRows], rows[query.MaxRows].Key);
+        if (rows.Count > query.MaxRows)
+            (rows, next) = (rows[..query.MaxRows], rows[query.MaxRows].Key);
         return new(family, rows, next, parts.Length);
     }
 
@@ -54,7 +59,8 @@ internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> R
         var family = KeyFamily.From(r.Int64());
         r.Bool(); // whether the first key is text; each key is checked when it is written
         var rows = new BrowsedRow[r.Count(BrowsedRow.FixedBytes)];
-        for (int i = 0; i < rows.Length; i++) rows[i] = BrowsedRow.Read(ref r);
+        for (int i = 0; i < rows.Length; i++)
+            rows[i] = BrowsedRow.Read(ref r);
         var next = r.Sized();
         return r.Ok ? new(family, rows, next.IsEmpty ? null : next.ToArray()) : null;
     }

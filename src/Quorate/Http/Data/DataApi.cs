@@ -29,15 +29,23 @@ internal sealed class DataApi
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },
-            new("/api/entries/" + HttpRoute.CatchAll,
-                answers.Wrap(new EntryApi(member).HandleAsync)) { DisplayPathOverride = "/api/entries/NAME/KEY" },
-            new("/api/counters/" + HttpRoute.CatchAll,
-                answers.Wrap(context => CountAsync(context, member))) { DisplayPathOverride = "/api/counters/NAME" },
-            new("/api/queues/" + HttpRoute.CatchAll,
-                answers.Wrap(new QueueApi(member).HandleAsync)) { DisplayPathOverride = "/api/queues/NAME" },
+            new("/api/entries/" + HttpRoute.CatchAll, answers.Wrap(new EntryApi(member).HandleAsync))
+            {
+                DisplayPathOverride = "/api/entries/NAME/KEY",
+            },
+            new("/api/counters/" + HttpRoute.CatchAll, answers.Wrap(context => CountAsync(context, member)))
+            {
+                DisplayPathOverride = "/api/counters/NAME",
+            },
+            new("/api/queues/" + HttpRoute.CatchAll, answers.Wrap(new QueueApi(member).HandleAsync))
+            {
+                DisplayPathOverride = "/api/queues/NAME",
+            },
             new("/api/primitives", answers.Wrap(primitives.ListAsync)),
-            new("/api/primitives/" + HttpRoute.CatchAll,
-                answers.Wrap(primitives.HandleOneAsync)) { DisplayPathOverride = "/api/primitives/KIND/NAME" },
+            new("/api/primitives/" + HttpRoute.CatchAll, answers.Wrap(primitives.HandleOneAsync))
+            {
+                DisplayPathOverride = "/api/primitives/KIND/NAME",
+            },
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             .. new SessionApi(member, answers).Routes,
@@ -52,16 +60,23 @@ internal sealed class DataApi
     private static async Task CountAsync(HttpContext context, MemberClient member)
     {
         var path = DataPath.Of(context);
-        if (path.Key is not null) throw new FormatException("a counter has no entries; encode a slash in its name as %2F");
+        if (path.Key is not null)
+            throw new FormatException("a counter has no entries; encode a slash in its name as %2F");
         var counter = member.GroupOf(context).GetCounter(path.Name);
-        long value = await (HttpMethods.IsPost(context.Request.Method) ? counter.AddAsync(AmountIn(context.Request.Query["add"].ToString()))
-            : counter.GetAsync()).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json =>
-        {
-            json.WriteNumber("value", value);
-            // JavaScript rounds numbers from 2^53 on.
-            if (value is >= 1L << 53 or <= -(1L << 53)) json.WriteString("exact", value.ToString(CultureInfo.InvariantCulture));
-        }).ConfigureAwait(false);
+        long value = await (
+            HttpMethods.IsPost(context.Request.Method)
+                ? counter.AddAsync(AmountIn(context.Request.Query["add"].ToString()))
+                : counter.GetAsync()
+        ).ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                json.WriteNumber("value", value);
+                // JavaScript rounds numbers from 2^53 on.
+                if (value is >= 1L << 53 or <= -(1L << 53))
+                    json.WriteString("exact", value.ToString(CultureInfo.InvariantCulture));
+            })
+            .ConfigureAwait(false);
     }
 
     private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
@@ -72,8 +87,10 @@ internal sealed class DataApi
 
     private static long AmountIn(string text)
     {
-        if (text.Length == 0) return 1;
-        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long amount) ? amount
+        if (text.Length == 0)
+            return 1;
+        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long amount)
+            ? amount
             : throw new FormatException($"add: '{text}' is not allowed; it must be a whole number");
     }
 }

@@ -15,9 +15,11 @@ internal readonly record struct DataPath(string Name, string? Key)
     {
         RefuseDotSegments(context);
         string routed = context.Request.RouteValues["key"] as string ?? "";
-        if (routed.Length == 0) return OfQuery(context.Request.Query);
+        if (routed.Length == 0)
+            return OfQuery(context.Request.Query);
         string[] words = SplitPath(routed, context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "");
-        if (words[0].Length == 0) throw new FormatException("the name is missing");
+        if (words[0].Length == 0)
+            throw new FormatException("the name is missing");
         if (words.Length > 1 && words[1].Length == 0)
             throw new FormatException("the key is missing: add a key, or remove the trailing slash");
         return new DataPath(words[0], words.Length > 1 ? words[1] : null);
@@ -26,8 +28,10 @@ internal readonly record struct DataPath(string Name, string? Key)
     private static DataPath OfQuery(IQueryCollection query)
     {
         var (name, key) = (query["name"], query["key"]);
-        if (name.Count > 1 || key.Count > 1) throw new FormatException("the parameters 'name' and 'key' may each appear only once");
-        if (name.ToString().Length == 0) throw new FormatException("the name is missing");
+        if (name.Count > 1 || key.Count > 1)
+            throw new FormatException("the parameters 'name' and 'key' may each appear only once");
+        if (name.ToString().Length == 0)
+            throw new FormatException("the name is missing");
         return new DataPath(name.ToString(), key.Count == 0 ? null : key.ToString());
     }
 
@@ -56,7 +60,8 @@ internal readonly record struct DataPath(string Name, string? Key)
         {
             string tail = string.Join('/', sent[^count..]);
             string kept = Uri.UnescapeDataString(tail.Replace("%2F", "%252F", StringComparison.OrdinalIgnoreCase));
-            if (kept.Equals(routed, StringComparison.OrdinalIgnoreCase)) return [.. tail.Split('/', 2).Select(Uri.UnescapeDataString)];
+            if (kept.Equals(routed, StringComparison.OrdinalIgnoreCase))
+                return [.. tail.Split('/', 2).Select(Uri.UnescapeDataString)];
         }
         return [.. decoded.Select(word => word.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))];
     }

@@ -15,9 +15,16 @@ internal sealed class DataRequestRunner(int max)
     {
         try
         {
-            if (Interlocked.Increment(ref _running) <= max) await answer(context).ConfigureAwait(false);
-            else await RefuseAsync(context, 503, $"too many concurrent requests (limit {max}); nothing was changed, so try again",
-                unavailable).ConfigureAwait(false);
+            if (Interlocked.Increment(ref _running) <= max)
+                await answer(context).ConfigureAwait(false);
+            else
+                await RefuseAsync(
+                        context,
+                        503,
+                        $"too many concurrent requests (limit {max}); nothing was changed, so try again",
+                        unavailable
+                    )
+                    .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -27,9 +34,13 @@ internal sealed class DataRequestRunner(int max)
         {
             // Every release ends the refusal of a login with these words.
             bool isLoginRefused = error.Message.EndsWith("password is wrong: " + caller.User.Name, StringComparison.Ordinal);
-            var (code, reason) = !isLoginRefused ? (403, error.Message)
-                : (503, $"another member does not accept the sign-in of {caller.User.Name}: "
-                    + "upgrade all members, and copy the users file to each");
+            var (code, reason) = !isLoginRefused
+                ? (403, error.Message)
+                : (
+                    503,
+                    $"another member does not accept the sign-in of {caller.User.Name}: "
+                        + "upgrade all members, and copy the users file to each"
+                );
             await RefuseAsync(context, code, reason.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
         }
         catch (Exception error) when (StatusCodeOf(error) is { } code)
@@ -43,19 +54,20 @@ internal sealed class DataRequestRunner(int max)
     }
 
     /// <summary>Returns null for an unexpected exception, which is left to the HTTP server.</summary>
-    private static int? StatusCodeOf(Exception error) => error switch
-    {
-        BadHttpRequestException bad => bad.StatusCode,
-        ObjectDisposedException or QuorateUnavailableException => 503,
-        QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
-        NoGroupException => 404,
-        GossipGroupException => 400,
-        PrimitiveInUseException => 409,
-        QuorateOutcomeUnknownException => 504,
-        QuorateException => 502,
-        FormatException or ArgumentException or InvalidOperationException => 400,
-        _ => null,
-    };
+    private static int? StatusCodeOf(Exception error) =>
+        error switch
+        {
+            BadHttpRequestException bad => bad.StatusCode,
+            ObjectDisposedException or QuorateUnavailableException => 503,
+            QuorateNotAllowedException => 503, // a member of an older release does not accept this member's login
+            NoGroupException => 404,
+            GossipGroupException => 400,
+            PrimitiveInUseException => 409,
+            QuorateOutcomeUnknownException => 504,
+            QuorateException => 502,
+            FormatException or ArgumentException or InvalidOperationException => 400,
+            _ => null,
+        };
 
     private static Task RefuseAsync(HttpContext context, int code, string reason, Func<HttpContext, string, Task>? unavailable)
     {

@@ -32,7 +32,8 @@ internal sealed class EntryApi(MemberClient member)
     public static KeyRange RangeOf(IQueryCollection query)
     {
         string from = query["from"].ToString();
-        return KeyRange.WithPrefix(Encoding.UTF8.GetBytes(query["prefix"].ToString()))
+        return KeyRange
+            .WithPrefix(Encoding.UTF8.GetBytes(query["prefix"].ToString()))
             .From(Base64Url.IsValid(from) ? Base64Url.DecodeFromChars(from) : throw JsonPage.InvalidPosition());
     }
 
@@ -46,7 +47,8 @@ internal sealed class EntryApi(MemberClient member)
         if (query["start"].ToString() is { Length: > 0 } start)
             range = range.From(await EncodeAsync(context, map, start).ConfigureAwait(false));
         int limit = MapApi.LimitOf(query["limit"].ToString());
-        var page = await BrowsedPage.ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, ValuePreview.MaxBytes))
+        var page = await BrowsedPage
+            .ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, ValuePreview.MaxBytes))
             .ConfigureAwait(false);
         if (query["prefix"].ToString().Length + part.Length > 0 && page.Family.IsKnown && page.Family != KeyFamily.String)
             throw new FormatException($"cannot search for text: the keys of {map} are of type {page.Family}; start at a key instead");
@@ -62,18 +64,20 @@ internal sealed class EntryApi(MemberClient member)
         if (page.Rows is [var found] && found.Value.Length < found.Size && EntryJson.VersionOf(found.Version) != known)
             page = await BrowsedPage.ReadOneAsync(map, key, int.MaxValue).ConfigureAwait(false);
         await (page.Rows is not [var row] ? MapApi.NotFoundAsync(context) : MapApi.SendAsync(context, json =>
-        {
-            WriteEntry(json, map, KeysOf(page), row);
-            json.WriteBase64String("keyBase64", row.Key);
-            json.WriteNumber("size", row.Size);
-            if (EntryJson.VersionOf(row.Version) != known) json.WriteBase64String("base64", row.Value);
-        })).ConfigureAwait(false);
+                {
+                    WriteEntry(json, map, KeysOf(page), row);
+                    json.WriteBase64String("keyBase64", row.Key);
+                    json.WriteNumber("size", row.Size);
+                    if (EntryJson.VersionOf(row.Version) != known)
+                        json.WriteBase64String("base64", row.Value);
+                })).ConfigureAwait(false);
     }
 
     /// <summary>Encodes a key. A named key type spares the query for the recorded one, which may reach every partition.</summary>
     private async Task<byte[]> EncodeAsync(HttpContext context, DataRows map, string key)
     {
-        var keys = context.Request.Query["keyType"].ToString() is { Length: > 0 } type ? TextKeys.Of(type)
+        var keys = context.Request.Query["keyType"].ToString() is { Length: > 0 } type
+            ? TextKeys.Of(type)
             : (await MapApi.OpenAsync(context, member, map.Name, key).ConfigureAwait(false)).Keys;
         return keys.BytesOf(key);
     }
@@ -83,7 +87,8 @@ internal sealed class EntryApi(MemberClient member)
     private static void WritePage(Utf8JsonWriter json, DataRows map, BrowsedPage page)
     {
         var keys = KeysOf(page);
-        if (page.Family.IsKnown) json.WriteString("keyType", page.Family.ToString());
+        if (page.Family.IsKnown)
+            json.WriteString("keyType", page.Family.ToString());
         json.WriteNumber("partitions", page.Partitions);
         json.WriteStartArray("entries");
         foreach (var row in page.Rows)
@@ -94,7 +99,8 @@ internal sealed class EntryApi(MemberClient member)
             json.WriteEndObject();
         }
         json.WriteEndArray();
-        if (page.Next is { } next) json.WriteString("next", Base64Url.EncodeToString(next));
+        if (page.Next is { } next)
+            json.WriteString("next", Base64Url.EncodeToString(next));
     }
 
     /// <summary>Writes the key as text only if that text encodes to the same bytes, so that it never addresses another entry.</summary>
@@ -109,8 +115,10 @@ internal sealed class EntryApi(MemberClient member)
     {
         WriteKey(json, map, keys, row.Key);
         json.WriteString("version", EntryJson.VersionOf(row.Version));
-        if (row.IsOwned) json.WriteBoolean("ephemeral", true);
-        if (row.TtlMillis == 0) return;
+        if (row.IsOwned)
+            json.WriteBoolean("ephemeral", true);
+        if (row.TtlMillis == 0)
+            return;
         json.WriteNumber("ttlMs", row.TtlMillis);
         json.WriteNumber("remainingMs", row.RemainingMillis);
     }

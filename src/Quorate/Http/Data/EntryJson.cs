@@ -33,8 +33,11 @@ internal static class EntryJson
     /// <summary>A removed entry has neither version nor value.</summary>
     public static void Write(Utf8JsonWriter writer, MapChange<string, byte[]> change)
     {
-        if (change.Entry is { } entry) Write(writer, entry);
-        else writer.WriteString("key", change.Key);
-        if (change.Entry is null) writer.WriteBoolean("removed", true);
+        if (change.Entry is { } entry)
+            Write(writer, entry);
+        else
+            writer.WriteString("key", change.Key);
+        if (change.Entry is null)
+            writer.WriteBoolean("removed", true);
     }
 }

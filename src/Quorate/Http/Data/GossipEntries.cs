@@ -16,24 +16,27 @@ internal static class GossipEntries
             throw new FormatException("contains: a gossip map does not support this search; use prefix or start");
         var keys = TextKeys.Of(query["keyType"].ToString() is { Length: > 0 } type ? type : "string");
         var range = EntryApi.RangeOf(query);
-        if (query["start"].ToString() is { Length: > 0 } start) range = range.From(keys.BytesOf(start));
+        if (query["start"].ToString() is { Length: > 0 } start)
+            range = range.From(keys.BytesOf(start));
         var (rows, hasMore) = await map.ListPageAsync(range.First, MapApi.LimitOf(query["limit"].ToString()), context.RequestAborted)
             .ConfigureAwait(false);
-        await MapApi.SendAsync(context, json =>
-        {
-            json.WriteNumber("bytesRead", rows.Sum(static row => row.Key.Length + row.Siblings.Length));
-            json.WriteStartArray("entries");
-            foreach (var (key, siblings) in rows.TakeWhile(row => range.Contains(row.Key)))
+        await MapApi
+            .SendAsync(context, json =>
             {
-                json.WriteStartObject();
-                EntryApi.WriteKey(json, map.Primitive, keys, key);
-                WriteNewest(json, siblings);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            if (hasMore && range.Contains(rows[^1].Key))
-                json.WriteString("next", Base64Url.EncodeToString(range.After(rows[^1].Key).First));
-        }).ConfigureAwait(false);
+                json.WriteNumber("bytesRead", rows.Sum(static row => row.Key.Length + row.Siblings.Length));
+                json.WriteStartArray("entries");
+                foreach (var (key, siblings) in rows.TakeWhile(row => range.Contains(row.Key)))
+                {
+                    json.WriteStartObject();
+                    EntryApi.WriteKey(json, map.Primitive, keys, key);
+                    WriteNewest(json, siblings);
+                    json.WriteEndObject();
+                }
+                json.WriteEndArray();
+                if (hasMore && range.Contains(rows[^1].Key))
+                    json.WriteString("next", Base64Url.EncodeToString(range.After(rows[^1].Key).First));
+            })
+            .ConfigureAwait(false);
     }
 
     /// <summary>Writes the number of concurrent values, and a preview of the one that <see cref="Seen{T}.Newest"/> returns.</summary>
@@ -45,7 +48,8 @@ internal static class GossipEntries
         for (var r = new ByteReader(siblings); !r.AtEnd && r.Ok; count++)
         {
             var sibling = Sibling.Read(ref r);
-            if (count == 0 || sibling.Stamp > stamp) (stamp, newest) = (sibling.Stamp, (r.Position - sibling.Value.Length)..r.Position);
+            if (count == 0 || sibling.Stamp > stamp)
+                (stamp, newest) = (sibling.Stamp, (r.Position - sibling.Value.Length)..r.Position);
         }
         var value = siblings.AsSpan(newest);
         json.WriteNumber("siblings", count);

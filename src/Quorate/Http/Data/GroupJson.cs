@@ -5,12 +5,13 @@ namespace Quorate.Http.Data;
 /// <summary>Partition groups as JSON, for HTTP and for the command.</summary>
 internal static class GroupJson
 {
-    public static string NameOf(QuorateGroupState state) => state switch
-    {
-        QuorateGroupState.Serving => "serving",
-        QuorateGroupState.Deleting => "deleting",
-        _ => "making",
-    };
+    public static string NameOf(QuorateGroupState state) =>
+        state switch
+        {
+            QuorateGroupState.Serving => "serving",
+            QuorateGroupState.Deleting => "deleting",
+            _ => "making",
+        };
 
     public static string NameOf(QuorateReplication replication) =>
         replication == QuorateReplication.Asynchronous ? "asynchronous" : "synchronous";
@@ -29,7 +30,8 @@ internal static class GroupJson
         writer.WriteNumber("partitions", group.Partitions);
         writer.WriteNumber("replicas", group.Replicas);
         writer.WriteStartArray("members");
-        foreach (int member in group.Members) writer.WriteNumberValue(member);
+        foreach (int member in group.Members)
+            writer.WriteNumberValue(member);
         writer.WriteEndArray();
         writer.WriteString("trouble", group.Trouble);
         writer.WriteString("partitionBy", NameOf(group.PartitionBy));

@@ -23,12 +23,17 @@ internal static class InventoryJson
     {
         json.WriteString("name", request.Name);
         json.WriteBoolean("held", request.IsHeld);
-        if (request.Token is { } token) json.WriteString("token", EntryJson.VersionOf(token));
-        if (request.Since is { } since) json.WriteString("since", TimeOf(since));
-        if (request.SessionId is { } session) json.WriteString("session", SessionOf(session));
-        else json.WriteBoolean("lease", true);
+        if (request.Token is { } token)
+            json.WriteString("token", EntryJson.VersionOf(token));
+        if (request.Since is { } since)
+            json.WriteString("since", TimeOf(since));
+        if (request.SessionId is { } session)
+            json.WriteString("session", SessionOf(session));
+        else
+            json.WriteBoolean("lease", true);
         json.WriteNumber("partition", request.Partition);
-        if (request.IsShared) json.WriteBoolean("shared", true);
+        if (request.IsShared)
+            json.WriteBoolean("shared", true);
     }
 
     public static void Write(Utf8JsonWriter json, WorkItemInfo<byte[]> item)
@@ -37,7 +42,8 @@ internal static class InventoryJson
         json.WriteString("state", item.State.ToString().ToLowerInvariant());
         json.WriteNumber("attempts", item.Attempts);
         JsonText.WriteValue(json, item.Value);
-        if (item.LastError is { } error) json.WriteString("error", error);
+        if (item.LastError is { } error)
+            json.WriteString("error", error);
     }
 
     public static void WriteDepth(Utf8JsonWriter json, long items, long deadLetters)

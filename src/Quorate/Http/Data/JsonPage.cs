@@ -11,10 +11,16 @@ internal static class JsonPage
     public const int MaxExamined = 2_000;
 
     public static async Task SendAsync<T>(
-        HttpContext context, string field, IAsyncEnumerable<T> items, Func<T, string> positionOf, Action<Utf8JsonWriter, T> write,
-        Func<T, bool>? matches = null)
+        HttpContext context,
+        string field,
+        IAsyncEnumerable<T> items,
+        Func<T, string> positionOf,
+        Action<Utf8JsonWriter, T> write,
+        Func<T, bool>? matches = null
+    )
     {
-        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString()), examined = 0;
+        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString()),
+            examined = 0;
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
         string? next = null;
@@ -27,14 +33,16 @@ internal static class JsonPage
                 next = positionOf(item);
                 break;
             }
-            if (matches?.Invoke(item) == false) continue;
+            if (matches?.Invoke(item) == false)
+                continue;
             left--;
             json.WriteStartObject();
             write(json, item);
             json.WriteEndObject();
         }
         json.WriteEndArray();
-        if (next is not null) json.WriteString("next", next);
+        if (next is not null)
+            json.WriteString("next", next);
         json.WriteEndObject();
         json.Flush();
         bytes.WriteByte((byte)'\n');
@@ -42,8 +50,10 @@ internal static class JsonPage
     }
 
     /// <summary>Gets the requested position in a listing whose positions are numbers.</summary>
-    public static long NumberFrom(HttpContext context) => context.Request.Query["from"].ToString() is not { Length: > 0 } text ? 0
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long from) ? from : throw InvalidPosition();
+    public static long NumberFrom(HttpContext context) =>
+        context.Request.Query["from"].ToString() is not { Length: > 0 } text ? 0
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long from) ? from
+        : throw InvalidPosition();
 
     /// <summary>Gets the requested position in a listing whose positions are bytes in hexadecimal.</summary>
     public static byte[] BytesFrom(HttpContext context)

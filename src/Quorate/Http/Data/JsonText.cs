@@ -13,7 +13,8 @@ internal static class JsonText
     /// <summary>Uses minimal escaping, which is safe because the output is never embedded in HTML.</summary>
     public static readonly JsonWriterOptions WriterOptions = new()
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        SkipValidation = true,
     };
 
     /// <summary>The deepest nesting that System.Text.Json reads by default, and therefore the .NET client.</summary>
@@ -21,7 +22,8 @@ internal static class JsonText
 
     public static bool IsJson(ReadOnlySpan<byte> text, int maxDepth = MaxDepth)
     {
-        if (!Utf8.IsValid(text)) return false;
+        if (!Utf8.IsValid(text))
+            return false;
         try
         {
             var reader = new Utf8JsonReader(text, new JsonReaderOptions { MaxDepth = maxDepth });
@@ -44,10 +46,12 @@ internal static class JsonText
     /// <summary>Returns the content of a JSON string, or null for any other value.</summary>
     public static string? TextIn(ReadOnlySpan<byte> value)
     {
-        if (!IsJson(value)) return null;
+        if (!IsJson(value))
+            return null;
         var reader = new Utf8JsonReader(value);
         reader.Read();
-        if (reader.TokenType != JsonTokenType.String) return null;
+        if (reader.TokenType != JsonTokenType.String)
+            return null;
         try
         {
             return reader.GetString();
@@ -61,7 +65,8 @@ internal static class JsonText
     /// <summary>Replaces line breaks with spaces. This is safe because JSON strings cannot contain raw line breaks.</summary>
     public static byte[] OneLine(byte[] json)
     {
-        if (json.AsSpan().IndexOfAny((byte)'\r', (byte)'\n') < 0) return json;
+        if (json.AsSpan().IndexOfAny((byte)'\r', (byte)'\n') < 0)
+            return json;
         return [.. json.Select(b => b is (byte)'\r' or (byte)'\n' ? (byte)' ' : b)];
     }
 
@@ -80,7 +85,8 @@ internal static class JsonText
     private static byte[] EncodeString(string text)
     {
         using var bytes = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(bytes, WriterOptions)) writer.WriteStringValue(text);
+        using (var writer = new Utf8JsonWriter(bytes, WriterOptions))
+            writer.WriteStringValue(text);
         return bytes.ToArray();
     }
 }

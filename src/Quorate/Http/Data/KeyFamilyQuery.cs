@@ -14,10 +14,15 @@ internal static class KeyFamilyQuery
     /// <param name="isOptional">Whether one answer is enough, because the caller has named a key type.</param>
     /// <returns>The recorded family, if any, and whether the map is empty or its first keys are UTF-8.</returns>
     public static async Task<(KeyFamily Recorded, bool IsText)> RunAsync(
-        DataRows rows, string key, bool isOptional, CancellationToken cancellationToken)
+        DataRows rows,
+        string key,
+        bool isOptional,
+        CancellationToken cancellationToken
+    )
     {
         var parts = await rows.SplitAsync(cancellationToken).ConfigureAwait(false);
-        if (parts is [var only]) return await QueryAsync(only, cancellationToken).ConfigureAwait(false);
+        if (parts is [var only])
+            return await QueryAsync(only, cancellationToken).ConfigureAwait(false);
         var own = parts[GroupRow.PartitionOf(KeySlots.Of(Encoding.UTF8.GetBytes(key)), parts.Length)];
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var token = cancellationToken.CanBeCanceled ? abandon.Token : default; // a token would make the query wait through an outage
@@ -29,7 +34,8 @@ internal static class KeyFamilyQuery
             if (!first.IsCompletedSuccessfully || !IsEnough(await first.ConfigureAwait(false)))
                 queries.AddRange(parts.Where(part => part != own).Select(part => QueryAsync(part, token)));
             await foreach (var query in Task.WhenEach(queries).ConfigureAwait(false))
-                if (query.IsCompletedSuccessfully && await query.ConfigureAwait(false) is var answer && IsEnough(answer)) return answer;
+                if (query.IsCompletedSuccessfully && await query.ConfigureAwait(false) is var answer && IsEnough(answer))
+                    return answer;
             return (default, Array.TrueForAll(await Task.WhenAll(queries).ConfigureAwait(false), static answer => answer.IsText));
         }
         finally

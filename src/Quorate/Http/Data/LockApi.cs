@@ -10,22 +10,27 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class LockApi(MemberClient member, DataRequestRunner answers, DataRequestRunner waits)
 {
-    private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30), s_maxWait = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_defaultLease = TimeSpan.FromSeconds(30),
+        s_maxWait = TimeSpan.FromMinutes(1);
 
     /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
     public Task HandleAsync(HttpContext context) =>
-        HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, AcquireAsync)
+        HttpMethods.IsPost(context.Request.Method)
+            ? waits.RunAsync(context, AcquireAsync)
             : answers.RunAsync(context, DispatchImmediateAsync);
 
     private Task DispatchImmediateAsync(HttpContext context) =>
         context.Request.Method is "GET" or "HEAD" && DataPath.Of(context) is { Key: "requests" } path
-            ? new PrimitiveApi(member).ListRequestsAsync(context, path.Name) : HandleImmediateAsync(context);
+            ? new PrimitiveApi(member).ListRequestsAsync(context, path.Name)
+            : HandleImmediateAsync(context);
 
     private async Task AcquireAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var wait = query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
-            ? QueryDurations.Parse("wait", text) : TimeSpan.Zero;
+        var wait =
+            query["wait"].ToString() is { Length: > 0 } text && Durations.ParseSeconds(text) != 0
+                ? QueryDurations.Parse("wait", text)
+                : TimeSpan.Zero;
         if (wait > s_maxWait)
             throw new FormatException($"wait: the maximum is {s_maxWait.TotalSeconds} s; repeat the request to wait longer");
         var lease = LeaseOf(context);
@@ -33,12 +38,14 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
         var wanted = new LeasedLock(member.GroupOf(context).PartitionOf(NameOf(context)), NameOf(context));
         if (await wanted.TryAcquireAsync(who, wait, lease, context.RequestAborted).ConfigureAwait(false) is { } fence)
             await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
-        else await Reply.ErrorAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
+        else
+            await Reply.ErrorAsync(context, 409, "the lock is held by another client").ConfigureAwait(false);
     }
 
     private async Task HandleImmediateAsync(HttpContext context)
     {
-        string name = NameOf(context), method = context.Request.Method;
+        string name = NameOf(context),
+            method = context.Request.Method;
         var group = member.GroupOf(context);
         if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
         {
@@ -50,14 +57,18 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
         bool renews = HttpMethods.IsPut(method);
         var lease = renews ? LeaseOf(context) : default;
         bool done = await (renews ? held.RenewAsync(fence, lease) : held.ReleaseAsync(fence)).ConfigureAwait(false);
-        if (!done) await Reply.ErrorAsync(context, 404, "this fence no longer holds the lock: its lease has ended").ConfigureAwait(false);
-        else if (renews) await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
-        else context.Response.StatusCode = StatusCodes.Status204NoContent;
+        if (!done)
+            await Reply.ErrorAsync(context, 404, "this fence no longer holds the lock: its lease has ended").ConfigureAwait(false);
+        else if (renews)
+            await SendLeaseAsync(context, fence, lease).ConfigureAwait(false);
+        else
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private static Task SendHolderAsync(HttpContext context, Holder? holder)
     {
-        if (holder is null) return Reply.ErrorAsync(context, 404, "the lock is not held");
+        if (holder is null)
+            return Reply.ErrorAsync(context, 404, "the lock is not held");
         return MapApi.SendAsync(context, json =>
         {
             json.WriteString("holder", holder.Name);
@@ -67,10 +78,10 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
     }
 
     private static Task SendLeaseAsync(HttpContext context, long fence, TimeSpan lease) => MapApi.SendAsync(context, json =>
-    {
-        json.WriteString("fence", EntryJson.VersionOf(fence));
-        json.WriteNumber("seconds", lease.TotalSeconds);
-    });
+        {
+            json.WriteString("fence", EntryJson.VersionOf(fence));
+            json.WriteNumber("seconds", lease.TotalSeconds);
+        });
 
     private static string NameOf(HttpContext context)
     {
@@ -84,7 +95,8 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
     private static long FenceOf(HttpContext context)
     {
         string text = context.Request.Query["fence"].ToString();
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long fence) ? fence
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long fence)
+            ? fence
             : throw new FormatException($"fence: '{text}' is not allowed; it must be the value that POST returned");
     }
 }

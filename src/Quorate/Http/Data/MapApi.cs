@@ -10,33 +10,48 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class MapApi(MemberClient member, DataRequestRunner answers, MapWatch watch)
 {
-    public const int MaxBodyBytes = 1024 * 1024, PageBytes = 1024 * 1024;
-    private const int DefaultPageSize = 100, MaxEntries = 1000;
-    private const string Bytes = "application/octet-stream", Json = "application/json";
+    public const int MaxBodyBytes = 1024 * 1024,
+        PageBytes = 1024 * 1024;
+    private const int DefaultPageSize = 100,
+        MaxEntries = 1000;
+    private const string Bytes = "application/octet-stream",
+        Json = "application/json";
 
     public Task HandleAsync(HttpContext context)
     {
         // Watches are long-lived, so they have a separate concurrency limit.
         bool watches = context.Request.Headers.Accept.ToString().Contains(MapWatch.ContentType, StringComparison.OrdinalIgnoreCase);
-        return watches && HttpMethods.IsGet(context.Request.Method) ? watch.HandleAsync(context)
+        return watches && HttpMethods.IsGet(context.Request.Method)
+            ? watch.HandleAsync(context)
             : answers.RunAsync(context, HandleImmediateAsync);
     }
 
     /// <summary>Opens the map that a request names. Without the request's token, this fails when no member answers.</summary>
-    public static Task<TextMap> OpenAsync(HttpContext context, MemberClient member, string name, string key = "") => TextMap.OpenAsync(
-        member.GroupOf(context), name, context.Request.Query["keyType"].ToString(), "keyType", CancellationToken.None, key);
+    public static Task<TextMap> OpenAsync(HttpContext context, MemberClient member, string name, string key = "") =>
+        TextMap.OpenAsync(
+            member.GroupOf(context),
+            name,
+            context.Request.Query["keyType"].ToString(),
+            "keyType",
+            CancellationToken.None,
+            key
+        );
 
     private async Task HandleImmediateAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         bool reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-        if (path.Key is null && !reads) throw new FormatException("the key is missing: /api/maps/NAME/KEY");
+        if (path.Key is null && !reads)
+            throw new FormatException("the key is missing: /api/maps/NAME/KEY");
         var map = await OpenAsync(context, member, path.Name, path.Key ?? "").ConfigureAwait(false);
 
         // The request's token is not passed: a call then fails when no member responds, and a broken connection does not cancel a change.
-        await (path.Key is not { } key ? PageAsync(context, map) : reads ? GetAsync(context, map.All, key)
-            : HttpMethods.IsPut(context.Request.Method) ? PutAsync(context, map.All, key) : DeleteAsync(context, map.All, key))
-            .ConfigureAwait(false);
+        await (
+            path.Key is not { } key ? PageAsync(context, map)
+            : reads ? GetAsync(context, map.All, key)
+            : HttpMethods.IsPut(context.Request.Method) ? PutAsync(context, map.All, key)
+            : DeleteAsync(context, map.All, key)
+        ).ConfigureAwait(false);
     }
 
     // ---- An entry
@@ -52,9 +67,12 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
         context.Response.Headers.ETag = tag;
         context.Response.Headers.CacheControl = "no-cache";
         var condition = EntryCondition.ForRead(context.Request);
-        if (!condition.MatchHolds(entry.Version)) await Reply.ErrorAsync(context, 412, Changed).ConfigureAwait(false);
-        else if (!condition.NoneMatchHolds(entry.Version)) context.Response.StatusCode = StatusCodes.Status304NotModified;
-        else await Reply.BytesAsync(context, 200, entry.Value, JsonText.IsJson(entry.Value) ? Json : Bytes).ConfigureAwait(false);
+        if (!condition.MatchHolds(entry.Version))
+            await Reply.ErrorAsync(context, 412, Changed).ConfigureAwait(false);
+        else if (!condition.NoneMatchHolds(entry.Version))
+            context.Response.StatusCode = StatusCodes.Status304NotModified;
+        else
+            await Reply.BytesAsync(context, 200, entry.Value, JsonText.IsJson(entry.Value) ? Json : Bytes).ConfigureAwait(false);
     }
 
     private static async Task PutAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
@@ -62,7 +80,8 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
         var condition = EntryCondition.ForChange(context.Request);
         byte[] value = await RequestBody.ReadAsync(context, MaxBodyBytes).ConfigureAwait(false);
         bool isBytes = context.Request.ContentType?.StartsWith(Bytes, StringComparison.OrdinalIgnoreCase) ?? false;
-        if (!isBytes) value = JsonIn(value);
+        if (!isBytes)
+            value = JsonIn(value);
         TimeSpan? life = context.Request.Query["ttl"].ToString() is { Length: > 0 } ttl ? QueryDurations.Parse("ttl", ttl) : null;
         long? version = await new EntryChange(map, key, condition).SetAsync(value, life).ConfigureAwait(false);
         if (version is { } made)
@@ -70,15 +89,18 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
             context.Response.Headers.ETag = EntryCondition.TagOf(made);
             await SendAsync(context, json => json.WriteString("version", EntryJson.VersionOf(made))).ConfigureAwait(false);
         }
-        else await Reply.ErrorAsync(context, 412, condition.IsAbsent ? "the entry already exists" : Changed).ConfigureAwait(false);
+        else
+            await Reply.ErrorAsync(context, 412, condition.IsAbsent ? "the entry already exists" : Changed).ConfigureAwait(false);
     }
 
     /// <summary>Returns the body without a byte order mark. Throws <see cref="FormatException"/> if it is not JSON.</summary>
     private static byte[] JsonIn(byte[] body)
     {
         byte[] value = body is [0xEF, 0xBB, 0xBF, ..] ? body[3..] : body;
-        if (JsonText.IsJson(value)) return value;
-        string reason = JsonText.IsJson(value, int.MaxValue) ? $"the value is nested deeper than {JsonText.MaxDepth} levels"
+        if (JsonText.IsJson(value))
+            return value;
+        string reason = JsonText.IsJson(value, int.MaxValue)
+            ? $"the value is nested deeper than {JsonText.MaxDepth} levels"
             : "the value is not valid JSON (strings need quotes)";
         throw new FormatException($"{reason}; send raw bytes with Content-Type: {Bytes}");
     }
@@ -86,11 +108,15 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
     private static async Task DeleteAsync(HttpContext context, QuorateMap<string, byte[]> map, string key)
     {
         var condition = EntryCondition.ForChange(context.Request);
-        if (condition.IsAbsent) throw new FormatException("If-None-Match: * cannot be used with DELETE");
+        if (condition.IsAbsent)
+            throw new FormatException("If-None-Match: * cannot be used with DELETE");
         bool removed = await new EntryChange(map, key, condition).RemoveAsync().ConfigureAwait(false);
-        if (removed) context.Response.StatusCode = StatusCodes.Status204NoContent;
-        else if (condition.IsNone) await NotFoundAsync(context).ConfigureAwait(false);
-        else await Reply.ErrorAsync(context, 412, Changed).ConfigureAwait(false);
+        if (removed)
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        else if (condition.IsNone)
+            await NotFoundAsync(context).ConfigureAwait(false);
+        else
+            await Reply.ErrorAsync(context, 412, Changed).ConfigureAwait(false);
     }
 
     private const string Changed = "the entry was changed or removed: read it again";
@@ -107,23 +133,29 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
         string? next = null;
-        int count = 0, unreadable = 0;
+        int count = 0,
+            unreadable = 0;
         json.WriteStartObject();
         json.WriteStartArray("entries");
         await foreach (var read in part.ReadDecodedAsync(CancellationToken.None).ConfigureAwait(false))
         {
             unreadable += read.Error is null ? 0 : 1;
-            if (!read.TryGet(out var entry)) continue;
+            if (!read.TryGet(out var entry))
+                continue;
             bool isFull = count++ == max || bytes.Length + json.BytesPending > PageBytes;
-            if (isFull) next = entry.Key;
-            if (isFull) break;
+            if (isFull)
+                next = entry.Key;
+            if (isFull)
+                break;
             json.WriteStartObject();
             EntryJson.Write(json, entry);
             json.WriteEndObject();
         }
         json.WriteEndArray();
-        if (next is not null) json.WriteString("next", next);
-        if (unreadable > 0) json.WriteNumber("unreadableKeys", unreadable);
+        if (next is not null)
+            json.WriteString("next", next);
+        if (unreadable > 0)
+            json.WriteNumber("unreadableKeys", unreadable);
         json.WriteEndObject();
         json.Flush();
         bytes.WriteByte((byte)'\n');
@@ -132,9 +164,11 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
 
     public static int LimitOf(string text)
     {
-        if (text.Length == 0) return DefaultPageSize;
+        if (text.Length == 0)
+            return DefaultPageSize;
         bool isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int max);
-        return isNumber && max is > 0 and <= MaxEntries ? max
+        return isNumber && max is > 0 and <= MaxEntries
+            ? max
             : throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {MaxEntries}");
     }
 

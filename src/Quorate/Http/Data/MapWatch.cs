@@ -35,7 +35,8 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
     {
         var path = DataPath.Of(context);
         string prefix = context.Request.Query["prefix"].ToString();
-        if (path.Key is not null) throw new FormatException("a single entry cannot be watched: use /api/maps/NAME?prefix=KEY");
+        if (path.Key is not null)
+            throw new FormatException("a single entry cannot be watched: use /api/maps/NAME?prefix=KEY");
 
         // An outage or a missing permission is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
@@ -84,7 +85,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
     private static byte[] EventsOf(TextMap map, ByteWriter changed)
     {
         using var events = new MemoryStream();
-        for (var r = new ByteReader(changed.Written); !r.AtEnd;)
+        for (var r = new ByteReader(changed.Written); !r.AtEnd; )
         {
             var one = RowEvent.Read(ref r);
             string version = EntryJson.VersionOf(one.Version);
@@ -95,24 +96,28 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         return events.ToArray();
     }
 
-    private static string NameOf(RowEventKind kind) => kind switch
-    {
-        RowEventKind.Present => "put",
-        RowEventKind.Removed => "remove",
-        _ => "whole",
-    };
+    private static string NameOf(RowEventKind kind) =>
+        kind switch
+        {
+            RowEventKind.Present => "put",
+            RowEventKind.Removed => "remove",
+            _ => "whole",
+        };
 
     private static byte[] DataOf(TextMap map, in RowEvent changed, string version)
     {
-        string? key = null, field = "key";
+        string? key = null,
+            field = "key";
         if (changed.Kind is RowEventKind.Present or RowEventKind.Removed && !map.Rows.ReadKey(map.Keys, changed.Key).TryGet(out key))
             (field, key) = ("keyBytes", Convert.ToHexString(changed.Key));
         byte[]? value = changed.Kind == RowEventKind.Present ? changed.Value.ToArray() : null;
         return EntryJson.Line(json =>
         {
-            if (key is not null) json.WriteString(field, key);
+            if (key is not null)
+                json.WriteString(field, key);
             json.WriteString("version", version);
-            if (value is not null) JsonText.WriteValue(json, value);
+            if (value is not null)
+                JsonText.WriteValue(json, value);
         });
     }
 }

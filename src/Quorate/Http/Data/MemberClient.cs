@@ -42,18 +42,22 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        lock (_gate) _sweeper?.Dispose();
-        if (_client is not null) await _client.DisposeAsync().ConfigureAwait(false);
-        if (_userClients is not null) await _userClients.DisposeAsync().ConfigureAwait(false);
+        lock (_gate)
+            _sweeper?.Dispose();
+        if (_client is not null)
+            await _client.DisposeAsync().ConfigureAwait(false);
+        if (_userClients is not null)
+            await _userClients.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
-    public static string ToConnectAddress(string bound) => Address.Parse(bound, out _) switch
-    {
-        { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),
-        { Host: "::" } all => (all with { Host = "::1" }).ToString(),
-        _ => bound,
-    };
+    public static string ToConnectAddress(string bound) =>
+        Address.Parse(bound, out _) switch
+        {
+            { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),
+            { Host: "::" } all => (all with { Host = "::1" }).ToString(),
+            _ => bound,
+        };
 
     private UserClients<ConnectedClient> CreateUserClients(UsersFile users)
     {
@@ -68,15 +72,23 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     {
         bool hasPlainPort = member.ZooKeeper.Length > 0;
         string address = hasPlainPort ? member.ZooKeeper : member.SecureClients;
-        if (address.Length == 0 || member.Ended.IsCompleted) throw new QuorateUnavailableException("this member is not running");
+        if (address.Length == 0 || member.Ended.IsCompleted)
+            throw new QuorateUnavailableException("this member is not running");
         var options = new QuorateClientOptions
         {
-            ConnectionString = ToConnectAddress(address), ClientName = "HTTP of " + address, IsHidden = true,
+            ConnectionString = ToConnectAddress(address),
+            ClientName = "HTTP of " + address,
+            IsHidden = true,
             Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
         };
-        if (password is not null) (options.User, options.Password) = (user, password);
-        _disposal ??= member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,
-            TaskScheduler.Default);
+        if (password is not null)
+            (options.User, options.Password) = (user, password);
+        _disposal ??= member.Ended.ContinueWith(
+            _ => DisposeAsync().AsTask(),
+            CancellationToken.None,
+            TaskContinuationOptions.None,
+            TaskScheduler.Default
+        );
         return new ConnectedClient(ConnectionString.Apply(options));
     }
 }

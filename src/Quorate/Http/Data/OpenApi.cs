@@ -12,7 +12,8 @@ internal static class OpenApi
         string asked = (context.Request.PathBase + context.Request.Path).ToUriComponent();
         string prefix = asked[..Math.Max(0, asked.LastIndexOf(Path, StringComparison.OrdinalIgnoreCase))];
         string text = EmbeddedFiles.ReadText("openapi.json");
-        if (prefix.Length > 0) text = text.Replace("\"url\": \"/\"", $"\"url\": \"{prefix}\"", StringComparison.Ordinal);
+        if (prefix.Length > 0)
+            text = text.Replace("\"url\": \"/\"", $"\"url\": \"{prefix}\"", StringComparison.Ordinal);
         return Reply.TextAsync(context, 200, text, "application/json");
     }
 }

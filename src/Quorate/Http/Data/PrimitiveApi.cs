@@ -9,12 +9,18 @@ internal sealed class PrimitiveApi(MemberClient member)
     public Task ListAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        string prefix = query["prefix"].ToString(), part = query["contains"].ToString();
+        string prefix = query["prefix"].ToString(),
+            part = query["contains"].ToString();
         var pages = PagesOf(context, 1 + (part.Length > 0 ? JsonPage.MaxExamined : MapApi.LimitOf(query["limit"].ToString())));
         var primitives = pages.ReadFromAsync(JsonPage.BytesFrom(context), prefix, KindOf(context), CancellationToken.None);
-        return JsonPage.SendAsync(context, "primitives", primitives, static one => Convert.ToHexStringLower(one.Position),
+        return JsonPage.SendAsync(
+            context,
+            "primitives",
+            primitives,
+            static one => Convert.ToHexStringLower(one.Position),
             static (json, one) => InventoryJson.Write(json, one.Primitive),
-            one => one.Primitive.Name.Contains(part, StringComparison.Ordinal));
+            one => one.Primitive.Name.Contains(part, StringComparison.Ordinal)
+        );
     }
 
     /// <summary>Describes or deletes one primitive. A broken connection does not interrupt the deletion.</summary>
@@ -28,14 +34,20 @@ internal sealed class PrimitiveApi(MemberClient member)
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         else if (!deletes && await PagesOf(context, 1).FindAsync(kind, name, CancellationToken.None).ConfigureAwait(false) is { } found)
             await MapApi.SendAsync(context, json => InventoryJson.Write(json, found)).ConfigureAwait(false);
-        else await Reply.ErrorAsync(context, 404, $"the {path.Name} does not exist or is empty").ConfigureAwait(false);
+        else
+            await Reply.ErrorAsync(context, 404, $"the {path.Name} does not exist or is empty").ConfigureAwait(false);
     }
 
     public Task ListRequestsAsync(HttpContext context, string name)
     {
         var pages = new LockRequestPages(member.GroupOf(context), KindOf(context) ?? QuoratePrimitiveKind.Lock, name);
-        return JsonPage.SendAsync(context, "requests", pages.ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
-            static one => EntryJson.VersionOf(one.Position), static (json, one) => InventoryJson.Write(json, one.Request));
+        return JsonPage.SendAsync(
+            context,
+            "requests",
+            pages.ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
+            static one => EntryJson.VersionOf(one.Position),
+            static (json, one) => InventoryJson.Write(json, one.Request)
+        );
     }
 
     private PrimitivePages PagesOf(HttpContext context, int expected) =>

@@ -8,6 +8,6 @@ internal static class QueryDurations
         Durations.ParseSeconds(text) is >= 0.001 and <= 1e10 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
 
     /// <exception cref="FormatException">The text is not a duration.</exception>
-    public static TimeSpan Parse(string name, string text) => Parse(text)
-        ?? throw new FormatException($"{name}: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
+    public static TimeSpan Parse(string name, string text) =>
+        Parse(text) ?? throw new FormatException($"{name}: '{text}' is not allowed; it must be a duration such as {Durations.Examples}");
 }

@@ -23,8 +23,11 @@ internal sealed class QueueApi(MemberClient member)
             ("GET" or "HEAD", ["dead", var id]) => SendValueAsync(context, queue.DeadLetters, IdOf(id)),
             ("GET" or "HEAD", ["dead"]) => ListAsync(context, queue.DeadLetters),
             ("POST", ["dead", "retry"]) => RetryAllAsync(context, queue),
-            ("POST", ["dead", var id, "retry"]) =>
-                ReportAsync(context, queue.RetryDeadLetterAsync(IdOf(id)), "there is no such dead letter, or a worker has taken it"),
+            ("POST", ["dead", var id, "retry"]) => ReportAsync(
+                context,
+                queue.RetryDeadLetterAsync(IdOf(id)),
+                "there is no such dead letter, or a worker has taken it"
+            ),
             ("DELETE", ["dead"]) when context.Request.Query.ContainsKey("digest") => RemoveDigestedAsync(context, queue),
             ("DELETE", ["dead"]) => RemoveAllAsync(context, queue),
             ("DELETE", ["dead", var id]) => ReportAsync(context, queue.DeadLetters.RemoveAsync(IdOf(id)), "there is no such dead letter"),
@@ -38,9 +41,14 @@ internal sealed class QueueApi(MemberClient member)
         await MapApi.SendAsync(context, json => InventoryJson.WriteDepth(json, counts[0], counts[1])).ConfigureAwait(false);
     }
 
-    private static Task ListAsync(HttpContext context, QuorateWorkQueue<byte[]> part) => JsonPage.SendAsync(context, "items",
-        ((ConnectedWorkQueue<byte[]>)part).ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
-        static item => EntryJson.VersionOf(item.Id), InventoryJson.Write);
+    private static Task ListAsync(HttpContext context, QuorateWorkQueue<byte[]> part) =>
+        JsonPage.SendAsync(
+            context,
+            "items",
+            ((ConnectedWorkQueue<byte[]>)part).ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
+            static item => EntryJson.VersionOf(item.Id),
+            InventoryJson.Write
+        );
 
     /// <summary>Sends the exact bytes of an item. A JSON parser would round the large numbers of a value in a listing.</summary>
     private static async Task SendValueAsync(HttpContext context, QuorateWorkQueue<byte[]> part, long id)
@@ -48,7 +56,8 @@ internal sealed class QueueApi(MemberClient member)
         var items = ((ConnectedWorkQueue<byte[]>)part).ReadFromAsync(id, CancellationToken.None);
         if (await items.Take(1).ToListAsync().ConfigureAwait(false) is [var item] && item.Id == id)
             await MapApi.SendAsync(context, json => json.WriteBase64String("base64", item.Value)).ConfigureAwait(false);
-        else await Reply.ErrorAsync(context, 404, "the item has been completed, moved or removed").ConfigureAwait(false);
+        else
+            await Reply.ErrorAsync(context, 404, "the item has been completed, moved or removed").ConfigureAwait(false);
     }
 
     private static async Task RetryAllAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
@@ -70,7 +79,8 @@ internal sealed class QueueApi(MemberClient member)
         if (ids.Count > MaxDigested)
             throw new FormatException($"the queue has more than {MaxDigested} dead letters; use 'quorate queue dead remove --all'");
         var bytes = new ByteWriter();
-        foreach (long id in ids) bytes.Int64(id);
+        foreach (long id in ids)
+            bytes.Int64(id);
         return (ids, Convert.ToHexStringLower(SHA256.HashData(bytes.Written)));
     }
 
@@ -80,11 +90,13 @@ internal sealed class QueueApi(MemberClient member)
     private static async Task SendDigestAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
     {
         var (ids, digest) = await DigestAsync(DeadIdsOf(queue)).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json =>
-        {
-            json.WriteNumber("count", ids.Count);
-            json.WriteString("digest", digest);
-        }).ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                json.WriteNumber("count", ids.Count);
+                json.WriteString("digest", digest);
+            })
+            .ConfigureAwait(false);
     }
 
     /// <summary>Removes the dead letters only if their ids are those that the caller expects, and spares those that arrive later.</summary>
@@ -96,17 +108,22 @@ internal sealed class QueueApi(MemberClient member)
             await Reply.ErrorAsync(context, 412, "the dead letters are no longer the same, so nothing was changed").ConfigureAwait(false);
             return;
         }
-        long count = await Batches.CountAsync(ids.ToAsyncEnumerable(), static id => id, id => queue.DeadLetters.RemoveAsync(id))
+        long count = await Batches
+            .CountAsync(ids.ToAsyncEnumerable(), static id => id, id => queue.DeadLetters.RemoveAsync(id))
             .ConfigureAwait(false);
         await MapApi.SendAsync(context, json => json.WriteNumber("count", count)).ConfigureAwait(false);
     }
 
     private static async Task ReportAsync(HttpContext context, Task<bool> change, string failure)
     {
-        if (await change.ConfigureAwait(false)) context.Response.StatusCode = StatusCodes.Status204NoContent;
-        else await Reply.ErrorAsync(context, 404, failure).ConfigureAwait(false);
+        if (await change.ConfigureAwait(false))
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        else
+            await Reply.ErrorAsync(context, 404, failure).ConfigureAwait(false);
     }
 
-    private static long IdOf(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id
-        : throw new FormatException($"'{text}' is not the id of an item or a dead letter");
+    private static long IdOf(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id)
+            ? id
+            : throw new FormatException($"'{text}' is not the id of an item or a dead letter");
 }

@@ -8,52 +8,66 @@ namespace Quorate.Http.Data;
 /// <summary>The HTTP routes that list and end sessions, and break locks (docs/clients.md).</summary>
 internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
 {
-    private const int DefaultLimit = 100, MaxLimit = 1_000;
+    private const int DefaultLimit = 100,
+        MaxLimit = 1_000;
 
     public HttpRoute[] Routes =>
-    [
-        new("/api/sessions", runner.Wrap(ListAsync)),
-        new("/api/sessions/" + HttpRoute.CatchAll, runner.Wrap(ShowOrEndAsync)) { DisplayPathOverride = "/api/sessions/ID" },
-        new("/api/break/" + HttpRoute.CatchAll, runner.Wrap(BreakAsync)) { DisplayPathOverride = "/api/break/KIND/NAME" },
-    ];
+        [
+            new("/api/sessions", runner.Wrap(ListAsync)),
+            new("/api/sessions/" + HttpRoute.CatchAll, runner.Wrap(ShowOrEndAsync)) { DisplayPathOverride = "/api/sessions/ID" },
+            new("/api/break/" + HttpRoute.CatchAll, runner.Wrap(BreakAsync)) { DisplayPathOverride = "/api/break/KIND/NAME" },
+        ];
 
     private ConnectedSessions SessionsOf(HttpContext context) => new(member.Open(context));
 
     private async Task ListAsync(HttpContext context)
     {
         long limit = NumberOf(context, "limit", MaxLimit) ?? DefaultLimit;
-        var page = await SessionsOf(context).ListAfterAsync(TextOf(context, "after"), TextOf(context, "group"), CancellationToken.None)
-            .Take((int)limit + 1).ToListAsync(CancellationToken.None).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json =>
-        {
-            SessionJson.WriteArray(json, "sessions", page.Take((int)limit), SessionJson.Write);
-            if (page.Count > limit) json.WriteString("next", page[^2].Id);
-        }).ConfigureAwait(false);
+        var page = await SessionsOf(context)
+            .ListAfterAsync(TextOf(context, "after"), TextOf(context, "group"), CancellationToken.None)
+            .Take((int)limit + 1)
+            .ToListAsync(CancellationToken.None)
+            .ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                SessionJson.WriteArray(json, "sessions", page.Take((int)limit), SessionJson.Write);
+                if (page.Count > limit)
+                    json.WriteString("next", page[^2].Id);
+            })
+            .ConfigureAwait(false);
     }
 
     private async Task ShowOrEndAsync(HttpContext context)
     {
-        if (DataPath.Of(context) is not { Key: null, Name: var id }) throw new FormatException("the path must end with the session id");
+        if (DataPath.Of(context) is not { Key: null, Name: var id })
+            throw new FormatException("the path must end with the session id");
         string missing = $"the session {id} does not exist";
         if (await SessionsOf(context).GetAsync(id, TextOf(context, "group")).ConfigureAwait(false) is not { } session)
             await Reply.ErrorAsync(context, 404, missing).ConfigureAwait(false);
         else if (HttpMethods.IsDelete(context.Request.Method))
             await SendAsync(context, await SessionsOf(context).EndAsync(session.Id).ConfigureAwait(false), missing).ConfigureAwait(false);
-        else await ShowAsync(context, session).ConfigureAwait(false);
+        else
+            await ShowAsync(context, session).ConfigureAwait(false);
     }
 
     private async Task ShowAsync(HttpContext context, QuorateSessionInfo session)
     {
         string after = TextOf(context, "after") ?? "";
-        if (!Base64Url.IsValid(after)) throw new FormatException("after: it must be the value of 'next' in the previous page");
-        var page = await SessionsOf(context).ReadResourcesAsync(session.Id, Base64Url.DecodeFromChars(after), default)
+        if (!Base64Url.IsValid(after))
+            throw new FormatException("after: it must be the value of 'next' in the previous page");
+        var page = await SessionsOf(context)
+            .ReadResourcesAsync(session.Id, Base64Url.DecodeFromChars(after), default)
             .ConfigureAwait(false);
         var shown = session with { Resources = [.. page.Items.Select(PartitionSessions.View)], HasMoreResources = page.Next.Length > 0 };
-        await MapApi.SendAsync(context, json =>
-        {
-            SessionJson.Write(json, shown);
-            if (shown.HasMoreResources) json.WriteString("next", Base64Url.EncodeToString(page.Next));
-        }).ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                SessionJson.Write(json, shown);
+                if (shown.HasMoreResources)
+                    json.WriteString("next", Base64Url.EncodeToString(page.Next));
+            })
+            .ConfigureAwait(false);
     }
 
     private async Task BreakAsync(HttpContext context)
@@ -75,7 +89,8 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
 
     private static Task SendAsync(HttpContext context, QuorateRevocation? revocation, string missing)
     {
-        if (revocation is null) return Reply.ErrorAsync(context, 404, missing);
+        if (revocation is null)
+            return Reply.ErrorAsync(context, 404, missing);
         byte[] body = [.. EntryJson.Line(json => SessionJson.Write(json, revocation)), (byte)'\n'];
         return Reply.BytesAsync(context, StatusCodes.Status202Accepted, body, "application/json");
     }
@@ -83,7 +98,8 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
     private static string? TextOf(HttpContext context, string name) =>
         context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
 
-    private static long? NumberOf(HttpContext context, string name, long max) => TextOf(context, name) is not { } text ? null
+    private static long? NumberOf(HttpContext context, string name, long max) =>
+        TextOf(context, name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number >= 1 && number <= max ? number
         : throw new FormatException($"{name}: '{text}' is not allowed; it must be a number from 1 to {max}");
 }

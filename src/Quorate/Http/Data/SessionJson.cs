@@ -9,8 +9,9 @@ internal static class SessionJson
     public const string LockKinds = "lock, reader-writer-lock, semaphore or election";
 
     public static QuoratePrimitiveKind ParseKind(string name) =>
-        KindNames.All.Contains(name) && KindNames.Parse(name) is var kind && KindNames.HasHolders(kind) ? kind
-        : throw new ArgumentException($"the kind '{name}' is not allowed; it must be {LockKinds}");
+        KindNames.All.Contains(name) && KindNames.Parse(name) is var kind && KindNames.HasHolders(kind)
+            ? kind
+            : throw new ArgumentException($"the kind '{name}' is not allowed; it must be {LockKinds}");
 
     public static void Write(Utf8JsonWriter json, QuorateSessionInfo session)
     {
@@ -32,9 +33,11 @@ internal static class SessionJson
     {
         json.WriteString("kind", resource.Kind);
         json.WriteString("name", resource.Name);
-        if (resource.Key.Length > 0) json.WriteString("key", resource.Key);
+        if (resource.Key.Length > 0)
+            json.WriteString("key", resource.Key);
         json.WriteBoolean("waiting", resource.IsWaiting);
-        if (resource.Token != 0) json.WriteString("token", EntryJson.VersionOf(resource.Token));
+        if (resource.Token != 0)
+            json.WriteString("token", EntryJson.VersionOf(resource.Token));
     }
 
     public static void Write(Utf8JsonWriter json, QuorateRevocation revocation)

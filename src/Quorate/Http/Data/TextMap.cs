@@ -14,7 +14,13 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     /// <param name="option">The name of the option that sets the key type, for messages.</param>
     /// <param name="key">The key that the caller will use, if any. Its partition is asked for the key type first.</param>
     public static async Task<TextMap> OpenAsync(
-        QuorateGroup group, string name, string keyType, string option, CancellationToken cancellationToken, string key = "")
+        QuorateGroup group,
+        string name,
+        string keyType,
+        string option,
+        CancellationToken cancellationToken,
+        string key = ""
+    )
     {
         var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).DefaultGroup).RowsOf(PrimitiveKind.Map, name);
         var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
@@ -23,12 +29,14 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
             throw new FormatException($"the keys of {rows} are of type {recorded}, not {named.Family}: omit {option}");
         if (named is null && !recorded.IsKnown && !isText)
             throw new FormatException(
-                $"the keys of {rows} are not strings, and their type is not recorded: set {option} to {TextKeys.Types}");
+                $"the keys of {rows} are not strings, and their type is not recorded: set {option} to {TextKeys.Types}"
+            );
         return new(rows, named ?? TextKeys.Of(recorded.IsKnown ? recorded : KeyFamily.String));
     }
 
     /// <summary>Gets the keys that begin with a prefix, which only strings and bytes have.</summary>
-    public KeyRange RangeOf(string prefix) => prefix.Length == 0 ? KeyRange.All
+    public KeyRange RangeOf(string prefix) =>
+        prefix.Length == 0 ? KeyRange.All
         : Keys is not TextKeys ? KeyRange.WithPrefix(Keys.BytesOf(prefix))
         : throw new FormatException($"cannot filter by prefix: the keys of {Rows} are of type {Keys.Family}, not string");
 

@@ -16,8 +16,9 @@ internal sealed class Uploads(long budgetBytes)
     private long _bytes;
 
     /// <summary>Wraps a handler that accepts bodies of up to <paramref name="max"/> bytes, and itself rejects a longer one.</summary>
-    public RequestDelegate Wrap(RequestDelegate answer, int max) => context =>
-        HttpMethods.IsPut(context.Request.Method) ? _runner.RunAsync(context, put => RunAsync(put, answer, max)) : answer(context);
+    public RequestDelegate Wrap(RequestDelegate answer, int max) =>
+        context =>
+            HttpMethods.IsPut(context.Request.Method) ? _runner.RunAsync(context, put => RunAsync(put, answer, max)) : answer(context);
 
     /// <summary>Like <see cref="Wrap"/>, but also for methods other than PUT.</summary>
     public RequestDelegate WrapAllMethods(RequestDelegate answer, int max) => _runner.Wrap(context => RunAsync(context, answer, max));
@@ -50,12 +51,15 @@ internal sealed class Uploads(long budgetBytes)
             {
                 stalled.CancelAfter(s_idleTimeout);
                 int read = await context.Request.Body.ReadAsync(piece, stalled.Token).ConfigureAwait(false);
-                if (read == 0) return;
+                if (read == 0)
+                    return;
                 int taken = (int)Math.Min(read, kept - body.Length);
                 body.Write(piece, 0, taken);
                 if (Interlocked.Add(ref _bytes, taken) > budgetBytes && body.Length > piece.Length)
                     throw new BadHttpRequestException(
-                        "the member has no memory left for this upload, so nothing was stored; retry, or raise clientMemoryBudget", 503);
+                        "the member has no memory left for this upload, so nothing was stored; retry, or raise clientMemoryBudget",
+                        503
+                    );
             }
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)

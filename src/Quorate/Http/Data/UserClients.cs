@@ -8,7 +8,8 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
     where TClient : IAsyncDisposable
 {
     /// <summary>Each client has a thread, and its connections count against maxClientCnxns for the member's address.</summary>
-    public const int MaxClients = 16, IdleMinutes = 2;
+    public const int MaxClients = 16,
+        IdleMinutes = 2;
 
     private readonly Lock _lock = new();
     private readonly List<Entry> _entries = [];
@@ -23,7 +24,8 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
             entry.Requests++;
             return new Lease(entry.Client, () =>
             {
-                lock (_lock) (entry.Requests, entry.LastUse) = (entry.Requests - 1, time.GetUtcNow());
+                lock (_lock)
+                    (entry.Requests, entry.LastUse) = (entry.Requests - 1, time.GetUtcNow());
             });
         }
     }
@@ -34,23 +36,30 @@ internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProv
         var idleSince = time.GetUtcNow().AddMinutes(-IdleMinutes);
         lock (_lock)
         {
-            _entries.FindAll(entry => findUser(entry.User.Name)?.Secret != entry.User.Secret
-                || (entry.Requests == 0 && entry.LastUse <= idleSince)).ForEach(Close);
+            _entries
+                .FindAll(entry =>
+                    findUser(entry.User.Name)?.Secret != entry.User.Secret || (entry.Requests == 0 && entry.LastUse <= idleSince)
+                )
+                .ForEach(Close);
         }
     }
 
     public ValueTask DisposeAsync()
     {
-        lock (_lock) return new(Task.WhenAll(_entries.ToArray().Select(CloseAsync)));
+        lock (_lock)
+            return new(Task.WhenAll(_entries.ToArray().Select(CloseAsync)));
     }
 
     private Entry Add(User user)
     {
         if (_entries.Count == MaxClients)
         {
-            Close(_entries.Where(static entry => entry.Requests == 0).MinBy(static entry => entry.LastUse)
-                ?? throw new QuorateUnavailableException(
-                    $"too many users have requests in progress (limit {MaxClients}); nothing was changed, so try again"));
+            Close(
+                _entries.Where(static entry => entry.Requests == 0).MinBy(static entry => entry.LastUse)
+                    ?? throw new QuorateUnavailableException(
+                        $"too many users have requests in progress (limit {MaxClients}); nothing was changed, so try again"
+                    )
+            );
         }
         _entries.Add(new Entry(user, connect(user)));
         return _entries[^1];

@@ -6,13 +6,15 @@ namespace Quorate.Http.Overview;
 /// <summary>Explains what to do about each problem that <see cref="ClusterSummary"/> reports (docs/troubleshooting.md).</summary>
 internal static class ClusterAdvice
 {
-    private const string Problems = "troubleshooting.md#cluster-problems", LostMachines = "operations.md#lost-machines";
+    private const string Problems = "troubleshooting.md#cluster-problems",
+        LostMachines = "operations.md#lost-machines";
 
     /// <summary>Lists the advice, errors first.</summary>
     public static IReadOnlyList<Advice> Of(StatusSnapshot snapshot)
     {
         var s = snapshot.Status;
-        if (s.Role == "removed") return [Removed(s)];
+        if (s.Role == "removed")
+            return [Removed(s)];
         return [.. OfAvailability(snapshot).Concat(ResourceAdvice.Of(snapshot)).OrderBy(static advice => advice.Level != Error)];
     }
 
@@ -24,56 +26,99 @@ internal static class ClusterAdvice
     {
         var s = snapshot.Status;
         MemberView[] missing = [.. s.Members.Where(static m => !m.Linked)];
-        if (s.Role == "forming") return [Forming(missing)];
-        if (snapshot.SpareVoters < 0) return [NoQuorum(s, missing)];
+        if (s.Role == "forming")
+            return [Forming(missing)];
+        if (snapshot.SpareVoters < 0)
+            return [NoQuorum(s, missing)];
         var absent = missing.Select(m => Missing(s, m));
         return s.Serving ? absent.Concat(OfReplicas(s)).Concat(GroupAdvice.Of(s)) : absent.Prepend(NotServing(s, missing));
     }
 
-    private static Advice Removed(MemberStatus s) => new("removed", Error, "This member was removed", "operations.md#change-members",
-    [
-        new("Stop this member, and point its clients at the remaining members. A removed member does not exit by itself."),
-        s.Protocol == "pbft" ? Replace(s.Id)
-            : new("To use it again, add it through a member of the cluster.", $"quorate members add {s.Id} {s.Peer} --http HOST:PORT"),
-    ]);
+    private static Advice Removed(MemberStatus s) =>
+        new(
+            "removed",
+            Error,
+            "This member was removed",
+            "operations.md#change-members",
+            [
+                new("Stop this member, and point its clients at the remaining members. A removed member does not exit by itself."),
+                s.Protocol == "pbft"
+                    ? Replace(s.Id)
+                    : new(
+                        "To use it again, add it through a member of the cluster.",
+                        $"quorate members add {s.Id} {s.Peer} --http HOST:PORT"
+                    ),
+            ]
+        );
 
-    private static Advice Forming(MemberView[] missing) => new("forming", Warning, "The cluster has not formed yet", Problems,
-    [
-        new("A new cluster forms only when all of its members are connected."), .. Reconnect(missing),
-        new("Give all members the same member list and protocol. The log names a setting that differs."),
-        new("If the cluster existed before, this member has started without its data. Check its --data setting, and do not empty the "
-            + "data directory of any other member."),
-    ]);
+    private static Advice Forming(MemberView[] missing) =>
+        new(
+            "forming",
+            Warning,
+            "The cluster has not formed yet",
+            Problems,
+            [
+                new("A new cluster forms only when all of its members are connected."),
+                .. Reconnect(missing),
+                new("Give all members the same member list and protocol. The log names a setting that differs."),
+                new(
+                    "If the cluster existed before, this member has started without its data. Check its --data setting, and do not empty the "
+                        + "data directory of any other member."
+                ),
+            ]
+        );
 
-    private static Advice NoQuorum(MemberStatus s, MemberView[] missing) => new("no-quorum", Error,
-        $"No quorum: this member reaches {s.Members.Count(m => m.Voter && m.Linked)} of {s.Members.Count(m => m.Voter)} voters",
-        LostMachines,
-    [
-        .. Reconnect(missing),
-        new("If the missing members are running and serve clients, this member is cut off from them. Repair the network, and do not "
-            + "recover anything. Service resumes automatically when a quorum is connected."),
-        LastResort(s),
-    ]);
+    private static Advice NoQuorum(MemberStatus s, MemberView[] missing) =>
+        new(
+            "no-quorum",
+            Error,
+            $"No quorum: this member reaches {s.Members.Count(m => m.Voter && m.Linked)} of {s.Members.Count(m => m.Voter)} voters",
+            LostMachines,
+            [
+                .. Reconnect(missing),
+                new(
+                    "If the missing members are running and serve clients, this member is cut off from them. Repair the network, and do not "
+                        + "recover anything. Service resumes automatically when a quorum is connected."
+                ),
+                LastResort(s),
+            ]
+        );
 
-    private static AdviceStep LastResort(MemberStatus s) => s switch
-    {
-        { Protocol: "pbft" or "caspaxos" } =>
-            new($"Do not empty any data directory. A {s.Protocol} cluster cannot be recovered from the data of one member."),
-        { Storage: "memory" } => new("The data is only in memory. If most members have lost it, stop all members and start them again. "
-            + "The cluster then starts empty.", IsLastResort: true),
-        _ => new("Only if the data of most members is permanently lost: copy the remaining data directories, stop the member with the "
-            + "highest log index, and create a new cluster from its data. This can lose acknowledged writes. Never start the lost members "
-            + "with their old data afterward.", "quorate recover --data DIR", IsLastResort: true),
-    };
+    private static AdviceStep LastResort(MemberStatus s) =>
+        s switch
+        {
+            { Protocol: "pbft" or "caspaxos" } => new(
+                $"Do not empty any data directory. A {s.Protocol} cluster cannot be recovered from the data of one member."
+            ),
+            { Storage: "memory" } => new(
+                "The data is only in memory. If most members have lost it, stop all members and start them again. "
+                    + "The cluster then starts empty.",
+                IsLastResort: true
+            ),
+            _ => new(
+                "Only if the data of most members is permanently lost: copy the remaining data directories, stop the member with the "
+                    + "highest log index, and create a new cluster from its data. This can lose acknowledged writes. Never start the lost members "
+                    + "with their old data afterward.",
+                "quorate recover --data DIR",
+                IsLastResort: true
+            ),
+        };
 
     private static Advice Missing(MemberStatus s, MemberView m)
     {
         List<AdviceStep> steps = [.. Reconnect([m])];
-        if ((s.ClusterMayFail ?? s.MayFail) <= 0) steps.Add(new("Do not stop or restart another member until it is back."));
+        if ((s.ClusterMayFail ?? s.MayFail) <= 0)
+            steps.Add(new("Do not stop or restart another member until it is back."));
         if (s.Serving && !IsRingAlone(s))
         {
-            var lost = s.Protocol == "pbft" ? Replace(m.Id) : new("If its disk is lost, start it with an empty data directory and the same "
-                + "settings. Remove it only if it will never return.", Command(s, $"members remove {m.Id}"));
+            var lost =
+                s.Protocol == "pbft"
+                    ? Replace(m.Id)
+                    : new(
+                        "If its disk is lost, start it with an empty data directory and the same "
+                            + "settings. Remove it only if it will never return.",
+                        Command(s, $"members remove {m.Id}")
+                    );
             if (s.Groups.Any(static g => g.Unavailable > 0))
                 steps.Add(new("Keep its data directory. It may hold the only copy of an unavailable partition (see Groups)."));
             steps.Add(lost with { IsLastResort = true });
@@ -81,22 +126,33 @@ internal static class ClusterAdvice
         return new Advice("missing", Warning, $"Member {m.Id} is missing", Problems, steps);
     }
 
-    private static AdviceStep Replace(int id) => new("To replace it, create a new key with quorate keys new. Then approve the printed line "
-        + $"for member {id} at more than a third of the members.", "quorate members approve --http HOST:PORT LINE");
+    private static AdviceStep Replace(int id) =>
+        new(
+            "To replace it, create a new key with quorate keys new. Then approve the printed line "
+                + $"for member {id} at more than a third of the members.",
+            "quorate members approve --http HOST:PORT LINE"
+        );
 
-    private static IEnumerable<AdviceStep> Reconnect(MemberView[] missing) => missing.GroupBy(static m => RemedyFor(m.Why)).Select(
-        same => new AdviceStep($"{Capitalize(JoinWithAnd([.. same.Select(m => $"member {m.Id} at {m.Address}")]))}: {same.Key}"));
+    private static IEnumerable<AdviceStep> Reconnect(MemberView[] missing) =>
+        missing
+            .GroupBy(static m => RemedyFor(m.Why))
+            .Select(same => new AdviceStep(
+                $"{Capitalize(JoinWithAnd([.. same.Select(m => $"member {m.Id} at {m.Address}")]))}: {same.Key}"
+            ));
 
     private static string RemedyFor(string reason)
     {
         bool Has(string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
-        if (Has("connection refused")) return "the process is not running. Start it with its usual command and data.";
+        if (Has("connection refused"))
+            return "the process is not running. Start it with its usual command and data.";
         if (Has("does not answer"))
             return "the port is open, but the process is paused or stalled. Resume it (kill -CONT PID), check for swapping, or restart it.";
         if (Has("no answer") || Has("no route"))
             return "there is no response. Check whether the machine is down, the process is paused, or a firewall drops the traffic.";
-        if (Has("no such host")) return "the host name does not resolve. Repair DNS, or correct the address in --members.";
-        if (Has("certificate") || Has("TLS")) return "TLS fails. All members need valid certificates from a CA that the others trust.";
+        if (Has("no such host"))
+            return "the host name does not resolve. Repair DNS, or correct the address in --members.";
+        if (Has("certificate") || Has("TLS"))
+            return "TLS fails. All members need valid certificates from a CA that the others trust.";
         if (Has("refuses") || Has("cluster"))
             return "the link is refused. Compare the cluster ID, data directory and member list on both sides. Their logs give the reason.";
         return "check that the process is running and reachable. If it has stopped, start it with its usual command.";
@@ -104,49 +160,88 @@ internal static class ClusterAdvice
 
     private static Advice NotServing(MemberStatus s, MemberView[] missing)
     {
-        if (s.WaitingFor == Readiness.OldLocks) return OldLocks();
+        if (s.WaitingFor == Readiness.OldLocks)
+            return OldLocks();
         if (s.Leader == 0 && s.Members.Count(m => m.Voter && !s.WithoutVote.Contains(m.Id)) < s.VotersNeeded)
         {
-            return new Advice("data-lost", Error, "Too many members came back without their data", LostMachines,
-                [new("Do not empty any data directory. If a member's old disk still exists, start that member with it."), LastResort(s)]);
+            return new Advice(
+                "data-lost",
+                Error,
+                "Too many members came back without their data",
+                LostMachines,
+                [new("Do not empty any data directory. If a member's old disk still exists, start that member with it."), LastResort(s)]
+            );
         }
-        string wait = IsRingAlone(s) ? "The members are forming a new ring, which usually takes a few seconds."
+        string wait =
+            IsRingAlone(s) ? "The members are forming a new ring, which usually takes a few seconds."
             : s.Change.Length > 0 ? $"{Capitalize(s.Change)}."
             : s.Leader == 0 ? "Enough voters are connected. An election usually takes a few seconds."
             : "The member serves again when it has caught up with a leader that has a quorum. Clients can use the other members meanwhile.";
         string check = missing.Length > 0 ? "bring back the missing members, and check" : "check";
-        return new Advice("not-serving", Error, "This member is not serving", Problems,
-        [
-            new(wait),
-            new($"If this lasts, {check} that all members can reach each other and that their logs report no stalls.",
-                Command(s, "status --verbose")),
-        ]);
+        return new Advice(
+            "not-serving",
+            Error,
+            "This member is not serving",
+            Problems,
+            [
+                new(wait),
+                new(
+                    $"If this lasts, {check} that all members can reach each other and that their logs report no stalls.",
+                    Command(s, "status --verbose")
+                ),
+            ]
+        );
     }
 
-    private static Advice OldLocks() => new("restored", Warning, "The cluster was restored or recovered", "backup.md#after-a-restore",
-        [new("Wait, and do not restart this member. Clients are admitted when the old locks have timed out, after 40 s by default.")]);
+    private static Advice OldLocks() =>
+        new(
+            "restored",
+            Warning,
+            "The cluster was restored or recovered",
+            "backup.md#after-a-restore",
+            [new("Wait, and do not restart this member. Clients are admitted when the old locks have timed out, after 40 s by default.")]
+        );
 
     private static IEnumerable<Advice> OfReplicas(MemberStatus s)
     {
         foreach (var m in s.Members.Where(static m => m is { Linked: true, Lags: true }))
         {
-            yield return new Advice("lag", Warning, $"Member {m.Id} is behind", Problems,
-            [
-                new("A member catches up automatically. Do not stop another member meanwhile."),
-                new("If the lag grows, check its disk, processor and network. Its log names the cause of a stalled event loop."),
-            ]);
+            yield return new Advice(
+                "lag",
+                Warning,
+                $"Member {m.Id} is behind",
+                Problems,
+                [
+                    new("A member catches up automatically. Do not stop another member meanwhile."),
+                    new("If the lag grows, check its disk, processor and network. Its log names the cause of a stalled event loop."),
+                ]
+            );
         }
         foreach (int id in s.WithoutVote)
         {
-            yield return new Advice("without-vote", Warning, $"Member {id} restarted without its data", LostMachines,
-            [
-                s.Protocol == "pbft" ? Replace(id) : new("It copies the data from the leader, and then regains its vote automatically."),
-                new("Until then, do not stop another member or empty its data directory."),
-            ]);
+            yield return new Advice(
+                "without-vote",
+                Warning,
+                $"Member {id} restarted without its data",
+                LostMachines,
+                [
+                    s.Protocol == "pbft"
+                        ? Replace(id)
+                        : new("It copies the data from the leader, and then regains its vote automatically."),
+                    new("Until then, do not stop another member or empty its data directory."),
+                ]
+            );
         }
-        if (s.WaitingFor.Length == 0) yield break;
-        yield return s.WaitingFor == Readiness.OldLocks ? OldLocks()
-            : new Advice("not-ready", Warning, "This member is still catching up", "operations.md#when-a-member-is-ready",
-                [new($"It is waiting for {s.WaitingFor}. In a rolling restart, do not stop the next member yet.")]);
+        if (s.WaitingFor.Length == 0)
+            yield break;
+        yield return s.WaitingFor == Readiness.OldLocks
+            ? OldLocks()
+            : new Advice(
+                "not-ready",
+                Warning,
+                "This member is still catching up",
+                "operations.md#when-a-member-is-ready",
+                [new($"It is waiting for {s.WaitingFor}. In a rolling restart, do not stop the next member yet.")]
+            );
     }
 }

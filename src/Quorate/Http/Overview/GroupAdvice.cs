@@ -6,7 +6,8 @@ internal static class GroupAdvice
     public static IEnumerable<Advice> Of(MemberStatus s)
     {
         GroupStatus[] groups = [.. s.Groups.Where(static g => ClusterSummary.ProblemOf(g) is not null)];
-        if (groups.Length == 0) yield break;
+        if (groups.Length == 0)
+            yield break;
         string title = groups.Length == 1 ? $"Group {groups[0].Name} needs attention" : $"{groups.Length} groups need attention";
         yield return new Advice("groups", ClusterSummary.Warning, title, "groups.md#monitoring-and-recovery", [.. Steps(s, groups)]);
     }
@@ -18,19 +19,28 @@ internal static class GroupAdvice
         yield return s.Members.Any(static m => !m.Linked)
             ? new("Bring back the missing members. Their replicas then catch up, and partitions without a leader elect one.")
             : new("New groups, elections and replicas that are catching up need no action. Check that they make progress.");
-        if (Any("closed")) yield return new("Read the log of the member that closed its replica. Usually, you must restart that member.");
-        if (Any("emptied")) yield return new("Write the data of the emptied partitions again. Restart only one member at a time.");
+        if (Any("closed"))
+            yield return new("Read the log of the member that closed its replica. Usually, you must restart that member.");
+        if (Any("emptied"))
+            yield return new("Write the data of the emptied partitions again. Restart only one member at a time.");
         if (Any("single copy") || Any("fewer than"))
             yield return new("If replicas stay missing, add members or change their number.", "quorate groups set NAME --replicas N");
         if (Any("cannot elect a leader"))
         {
-            yield return new("Do not empty another data directory. Stop the member that has the last copy, and recover the group on its "
-                + "machine. This can lose acknowledged writes.", "quorate recover --data DIR --group NAME", IsLastResort: true);
+            yield return new(
+                "Do not empty another data directory. Stop the member that has the last copy, and recover the group on its "
+                    + "machine. This can lose acknowledged writes.",
+                "quorate recover --data DIR --group NAME",
+                IsLastResort: true
+            );
         }
         if (groups.Any(static g => g.Protocol == Wire.GroupRow.PrimaryBackup && Has(g, "no leader")))
         {
-            yield return new("Only if the last replica with all data is permanently lost, promote another one. This can lose "
-                + "acknowledged writes.", "quorate groups promote NAME --partition N --member ID", IsLastResort: true);
+            yield return new(
+                "Only if the last replica with all data is permanently lost, promote another one. This can lose " + "acknowledged writes.",
+                "quorate groups promote NAME --partition N --member ID",
+                IsLastResort: true
+            );
         }
     }
 }

@@ -20,7 +20,8 @@ internal sealed class HistoryRing<T>(int capacity)
         long count = Volatile.Read(ref _count);
         var items = new List<T>();
         for (long position = Math.Max(from, count - capacity); position < count; position++)
-            if (Volatile.Read(ref _slots[position % capacity]) is { } slot && slot.Position == position) items.Add(slot.Item);
+            if (Volatile.Read(ref _slots[position % capacity]) is { } slot && slot.Position == position)
+                items.Add(slot.Item);
         return (items, count);
     }
 }

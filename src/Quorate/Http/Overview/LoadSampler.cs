@@ -16,7 +16,12 @@ internal sealed class LoadSampler
     private const long MinMicros = 500_000;
 
     private static readonly TimedOperation[] s_requests =
-        [TimedOperation.TypedRead, TimedOperation.TypedWrite, TimedOperation.ZooKeeperRead, TimedOperation.ZooKeeperWrite];
+    [
+        TimedOperation.TypedRead,
+        TimedOperation.TypedWrite,
+        TimedOperation.ZooKeeperRead,
+        TimedOperation.ZooKeeperWrite,
+    ];
 
     private readonly long[] _buckets = new long[LatencyHistogram.BoundsMicros.Length + 1];
     private long? _at;
@@ -26,17 +31,20 @@ internal sealed class LoadSampler
     public LoadSample? Take(Instant now, long requests, TurnLatencies latencies, MemberStatus status)
     {
         long micros = now.Micros - (_at ??= now.Micros);
-        if (micros < MinMicros) return null;
+        if (micros < MinMicros)
+            return null;
         double rate = Math.Round(Math.Max(0, requests - _requests) * 1e6 / micros, 1); // ZooKeeper's srst resets the counter
         (_at, _requests) = (now.Micros, requests);
         Span<long> added = stackalloc long[_buckets.Length];
         for (int i = 0; i < added.Length; i++)
         {
             long total = 0;
-            foreach (var operation in s_requests) total += latencies.Of(operation).Counts[i];
+            foreach (var operation in s_requests)
+                total += latencies.Of(operation).Counts[i];
             (added[i], _buckets[i]) = (total - _buckets[i], total);
         }
-        double? others = status.Members.All(static m => m.RequestsPerSecond is null) ? null
+        double? others = status.Members.All(static m => m.RequestsPerSecond is null)
+            ? null
             : status.Members.Where(m => m.Id != status.Id).Sum(static m => (double)Math.Max(0, m.RequestsPerSecond ?? 0));
         return new LoadSample(now.WallMillis, rate, rate + others, Quantile(added, 0.5), Quantile(added, 0.99));
     }
@@ -45,14 +53,17 @@ internal sealed class LoadSampler
     internal static double? Quantile(ReadOnlySpan<long> buckets, double quantile)
     {
         long total = 0;
-        foreach (long count in buckets) total += count;
-        if (total == 0) return null;
+        foreach (long count in buckets)
+            total += count;
+        if (total == 0)
+            return null;
         var bounds = LatencyHistogram.BoundsMicros;
         double rank = total * quantile;
         for (int i = 0; i < bounds.Length; rank -= buckets[i++])
         {
             int lower = i == 0 ? 0 : bounds[i - 1];
-            if (rank <= buckets[i]) return Math.Round(lower + (bounds[i] - lower) * rank / buckets[i]) / 1000;
+            if (rank <= buckets[i])
+                return Math.Round(lower + (bounds[i] - lower) * rank / buckets[i]) / 1000;
         }
         return bounds[^1] / 1000.0;
     }

@@ -11,7 +11,8 @@ namespace Quorate.Http.Overview;
 /// </summary>
 internal sealed class MemberHistory
 {
-    public const int MaxSamples = 900, MaxEvents = 200;
+    public const int MaxSamples = 900,
+        MaxEvents = 200;
 
     private readonly LoadSampler _sampler = new();
     private volatile StatusSnapshot? _latest;
@@ -34,21 +35,25 @@ internal sealed class MemberHistory
         if (metrics is MemberMetrics)
         {
             details = details.Select(known => known.WithReports(member, before?.DetailsOf(known.Id)));
-            if (member.Formed) status = MemberViews.WithQuorum(status, member.Sessions.Configuration);
+            if (member.Formed)
+                status = MemberViews.WithQuorum(status, member.Sessions.Configuration);
         }
         var snapshot = new StatusSnapshot(now, status, [.. details])
         {
             BackupMillis = metrics is MemberMetrics ? member.Loads.Backup.Millis : 0,
         };
-        foreach (var change in StatusChanges.Between(before, snapshot)) Events.Add(change);
-        if (_sampler.Take(now, RequestsOf(metrics), latencies, status) is { } sample) Samples.Add(sample);
+        foreach (var change in StatusChanges.Between(before, snapshot))
+            Events.Add(change);
+        if (_sampler.Take(now, RequestsOf(metrics), latencies, status) is { } sample)
+            Samples.Add(sample);
         _latest = snapshot;
     }
 
-    private static long RequestsOf(LoopMetrics metrics) => metrics switch
-    {
-        RegisterMetrics registers => registers.Answered,
-        RingMetrics ring => ring.Messages,
-        _ => ((MemberMetrics)metrics).Received,
-    };
+    private static long RequestsOf(LoopMetrics metrics) =>
+        metrics switch
+        {
+            RegisterMetrics registers => registers.Answered,
+            RingMetrics ring => ring.Messages,
+            _ => ((MemberMetrics)metrics).Received,
+        };
 }

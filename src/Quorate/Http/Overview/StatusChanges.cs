@@ -22,19 +22,26 @@ internal static class StatusChanges
 
     public static IEnumerable<ClusterEvent> Between(StatusSnapshot? before, StatusSnapshot after)
     {
-        IEnumerable<(string Level, string Text)> changes = before is null ? [(Info, $"Member {after.Status.Id} started")] :
-        [
-            .. OfPause(before, after), .. OfMembers(before.Status, after.Status), .. OfQuorum(before, after),
-            .. OfLeader(before.Status, after.Status), .. OfService(before.Status, after.Status), .. OfReports(before, after),
-            .. Limit([.. OfGroups(before.Status, after.Status)]),
-        ];
+        IEnumerable<(string Level, string Text)> changes = before is null
+            ? [(Info, $"Member {after.Status.Id} started")]
+            :
+            [
+                .. OfPause(before, after),
+                .. OfMembers(before.Status, after.Status),
+                .. OfQuorum(before, after),
+                .. OfLeader(before.Status, after.Status),
+                .. OfService(before.Status, after.Status),
+                .. OfReports(before, after),
+                .. Limit([.. OfGroups(before.Status, after.Status)]),
+            ];
         return changes.Select(change => new ClusterEvent(after.At.WallMillis, change.Level, change.Text));
     }
 
     private static IEnumerable<(string, string)> OfPause(StatusSnapshot before, StatusSnapshot after)
     {
         long micros = after.At.Micros - before.At.Micros;
-        if (micros > PauseMicros) yield return (Warning, $"This member was paused or stalled for about {micros / 1_000_000} s");
+        if (micros > PauseMicros)
+            yield return (Warning, $"This member was paused or stalled for about {micros / 1_000_000} s");
     }
 
     private static IEnumerable<(string, string)> OfMembers(MemberStatus before, MemberStatus after)
@@ -44,12 +51,16 @@ internal static class StatusChanges
         {
             if (before.Members.FirstOrDefault(known => known.Id == m.Id) is not { } old)
             {
-                if (hadMembership) yield return (Info, $"Member {m.Id} was added to the cluster");
+                if (hadMembership)
+                    yield return (Info, $"Member {m.Id} was added to the cluster");
                 continue;
             }
-            if (old.Linked && !m.Linked) yield return (Warning, $"Lost contact with {DescribeMembers([m])}");
-            if (!old.Linked && m.Linked) yield return (Ok, $"Member {m.Id} is connected");
-            if (hadMembership && old.Voter != m.Voter) yield return (Info, $"Member {m.Id} became a {(m.Voter ? "voter" : "learner")}");
+            if (old.Linked && !m.Linked)
+                yield return (Warning, $"Lost contact with {DescribeMembers([m])}");
+            if (!old.Linked && m.Linked)
+                yield return (Ok, $"Member {m.Id} is connected");
+            if (hadMembership && old.Voter != m.Voter)
+                yield return (Info, $"Member {m.Id} became a {(m.Voter ? "voter" : "learner")}");
             if (m.Linked && IsFull(before, old) != IsFull(after, m))
                 yield return IsFull(after, m) ? (Error, $"The disk of member {m.Id} is full") : (Ok, $"Member {m.Id} has disk space again");
         }
@@ -59,24 +70,34 @@ internal static class StatusChanges
 
     private static IEnumerable<(string, string)> OfQuorum(StatusSnapshot before, StatusSnapshot after)
     {
-        if (before.Status.Role == "forming" && after.Status.Role != "forming") yield return (Ok, "This member joined the cluster");
-        if (before.SpareVoters >= 0 && after.SpareVoters < 0) yield return (Error, "Quorum lost: too few voters are reachable");
-        if (before.SpareVoters < 0 && after.SpareVoters >= 0) yield return (Ok, "Quorum regained");
+        if (before.Status.Role == "forming" && after.Status.Role != "forming")
+            yield return (Ok, "This member joined the cluster");
+        if (before.SpareVoters >= 0 && after.SpareVoters < 0)
+            yield return (Error, "Quorum lost: too few voters are reachable");
+        if (before.SpareVoters < 0 && after.SpareVoters >= 0)
+            yield return (Ok, "Quorum regained");
     }
 
     private static IEnumerable<(string, string)> OfLeader(MemberStatus before, MemberStatus after)
     {
-        if ((before.Term, before.Leader) == (after.Term, after.Leader)) yield break;
+        if ((before.Term, before.Leader) == (after.Term, after.Leader))
+            yield break;
         if (after.Protocol.StartsWith("totem", StringComparison.Ordinal))
         {
-            if (before.Term != after.Term) yield return (Info, "The members formed a new ring");
+            if (before.Term != after.Term)
+                yield return (Info, "The members formed a new ring");
         }
         else if (after.Leader != 0)
         {
-            yield return (Info, after.Protocol == "pbft" ? $"Member {after.Leader} became the primary"
-                : $"Member {after.Leader} was elected leader in term {after.Term}");
+            yield return (
+                Info,
+                after.Protocol == "pbft"
+                    ? $"Member {after.Leader} became the primary"
+                    : $"Member {after.Leader} was elected leader in term {after.Term}"
+            );
         }
-        else if (before.Leader != 0) yield return (Warning, $"Member {before.Leader} is no longer the leader");
+        else if (before.Leader != 0)
+            yield return (Warning, $"Member {before.Leader} is no longer the leader");
     }
 
     private static IEnumerable<(string, string)> OfService(MemberStatus before, MemberStatus after)
@@ -85,14 +106,16 @@ internal static class StatusChanges
             yield return after.Serving ? (Ok, "This member is serving clients") : (Error, "This member stopped serving clients");
         if (before.WritesRefused != after.WritesRefused)
             yield return after.WritesRefused ? (Error, "Writes are refused: too many disks are full") : (Ok, "Enough disks have space");
-        if (before.Damaged > 0 && after.Damaged == 0) yield return (Ok, "This member's log has no damaged entries anymore");
+        if (before.Damaged > 0 && after.Damaged == 0)
+            yield return (Ok, "This member's log has no damaged entries anymore");
     }
 
     private static IEnumerable<(string, string)> OfReports(StatusSnapshot before, StatusSnapshot after)
     {
         foreach (var m in after.Members)
         {
-            if (m.MissingSince is not null || before.DetailsOf(m.Id) is not { } old) continue;
+            if (m.MissingSince is not null || before.DetailsOf(m.Id) is not { } old)
+                continue;
             if (old.MemoryLevel != m.MemoryLevel)
             {
                 yield return m.MemoryLevel switch
@@ -102,7 +125,8 @@ internal static class StatusChanges
                     _ => (Ok, $"Member {m.Id} has enough memory again"),
                 };
             }
-            if (old.Version is not null && old.Version != m.Version) yield return (Info, $"Member {m.Id} now runs version {m.Version}");
+            if (old.Version is not null && old.Version != m.Version)
+                yield return (Info, $"Member {m.Id} now runs version {m.Version}");
             if (m.Backup?.State == BackupReport.Failed && old.Backup?.State != BackupReport.Failed)
                 yield return (Warning, $"A scheduled backup of member {m.Id} failed");
             // A backup from before this member started is not news.
@@ -114,7 +138,8 @@ internal static class StatusChanges
     private static IEnumerable<(string, string)> OfGroups(MemberStatus before, MemberStatus after)
     {
         // A member that is not serving may be replaying old changes.
-        if (!before.Serving || !after.Serving || before.Groups.SequenceEqual(after.Groups)) yield break;
+        if (!before.Serving || !after.Serving || before.Groups.SequenceEqual(after.Groups))
+            yield break;
         var known = before.Groups.ToLookup(static g => g.Name);
         foreach (var g in after.Groups.Where(static g => g.State == "serving"))
         {
@@ -132,6 +157,8 @@ internal static class StatusChanges
             yield return (Info, $"Group {name} was deleted");
     }
 
-    private static (string, string)[] Limit((string, string)[] changes) => changes.Length <= MaxGroupEvents ? changes
-        : [.. changes[..(MaxGroupEvents - 1)], (Info, $"{changes.Length - MaxGroupEvents + 1} more changes of groups")];
+    private static (string, string)[] Limit((string, string)[] changes) =>
+        changes.Length <= MaxGroupEvents
+            ? changes
+            : [.. changes[..(MaxGroupEvents - 1)], (Info, $"{changes.Length - MaxGroupEvents + 1} more changes of groups")];
 }

@@ -21,8 +21,13 @@ internal sealed class StatusSnapshot(Instant at, MemberStatus status, IReadOnlyL
     public byte[] Json => _json ??= JsonSerializer.SerializeToUtf8Bytes(status, ApiJson.Default.MemberStatus);
 
     /// <summary>Gets how many more of the connected voters may fail: -1 without a quorum, and null if no quorum applies.</summary>
-    public int? SpareVoters => status is not { Protocol: "caspaxos", Role: not "forming" } ? status.MayFail
-        : Math.Max(-1, status.Members.Count(static m => m.Voter && m.Linked) - Majorities.Of(status.Members.Count(static m => m.Voter)));
+    public int? SpareVoters =>
+        status is not { Protocol: "caspaxos", Role: not "forming" }
+            ? status.MayFail
+            : Math.Max(
+                -1,
+                status.Members.Count(static m => m.Voter && m.Linked) - Majorities.Of(status.Members.Count(static m => m.Voter))
+            );
 
     public MemberDetails? DetailsOf(int id) => members.FirstOrDefault(m => m.Id == id);
 }

@@ -26,25 +26,35 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
     {
         context.Response.Headers.CacheControl = "no-store";
         return HttpMethods.IsPost(context.Request.Method) ? SignInAsync(context)
-            : HttpMethods.IsDelete(context.Request.Method) ? SignOutAsync(context) : DescribeAsync(context);
+            : HttpMethods.IsDelete(context.Request.Method) ? SignOutAsync(context)
+            : DescribeAsync(context);
     }
 
     private Task DescribeAsync(HttpContext context)
     {
         var caller = SiteRules.IsFromAnotherSite(context.Request) ? HttpCaller.None : HttpCaller.Of(context);
-        string? noPasswords = RefusePasswords(context), notice = options.Users.Length > 0 ? noPasswords : null;
+        string? noPasswords = RefusePasswords(context),
+            notice = options.Users.Length > 0 ? noPasswords : null;
         if (caller.Kind == CallerKind.Open && !access.Sites.IsOwnSite(context.Request))
             (caller, notice) = (HttpCaller.None, "this member requires a sign-in under this host name, but not under its IP address");
         bool hasKey = caller.Kind != CallerKind.None || access.Key.TryOpen() is not null; // this creates the key that the form asks for
-        if (!hasKey) notice ??= "the operator's key cannot be stored in the member's data directory";
+        if (!hasKey)
+            notice ??= "the operator's key cannot be stored in the member's data directory";
         return MapApi.SendAsync(context, json =>
         {
-            json.WriteString("user", caller.Kind == CallerKind.User ? caller.User.Name : caller.Name.Length > 0 ? caller.Name : null);
+            json.WriteString(
+                "user",
+                caller.Kind == CallerKind.User ? caller.User.Name
+                    : caller.Name.Length > 0 ? caller.Name
+                    : null
+            );
             json.WriteString("kind", caller.Kind.ToString().ToLowerInvariant());
             json.WriteBoolean("mayAdminister", caller.MayAdminister);
             json.WriteStartArray("methods");
-            if (noPasswords is null) json.WriteStringValue("password");
-            if (hasKey) json.WriteStringValue("key");
+            if (noPasswords is null)
+                json.WriteStringValue("password");
+            if (hasKey)
+                json.WriteStringValue("key");
             json.WriteEndArray();
             json.WriteString("notice", notice);
         });
@@ -56,14 +66,18 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
         if (!context.Request.HasJsonContentType())
             throw new BadHttpRequestException("the Content-Type must be application/json", StatusCodes.Status415UnsupportedMediaType);
         byte[] body = await RequestBody.ReadAsync(context, ClientAccess.MaxLoginBytes).ConfigureAwait(false);
-        await (Parse(body) switch
-        {
-            (null, null, { } key) => access.Key.Matches(key) ? AcceptAsync(context, HttpCaller.Operator)
-                : RefuseAsync(context, "that is not the operator's key of this member"),
-            ({ } name, { } password, null) => RefusePasswords(context) is { } reason ? RefuseAsync(context, reason)
-                : _passwordChecks.RunAsync(context, _ => CheckPasswordAsync(context, name, password)),
-            _ => throw new FormatException(BodyFormat),
-        }).ConfigureAwait(false);
+        await (
+            Parse(body) switch
+            {
+                (null, null, { } key) => access.Key.Matches(key)
+                    ? AcceptAsync(context, HttpCaller.Operator)
+                    : RefuseAsync(context, "that is not the operator's key of this member"),
+                ({ } name, { } password, null) => RefusePasswords(context) is { } reason
+                    ? RefuseAsync(context, reason)
+                    : _passwordChecks.RunAsync(context, _ => CheckPasswordAsync(context, name, password)),
+                _ => throw new FormatException(BodyFormat),
+            }
+        ).ConfigureAwait(false);
     }
 
     private async Task CheckPasswordAsync(HttpContext context, string name, string password)
@@ -71,18 +85,25 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
         var file = users() ?? throw new QuorateUnavailableException(HttpAccess.Starting);
         var user = file.FindForSignIn(name);
         var result = await file.VerifyAsync(name, user, password, context.RequestAborted).ConfigureAwait(false);
-        if (result == LoginResult.Busy) throw new QuorateUnavailableException("too many logins are waiting; try again");
+        if (result == LoginResult.Busy)
+            throw new QuorateUnavailableException("too many logins are waiting; try again");
         // A name that is not a user's is not recorded, because it may be a password that was typed into the wrong field.
-        await (result == LoginResult.Accepted ? AcceptAsync(context, HttpCaller.For(user!))
-            : RefuseAsync(context, ClosingReasons.WrongUser, file.Find(name) is null ? "" : ": " + name)).ConfigureAwait(false);
+        await (
+            result == LoginResult.Accepted
+                ? AcceptAsync(context, HttpCaller.For(user!))
+                : RefuseAsync(context, ClosingReasons.WrongUser, file.Find(name) is null ? "" : ": " + name)
+        ).ConfigureAwait(false);
     }
 
     private Task SignOutAsync(HttpContext context)
     {
         if (!access.Tokens.Revoke(context.Request.Headers[SignInTokens.Header].ToString()))
         {
-            return Reply.ErrorAsync(context, 500,
-                "the token is revoked only until this member restarts, because its data directory cannot be written");
+            return Reply.ErrorAsync(
+                context,
+                500,
+                "the token is revoked only until this member restarts, because its data directory cannot be written"
+            );
         }
         context.Response.StatusCode = StatusCodes.Status204NoContent;
         return Task.CompletedTask;
@@ -93,7 +114,8 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
         options.Users.Length == 0 ? "this member has no users: sign in with the operator's key"
         : !AuthenticationSettings.AllowsHttpUsers(options) ? "users can sign in only if the member has the setting httpChanges=users"
         : AuthenticationSettings.RequiresTls(options) && !IsConfidential(context)
-            ? "this member accepts passwords from other machines only over TLS: use an https:// address" : null;
+            ? "this member accepts passwords from other machines only over TLS: use an https:// address"
+        : null;
 
     /// <summary>Trusts the proxy's header, because a caller that forges it exposes only its own password.</summary>
     private static bool IsConfidential(HttpContext context) =>

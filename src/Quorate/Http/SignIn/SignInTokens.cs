@@ -29,13 +29,16 @@ internal sealed class SignInTokens(OperatorKey key, Func<string, User?> findUser
     {
         long expiry = (time.GetUtcNow() + Lifetime).UtcTicks;
         // The expiry also identifies the token when it is signed out.
-        lock (_lock) _lastExpiry = expiry = Math.Max(expiry, _lastExpiry + 1);
+        lock (_lock)
+            _lastExpiry = expiry = Math.Max(expiry, _lastExpiry + 1);
         return (Sign(user, expiry), new DateTimeOffset(expiry, TimeSpan.Zero));
     }
 
     /// <summary>Returns the owner of a token with its current permissions, or null if the token is not valid.</summary>
-    public HttpCaller? Verify(string token) => Read(token) is not var (user, _) ? null
-        : ReferenceEquals(user, User.Unrestricted) ? HttpCaller.Operator : HttpCaller.For(user);
+    public HttpCaller? Verify(string token) =>
+        Read(token) is not var (user, _) ? null
+        : ReferenceEquals(user, User.Unrestricted) ? HttpCaller.Operator
+        : HttpCaller.For(user);
 
     /// <summary>Revokes a token, unless it is already invalid.</summary>
     /// <returns><see langword="false"/> if the revocation could not be stored, and may last only until the member restarts.</returns>
@@ -44,16 +47,21 @@ internal sealed class SignInTokens(OperatorKey key, Func<string, User?> findUser
 
     private (User User, long Expiry)? Read(string token)
     {
-        if (token.Split('.', 3) is not [var encoded, var ticks, _]
-            || !long.TryParse(ticks, NumberStyles.None, CultureInfo.InvariantCulture, out long expiry)) return null;
+        if (
+            token.Split('.', 3) is not [var encoded, var ticks, _]
+            || !long.TryParse(ticks, NumberStyles.None, CultureInfo.InvariantCulture, out long expiry)
+        )
+            return null;
         byte[] name = new byte[encoded.Length];
-        if (Base64Url.DecodeFromChars(encoded, name, out _, out int length) != System.Buffers.OperationStatus.Done) return null;
+        if (Base64Url.DecodeFromChars(encoded, name, out _, out int length) != System.Buffers.OperationStatus.Done)
+            return null;
         var user = length == 0 ? User.Unrestricted : findUser(Encoding.UTF8.GetString(name, 0, length));
         // An unknown name costs a signature too, so that the time of a refusal does not reveal which names exist.
         string expected = Sign(user ?? User.Unknown, expiry);
         bool isSigned = CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(expected));
         return isSigned && user is not null && expiry > time.GetUtcNow().UtcTicks && !_signOuts.Contains(user.Name, expiry)
-            ? (user, expiry) : null;
+            ? (user, expiry)
+            : null;
     }
 
     private string Sign(User user, long expiry)

@@ -21,8 +21,10 @@ internal sealed class SignOuts(string directory)
     {
         get
         {
-            if (_expiries is { } loaded) return loaded;
-            lock (_lock) return _expiries ??= Index(Load());
+            if (_expiries is { } loaded)
+                return loaded;
+            lock (_lock)
+                return _expiries ??= Index(Load());
         }
     }
 
@@ -38,9 +40,14 @@ internal sealed class SignOuts(string directory)
     {
         lock (_lock)
         {
-            var entries = Expiries.SelectMany(static user => user.Select(ticks => (Name: user.Key, Expiry: ticks)))
-                .Append((Name: name, Expiry: expiry)).Distinct().Where(entry => entry.Expiry > now).GroupBy(static entry => entry.Name)
-                .SelectMany(static user => user.OrderByDescending(static entry => entry.Expiry).Take(MaxPerUser)).ToList();
+            var entries = Expiries
+                .SelectMany(static user => user.Select(ticks => (Name: user.Key, Expiry: ticks)))
+                .Append((Name: name, Expiry: expiry))
+                .Distinct()
+                .Where(entry => entry.Expiry > now)
+                .GroupBy(static entry => entry.Name)
+                .SelectMany(static user => user.OrderByDescending(static entry => entry.Expiry).Take(MaxPerUser))
+                .ToList();
             _expiries = Index(entries);
             return TrySave(string.Concat(entries.Select(static e => $"{e.Expiry.ToString(CultureInfo.InvariantCulture)} {e.Name}\n")));
         }
@@ -61,7 +68,8 @@ internal sealed class SignOuts(string directory)
     private bool TrySave(string text)
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = PrivateFiles.FileMode;
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = PrivateFiles.FileMode;
         try
         {
             using (var file = new FileStream(_path + ".part", options))

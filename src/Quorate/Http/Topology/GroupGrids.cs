@@ -15,9 +15,14 @@ internal sealed class GroupGrids(Member member)
         long? bytes = GroupUsage.OfDefault(member).Bytes;
         var status = new GroupStatus
         {
-            Name = GroupRow.DefaultName, Protocol = options.Protocol, State = member.Formed ? "serving" : "making", Partitions = 1,
+            Name = GroupRow.DefaultName,
+            Protocol = options.Protocol,
+            State = member.Formed ? "serving" : "making",
+            Partitions = 1,
             Unavailable = member.Serving ? 0 : 1,
-            Trouble = member.Serving ? "" : !member.Formed ? "the cluster has not formed yet"
+            Trouble =
+                member.Serving ? ""
+                : !member.Formed ? "the cluster has not formed yet"
                 : "this member does not serve the group, and cannot determine whether other members do",
         };
         int replicas = member.Formed ? member.Sessions.Configuration.Members.Length : member.Options.Members.Count;
@@ -32,12 +37,30 @@ internal sealed class GroupGrids(Member member)
         var cluster = member.Sessions.Configuration;
         bool isGossip = row.Protocol == GroupRow.Gossip;
         int replicas = isGossip ? cluster.Members.Length : GroupHealth.WantedReplicas(row, cluster);
-        PartitionRow[] partitions = isGossip && row.State == GroupState.Listed ? [_rows.OfGossip(row, status.DataBytes)]
-            : [.. row.Partitions.Zip(health.Partitions, (p, surveyed) => _rows.Of(p, surveyed, replicas)).OrderBy(static p => p.Number)];
+        PartitionRow[] partitions =
+            isGossip && row.State == GroupState.Listed
+                ? [_rows.OfGossip(row, status.DataBytes)]
+                :
+                [
+                    .. row
+                        .Partitions.Zip(health.Partitions, (p, surveyed) => _rows.Of(p, surveyed, replicas))
+                        .OrderBy(static p => p.Number),
+                ];
         var summary = new GroupSummary(
-            row.Name, row.Protocol, row.Storage, row.PartitionCount, replicas, status.DataBytes, status.Condition, status.Trouble)
+            row.Name,
+            row.Protocol,
+            row.Storage,
+            row.PartitionCount,
+            replicas,
+            status.DataBytes,
+            status.Condition,
+            status.Trouble
+        )
         {
-            Asynchronous = row.IsAsynchronous, ByKey = row.IsByKey, Labels = Labels.Text(row.Labels), Moving = status.Moving,
+            Asynchronous = row.IsAsynchronous,
+            ByKey = row.IsByKey,
+            Labels = Labels.Text(row.Labels),
+            Moving = status.Moving,
         };
         return Complete(summary, partitions, row.Drained);
     }
@@ -45,12 +68,17 @@ internal sealed class GroupGrids(Member member)
     private GroupGrid Complete(GroupSummary group, PartitionRow[] partitions, IReadOnlyList<byte> drained)
     {
         int unavailable = partitions.Count(static p => p.State == PartitionState.Unavailable);
-        bool isImpaired = group.Trouble.Length > 0
+        bool isImpaired =
+            group.Trouble.Length > 0
             || Array.Exists(partitions, static p => p.State is PartitionState.UnderReplicated or PartitionState.Lagging);
         group = group with
         {
-            Unavailable = unavailable, Problems = partitions.Count(static p => p.NeedsAttention),
-            Level = unavailable > 0 ? ClusterSummary.Error : isImpaired ? ClusterSummary.Warning : ClusterSummary.Ok,
+            Unavailable = unavailable,
+            Problems = partitions.Count(static p => p.NeedsAttention),
+            Level =
+                unavailable > 0 ? ClusterSummary.Error
+                : isImpaired ? ClusterSummary.Warning
+                : ClusterSummary.Ok,
             Advice = [.. GroupAdvice.Of(group, partitions, member.Serving)],
         };
         return new GroupGrid(member.Options.Self.Value, member.Serving, group, TotalsOf(partitions, drained), partitions);
@@ -63,13 +91,21 @@ internal sealed class GroupGrids(Member member)
         var ids = member.Sessions.Configuration.Members.Select(static m => m.Id.Value).Union(held.Select(static cells => cells.Key));
         return
         [
-            .. ids.Order().Select(id => new MemberTotals(id, _rows.IsLinked(new ReplicaId(id)), drained.Contains(id), held[id].Count(),
-                LeadsOf(held[id]), held[id].Count(static r => r.HasProblem),
-                held[id].Any(static r => r.Lag is not null) ? held[id].Sum(static r => r.Lag) : null)),
+            .. ids.Order()
+                .Select(id => new MemberTotals(
+                    id,
+                    _rows.IsLinked(new ReplicaId(id)),
+                    drained.Contains(id),
+                    held[id].Count(),
+                    LeadsOf(held[id]),
+                    held[id].Count(static r => r.HasProblem),
+                    held[id].Any(static r => r.Lag is not null) ? held[id].Sum(static r => r.Lag) : null
+                )),
         ];
     }
 
     private static int? LeadsOf(IEnumerable<ReplicaCell> held) =>
-        held.Any(static r => r.Role is ReplicaRole.Unknown or ReplicaRole.Silent or ReplicaRole.Missing) ? null
-        : held.Count(static r => r.Role == ReplicaRole.Leader);
+        held.Any(static r => r.Role is ReplicaRole.Unknown or ReplicaRole.Silent or ReplicaRole.Missing)
+            ? null
+            : held.Count(static r => r.Role == ReplicaRole.Leader);
 }

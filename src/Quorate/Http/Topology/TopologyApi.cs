@@ -24,10 +24,10 @@ internal sealed class TopologyApi(QuorateMember host)
     private long _clearedAt;
 
     public IReadOnlyList<HttpRoute> Routes =>
-    [
-        new("/api/topology", context => Reply.HandleAsync(context, 503, () => GroupsAsync(context))),
-        new("/api/topology/partitions", context => Reply.HandleAsync(context, 503, () => PartitionsAsync(context))),
-    ];
+        [
+            new("/api/topology", context => Reply.HandleAsync(context, 503, () => GroupsAsync(context))),
+            new("/api/topology/partitions", context => Reply.HandleAsync(context, 503, () => PartitionsAsync(context))),
+        ];
 
     private async Task GroupsAsync(HttpContext context)
     {
@@ -65,7 +65,8 @@ internal sealed class TopologyApi(QuorateMember host)
         int partitions = 0;
         foreach (var row in RowsOf(member).Where(row => s_names.Compare(row.Name, from) >= 0).OrderBy(static row => row.Name, s_names))
         {
-            if (groups.Count == limit || partitions >= PartitionsPerPage) return new(host.Options.Id, member.Serving, groups, row.Name);
+            if (groups.Count == limit || partitions >= PartitionsPerPage)
+                return new(host.Options.Id, member.Serving, groups, row.Name);
             groups.Add(GridOf(member, row).Group);
             partitions += Math.Max(1, row.PartitionCount);
         }
@@ -74,7 +75,8 @@ internal sealed class TopologyApi(QuorateMember host)
 
     private GroupGrid? Find(Member member, string name) =>
         s_names.Equals(name, GroupRow.DefaultName) ? GridOf(member, null)
-        : RowsOf(member).FirstOrDefault(row => s_names.Equals(row.Name, name)) is { } found ? GridOf(member, found) : null;
+        : RowsOf(member).FirstOrDefault(row => s_names.Equals(row.Name, name)) is { } found ? GridOf(member, found)
+        : null;
 
     /// <summary>Gets a recent grid of a group, or of the default group if <paramref name="row"/> is null.</summary>
     private GroupGrid GridOf(Member member, GroupRow? row)
@@ -85,7 +87,8 @@ internal sealed class TopologyApi(QuorateMember host)
             _clearedAt = Stopwatch.GetTimestamp();
         }
         string name = row?.Name ?? GroupRow.DefaultName;
-        if (_grids.TryGetValue(name, out var recent) && recent.Serving == member.Serving) return recent;
+        if (_grids.TryGetValue(name, out var recent) && recent.Serving == member.Serving)
+            return recent;
         var grids = new GroupGrids(member);
         return _grids[name] = row is null ? grids.OfDefault(host.Options) : grids.Of(row);
     }

@@ -5,9 +5,17 @@ namespace Quorate.Http.Topology;
 /// <summary>What a replica is doing, as far as this member knows. docs/console.md describes the values.</summary>
 internal static class ReplicaRole
 {
-    public const string Leader = "leader", Follower = "follower", Peer = "peer", Learner = "learner", Unknown = "unknown";
-    public const string Behind = "behind", Waiting = "waiting", NoVote = "no-vote";
-    public const string Closed = "closed", Silent = "silent", Missing = "missing";
+    public const string Leader = "leader",
+        Follower = "follower",
+        Peer = "peer",
+        Learner = "learner",
+        Unknown = "unknown";
+    public const string Behind = "behind",
+        Waiting = "waiting",
+        NoVote = "no-vote";
+    public const string Closed = "closed",
+        Silent = "silent",
+        Missing = "missing";
 
     public static bool IsProblem(string role) => role is Behind or Waiting or NoVote or Closed or Silent or Missing;
 }
@@ -15,8 +23,12 @@ internal static class ReplicaRole
 /// <summary>The states of a partition, from the worst to the best.</summary>
 internal static class PartitionState
 {
-    public const string Unavailable = "unavailable", UnderReplicated = "under-replicated", Lagging = "lagging", Moving = "moving";
-    public const string Unknown = "unknown", Healthy = "healthy";
+    public const string Unavailable = "unavailable",
+        UnderReplicated = "under-replicated",
+        Lagging = "lagging",
+        Moving = "moving";
+    public const string Unknown = "unknown",
+        Healthy = "healthy";
 }
 
 /// <summary>One member's replica of a partition.</summary>
@@ -25,7 +37,8 @@ internal static class PartitionState
 /// <param name="Move"><see cref="Joining"/>, <see cref="Leaving"/> or null.</param>
 internal sealed record ReplicaCell(int Member, string Role, long? Lag = null, string? Move = null)
 {
-    public const string Joining = "joining", Leaving = "leaving";
+    public const string Joining = "joining",
+        Leaving = "leaving";
 
     /// <summary>Gets whether the replica lags. A replica that moves is expected to.</summary>
     internal bool Lags => Lag > 0 && Move is null;
@@ -51,7 +64,15 @@ internal sealed record MemberTotals(int Id, bool Reachable, bool Draining, int R
 /// <param name="Replicas">The number of replicas that each partition should have.</param>
 /// <param name="Condition">The <see cref="GroupStatus.Condition"/>.</param>
 internal sealed record GroupSummary(
-    string Name, string Protocol, string Storage, int Partitions, int Replicas, long? Bytes, string Condition, string Trouble)
+    string Name,
+    string Protocol,
+    string Storage,
+    int Partitions,
+    int Replicas,
+    long? Bytes,
+    string Condition,
+    string Trouble
+)
 {
     public bool Asynchronous { get; init; }
     public bool ByKey { get; init; }
@@ -70,14 +91,21 @@ internal sealed record GroupSummary(
 /// <param name="Member">The member that responds.</param>
 /// <param name="Serving">Whether that member is part of a quorum. Otherwise its catalog may be outdated.</param>
 internal sealed record GroupGrid(
-    int Member, bool Serving, GroupSummary Group, IReadOnlyList<MemberTotals> Members, IReadOnlyList<PartitionRow> Partitions,
-    string? Next = null);
+    int Member,
+    bool Serving,
+    GroupSummary Group,
+    IReadOnlyList<MemberTotals> Members,
+    IReadOnlyList<PartitionRow> Partitions,
+    string? Next = null
+);
 
 /// <summary>The response of /api/topology.</summary>
 internal sealed record GroupList(int Member, bool Serving, IReadOnlyList<GroupSummary> Groups, string? Next);
 
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
 [JsonSerializable(typeof(GroupGrid))]
 [JsonSerializable(typeof(GroupList))]
 internal sealed partial class TopologyJson : JsonSerializerContext;

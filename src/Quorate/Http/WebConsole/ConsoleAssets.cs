@@ -18,19 +18,26 @@ internal static class ConsoleAssets
 
     public static Task HandleAsync(HttpContext context)
     {
-        if ((context.Request.RouteValues["key"] as string)?.Split('/', 2) is not [var version, var name]
-            || !s_files.TryGetValue(name, out byte[]? file))
+        if (
+            (context.Request.RouteValues["key"] as string)?.Split('/', 2) is not [var version, var name]
+            || !s_files.TryGetValue(name, out byte[]? file)
+        )
             return Reply.TextAsync(context, 404, "the console has no such file\n");
         // During an upgrade, a load balancer can take the page from one release and its files from another.
         context.Response.Headers.CacheControl = version == Version ? "private, max-age=31536000, immutable" : "no-store";
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        return Reply.BytesAsync(context, 200, file, Path.GetExtension(name) switch
-        {
-            ".js" => "text/javascript; charset=utf-8",
-            ".css" => "text/css; charset=utf-8",
-            ".svg" => "image/svg+xml",
-            _ => "text/plain; charset=utf-8",
-        });
+        return Reply.BytesAsync(
+            context,
+            200,
+            file,
+            Path.GetExtension(name) switch
+            {
+                ".js" => "text/javascript; charset=utf-8",
+                ".css" => "text/css; charset=utf-8",
+                ".svg" => "image/svg+xml",
+                _ => "text/plain; charset=utf-8",
+            }
+        );
     }
 
     private static SortedDictionary<string, byte[]> Load()

@@ -45,13 +45,17 @@ internal sealed class ConsolePage(IReadOnlyList<HttpRoute> routes)
     {
         string assets = "./console/" + ConsoleAssets.Version;
         string imports = $$$"""{"imports":{"preact":"{{{assets}}}/vendor/preact.js","preact/hooks":"{{{assets}}}/vendor/hooks.js"}}""";
-        var styles = ConsoleAssets.Names.Where(static name => name.EndsWith(".css", StringComparison.Ordinal))
+        var styles = ConsoleAssets
+            .Names.Where(static name => name.EndsWith(".css", StringComparison.Ordinal))
             .Select(name => $"""<link rel="stylesheet" href="{assets}/{name}">""");
         var html = new StringBuilder(EmbeddedFiles.ReadText("index.html"))
-            .Replace("{{assets}}", assets).Replace("{{imports}}", imports).Replace("{{styles}}", string.Join('\n', styles))
+            .Replace("{{assets}}", assets)
+            .Replace("{{imports}}", imports)
+            .Replace("{{styles}}", string.Join('\n', styles))
             .Replace("{{hasData}}", routes.Any(static route => route.Path == "/api/primitives") ? "true" : "false");
         string importsHash = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(imports)));
-        string policy = "default-src 'none'; connect-src 'self'; img-src 'self'; style-src 'self'; "
+        string policy =
+            "default-src 'none'; connect-src 'self'; img-src 'self'; style-src 'self'; "
             + $"script-src 'self' 'sha256-{importsHash}'; "
             + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
         return (Encoding.UTF8.GetBytes(html.ToString()), policy);

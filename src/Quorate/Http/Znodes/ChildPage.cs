@@ -16,7 +16,8 @@ internal sealed record ChildPage(List<(byte[] Name, TreeStat? Stat, long Owner)>
         var visible = new Dictionary<int, bool>();
         foreach (byte[] name in window.Names.Take(limit))
         {
-            int child = tree.Find(window.Query.PathOf(name)), access = tree.Access(child);
+            int child = tree.Find(window.Query.PathOf(name)),
+                access = tree.Access(child);
             if (!visible.TryGetValue(access, out bool isVisible))
                 visible[access] = isVisible = tree.Allows(access, TreePerms.Read | TreePerms.Admin, identities);
             page.Children.Add((name, isVisible ? tree.Stat(child) : null, tree.OwnerOf(child)));
@@ -41,10 +42,13 @@ internal sealed record ChildPage(List<(byte[] Name, TreeStat? Stat, long Owner)>
             json.WriteEndObject();
         }
         json.WriteEndArray();
-        if (Next is null) return;
+        if (Next is null)
+            return;
         // A name can be longer than a URL, so the position is its shortest prefix that follows this page.
         string next = Encoding.UTF8.GetString(Next);
-        json.WriteString("next", Children.Count == 0 ? next
-            : next[..(next.AsSpan().CommonPrefixLength(Encoding.UTF8.GetString(Children[^1].Name)) + 1)]);
+        json.WriteString(
+            "next",
+            Children.Count == 0 ? next : next[..(next.AsSpan().CommonPrefixLength(Encoding.UTF8.GetString(Children[^1].Name)) + 1)]
+        );
     }
 }

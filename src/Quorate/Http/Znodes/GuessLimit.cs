@@ -10,7 +10,9 @@ namespace Quorate.Http.Znodes;
 /// </summary>
 internal sealed class GuessLimit
 {
-    public const int MaxPerCaller = 20, MaxCallers = 256, PeriodMillis = 60_000;
+    public const int MaxPerCaller = 20,
+        MaxCallers = 256,
+        PeriodMillis = 60_000;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, HashSet<string>> _seen = [];
@@ -27,9 +29,11 @@ internal sealed class GuessLimit
                 _seen.Clear();
                 _periodEnd = nowMillis + PeriodMillis;
             }
-            if (!_seen.TryGetValue(caller, out var hashes) && _seen.Count < MaxCallers) _seen[caller] = hashes = [];
+            if (!_seen.TryGetValue(caller, out var hashes) && _seen.Count < MaxCallers)
+                _seen[caller] = hashes = [];
             bool isNew = hashes is { Count: <= MaxPerCaller } && hashes.Add(hash);
-            return hashes is { Count: <= MaxPerCaller } ? isNew
+            return hashes is { Count: <= MaxPerCaller }
+                ? isNew
                 : throw new BadHttpRequestException("too many different ZooKeeper passwords were tried; try again in a minute", 429);
         }
     }

@@ -20,7 +20,8 @@ internal sealed record ZnodeCaller(string Name, string From, byte[] Identities, 
 internal sealed class ZnodeAccess(QuorateMember member)
 {
     public const string Header = "Quorate-ZooKeeper-Auth";
-    public const int MaxCredentials = 4, MaxCredentialBytes = 1024;
+    public const int MaxCredentials = 4,
+        MaxCredentialBytes = 1024;
 
     private readonly GuessLimit _guesses = new();
 
@@ -29,36 +30,45 @@ internal sealed class ZnodeAccess(QuorateMember member)
         context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
         var (http, connection) = (HttpCaller.Of(context), context.Connection);
         bool mayWrite = http.User.Rights.Allows(Right.Write, []);
-        if (!http.User.Rights.Allows(Right.Read, [])) throw Refusal($"the user {http.Name} may not read znodes, which needs --read '*'");
-        if (writes && !mayWrite) throw Refusal($"the user {http.Name} may not change znodes, which needs --write '*'");
-        if (PortRefusal(member.Options, HttpAccess.IsLocal(context)) is { } closed) throw Refusal(closed);
+        if (!http.User.Rights.Allows(Right.Read, []))
+            throw Refusal($"the user {http.Name} may not read znodes, which needs --read '*'");
+        if (writes && !mayWrite)
+            throw Refusal($"the user {http.Name} may not change znodes, which needs --write '*'");
+        if (PortRefusal(member.Options, HttpAccess.IsLocal(context)) is { } closed)
+            throw Refusal(closed);
         var rules = member.Frontends?.Frontend?.Options.Authentication ?? throw ZnodeErrors.NotServing();
 
         string from = connection.RemoteIpAddress is { } address ? new IPEndPoint(address, connection.RemotePort).ToString() : "";
         // The address may be a proxy's, so the ip identity is empty, and matches no entry.
         var caller = new ZnodeCaller(http.Name.Length > 0 ? http.Name : from, from, Identities.OfAddress(""), mayWrite);
         string[] credentials = context.Request.Headers.GetCommaSeparatedValues(Header);
-        if (credentials.Length > MaxCredentials) throw new FormatException($"at most {MaxCredentials} ZooKeeper identities are allowed");
+        if (credentials.Length > MaxCredentials)
+            throw new FormatException($"at most {MaxCredentials} ZooKeeper identities are allowed");
         string source = http.Name.Length > 0 ? http.Name : $"{connection.RemoteIpAddress}";
         foreach (string credential in credentials)
         {
             bool isNew = _guesses.Admit(source, credential, Environment.TickCount64);
             caller = caller with { Identities = WithCredential(caller, credential, rules, isNew) };
         }
-        if (rules.Admits(caller.Identities)) return caller;
-        throw Refusal(rules.RequiredSchemes is ["x509"]
-            ? "this member requires a client certificate for znodes, which HTTP cannot present; use a ZooKeeper client"
-            : $"this member requires a ZooKeeper identity of the scheme {string.Join(" or ", rules.RequiredSchemes)}; add one");
+        if (rules.Admits(caller.Identities))
+            return caller;
+        throw Refusal(
+            rules.RequiredSchemes is ["x509"]
+                ? "this member requires a client certificate for znodes, which HTTP cannot present; use a ZooKeeper client"
+                : $"this member requires a ZooKeeper identity of the scheme {string.Join(" or ", rules.RequiredSchemes)}; add one"
+        );
     }
 
     /// <summary>Returns why a caller without a certificate could not connect to a client port, or null if it could.</summary>
     public static string? PortRefusal(QuorateOptions options, bool isLocal)
     {
         bool Reaches(Address? port) => port is { } open && (isLocal || !open.IsLoopback);
-        if (PortSettings.PlainAddress(options) is { } plain && Reaches(Address.Parse(plain, out _))) return null;
+        if (PortSettings.PlainAddress(options) is { } plain && Reaches(Address.Parse(plain, out _)))
+            return null;
         if (!Reaches(options.SecureAddress()))
             return "this member's ZooKeeper port listens only on loopback, so znodes are available only from its machine, without a proxy";
-        return options.ClientCertificateMode != ClientCertificatePolicy.Need ? null
+        return options.ClientCertificateMode != ClientCertificatePolicy.Need
+            ? null
             : "this member's ZooKeeper port requires a client certificate, which HTTP cannot present; use a ZooKeeper client";
     }
 
@@ -69,20 +79,26 @@ internal sealed class ZnodeAccess(QuorateMember member)
     private byte[] WithCredential(ZnodeCaller caller, string credential, AuthenticationRules rules, bool isNew)
     {
         Span<byte> proof = stackalloc byte[MaxCredentialBytes];
-        if (credential.Split(' ') is not [("digest" or "sasl") and var scheme, var encoded]
+        if (
+            credential.Split(' ') is not [("digest" or "sasl") and var scheme, var encoded]
             || !Convert.TryFromBase64String(encoded, proof, out int length)
-            || Encoding.UTF8.GetString(proof[..length]).Split(':', 2) is not [var user, var password])
+            || Encoding.UTF8.GetString(proof[..length]).Split(':', 2) is not [var user, var password]
+        )
             throw new FormatException($"{Header}: use 'digest' or 'sasl', then USER:PASSWORD (up to {MaxCredentialBytes} bytes) in Base64");
         if (scheme == "digest")
         {
             var options = new FrontendOptions { SuperDigest = member.Options.SuperDigest, Digest = DigestOf };
             return AuthenticationRules.WithProof(caller.Identities, "digest"u8, proof[..length], options)!;
         }
-        if (rules.Sasl is not MemberCredentials users) throw Refusal("this member has no SASL users; use a digest identity");
-        if (Identities.Find(caller.Identities, "sasl"u8) is not null) throw new FormatException("only one SASL identity is allowed");
-        if (users.HasPassword(user, password)) return rules.WithSaslUser(caller.Identities, user);
+        if (rules.Sasl is not MemberCredentials users)
+            throw Refusal("this member has no SASL users; use a digest identity");
+        if (Identities.Find(caller.Identities, "sasl"u8) is not null)
+            throw new FormatException("only one SASL identity is allowed");
+        if (users.HasPassword(user, password))
+            return rules.WithSaslUser(caller.Identities, user);
         string reason = $"the SASL user {AuditNames.Printable(user, 128)} does not exist, or the password is wrong";
-        if (isNew) member.Audit?.Changed(new AuditedChange(caller.Name, caller.From, "login", "", IAudit.Refused + reason));
+        if (isNew)
+            member.Audit?.Changed(new AuditedChange(caller.Name, caller.From, "login", "", IAudit.Refused + reason));
         throw Refusal(reason);
     }
 

@@ -16,11 +16,13 @@ internal sealed class ZnodeApi
 
     private const int MaxConcurrentWrites = 16;
 
-    private readonly DataRequestRunner _reads = new(ChildWindows.MaxWindows), _writes = new(MaxConcurrentWrites);
+    private readonly DataRequestRunner _reads = new(ChildWindows.MaxWindows),
+        _writes = new(MaxConcurrentWrites);
     private readonly ZnodeAccess _access;
     private readonly TreeQueries _queries;
     private readonly ZnodeWriter _writer;
-    private readonly int _maxRequestBytes, _maxBodyBytes;
+    private readonly int _maxRequestBytes,
+        _maxBodyBytes;
 
     public ZnodeApi(QuorateMember member, Uploads uploads)
     {
@@ -37,62 +39,94 @@ internal sealed class ZnodeApi
             new("/api/znodes", ByMethod(Read(GetAsync), Write(ParseChange))),
             new("/api/znodes/children", Read(ListAsync)),
             new("/api/znodes/acl", Write(ParseAclChange)),
-            new("/api/znodes/subtree", ByMethod(Read(CountAsync), Write(static (context, _, identities) =>
-                ZnodeChange.DeleteSubtree(PathOf(context), Condition(context, "zxid"), identities)
-                    .IfUnchanged(OptionalCondition(context, "mzxid"), OptionalCondition(context, "aversion"), identities)))),
-            new("/api/znodes/identities", Read(static (context, caller) => MapApi.SendAsync(context, json =>
-                json.WriteBoolean("super", Identities.Find(caller.Identities, "super"u8) is not null)))),
+            new(
+                "/api/znodes/subtree",
+                ByMethod(
+                    Read(CountAsync),
+                    Write(
+                        static (context, _, identities) =>
+                            ZnodeChange
+                                .DeleteSubtree(PathOf(context), Condition(context, "zxid"), identities)
+                                .IfUnchanged(OptionalCondition(context, "mzxid"), OptionalCondition(context, "aversion"), identities)
+                    )
+                )
+            ),
+            new(
+                "/api/znodes/identities",
+                Read(
+                    static (context, caller) =>
+                        MapApi.SendAsync(context, json =>
+                            json.WriteBoolean("super", Identities.Find(caller.Identities, "super"u8) is not null)
+                        )
+                )
+            ),
         ];
     }
 
     public IReadOnlyList<HttpRoute> Routes { get; }
 
-    private static RequestDelegate ByMethod(RequestDelegate read, RequestDelegate write) => context =>
-        HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method) ? read(context) : write(context);
+    private static RequestDelegate ByMethod(RequestDelegate read, RequestDelegate write) =>
+        context => HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method) ? read(context) : write(context);
 
     private async Task GetAsync(HttpContext context, ZnodeCaller caller)
     {
         var path = PathOf(context);
         long? known = OptionalCondition(context, "known");
-        var view = await _queries.WhileServingAsync((frontend, _) => ZnodeView.Read(frontend.Tree, path, known, caller.Identities),
-            context.RequestAborted).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json =>
-        {
-            json.WriteString("path", path.Text);
-            json.WriteBoolean("builtIn", TreePaths.IsSpecial(path.Bytes));
-            json.WriteBoolean("readOnly", !caller.MayWrite);
-            json.WriteNumber("maxBytes", _maxRequestBytes);
-            view.Write(json);
-        }).ConfigureAwait(false);
+        var view = await _queries
+            .WhileServingAsync((frontend, _) => ZnodeView.Read(frontend.Tree, path, known, caller.Identities), context.RequestAborted)
+            .ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                json.WriteString("path", path.Text);
+                json.WriteBoolean("builtIn", TreePaths.IsSpecial(path.Bytes));
+                json.WriteBoolean("readOnly", !caller.MayWrite);
+                json.WriteNumber("maxBytes", _maxRequestBytes);
+                view.Write(json);
+            })
+            .ConfigureAwait(false);
     }
 
     private async Task ListAsync(HttpContext context, ZnodeCaller caller)
     {
         var path = PathOf(context);
         var query = new ChildQuery(
-            path.Bytes, Encoding.UTF8.GetBytes(Parameter(context, "from")), Encoding.UTF8.GetBytes(Parameter(context, "contains")));
-        if (query.Contains.Length > MaxSearchBytes) throw new FormatException($"the search text exceeds {MaxSearchBytes} bytes");
-        int limit = MapApi.LimitOf(Parameter(context, "limit")), wanted = limit;
-        var page = await _queries.WhileServingAsync((frontend, sessions) =>
-        {
-            int parent = path.Find(frontend.Tree, TreePerms.Read, caller.Identities);
-            var window = frontend.Pages.TryRead(query, wanted, sessions.Now.Micros);
-            wanted = 0; // a request starts at most one scan, however fast children are deleted
-            return window is null ? null : ChildPage.Read(frontend.Tree, parent, window, limit, caller.Identities);
-        }, context.RequestAborted).ConfigureAwait(false);
+            path.Bytes,
+            Encoding.UTF8.GetBytes(Parameter(context, "from")),
+            Encoding.UTF8.GetBytes(Parameter(context, "contains"))
+        );
+        if (query.Contains.Length > MaxSearchBytes)
+            throw new FormatException($"the search text exceeds {MaxSearchBytes} bytes");
+        int limit = MapApi.LimitOf(Parameter(context, "limit")),
+            wanted = limit;
+        var page = await _queries
+            .WhileServingAsync(
+                (frontend, sessions) =>
+                {
+                    int parent = path.Find(frontend.Tree, TreePerms.Read, caller.Identities);
+                    var window = frontend.Pages.TryRead(query, wanted, sessions.Now.Micros);
+                    wanted = 0; // a request starts at most one scan, however fast children are deleted
+                    return window is null ? null : ChildPage.Read(frontend.Tree, parent, window, limit, caller.Identities);
+                },
+                context.RequestAborted
+            )
+            .ConfigureAwait(false);
         await MapApi.SendAsync(context, page.Write).ConfigureAwait(false);
     }
 
     private async Task CountAsync(HttpContext context, ZnodeCaller caller)
     {
         var path = PathOf(context);
-        var subtree = await _queries.WhileServingAsync((frontend, _) => Subtree.Read(frontend.Tree, path, caller.Identities),
-            context.RequestAborted).ConfigureAwait(false);
-        await MapApi.SendAsync(context, json =>
-        {
-            json.WriteNumber("count", subtree.ChildrenFirst.Count);
-            json.WriteString("zxid", EntryJson.VersionOf(subtree.Zxid));
-        }).ConfigureAwait(false);
+        var subtree = await _queries
+            .WhileServingAsync((frontend, _) => Subtree.Read(frontend.Tree, path, caller.Identities), context.RequestAborted)
+            .ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                json.WriteNumber("count", subtree.ChildrenFirst.Count);
+                json.WriteString("zxid", EntryJson.VersionOf(subtree.Zxid));
+            })
+            .ConfigureAwait(false);
     }
 
     private async Task ChangeAsync(HttpContext context, Func<HttpContext, ZnodeBody, byte[], ZnodeChange> parse)
@@ -102,11 +136,13 @@ internal sealed class ZnodeApi
         var change = parse(context, body, caller.Identities);
         var (path, zxid) = await _writer.WriteAsync(caller, change, context.RequestAborted).ConfigureAwait(false);
         context.Response.Headers.ETag = $"\"{EntryJson.VersionOf(zxid)}\""; // the audit line takes its zxid from here
-        await MapApi.SendAsync(context, json =>
-        {
-            json.WriteString("path", path);
-            json.WriteString("zxid", EntryJson.VersionOf(zxid));
-        }).ConfigureAwait(false);
+        await MapApi
+            .SendAsync(context, json =>
+            {
+                json.WriteString("path", path);
+                json.WriteString("zxid", EntryJson.VersionOf(zxid));
+            })
+            .ConfigureAwait(false);
     }
 
     private static ZnodeChange ParseChange(HttpContext context, ZnodeBody body, byte[] identities)
@@ -115,14 +151,16 @@ internal sealed class ZnodeApi
             return ZnodeChange.Create(Parameter(context, "path"), Parameter(context, "mode"), body.Data ?? [], body.Acl, identities);
         var (path, mzxid) = (PathOf(context), Condition(context, "mzxid"));
         return HttpMethods.IsDelete(context.Request.Method)
-            ? ZnodeChange.Delete(path, mzxid, identities).IfUnchanged(mzxid: null, OptionalCondition(context, "aversion"), identities)
-            : body is { Data: { } data, Acl: null } ? ZnodeChange.SetData(path, data, mzxid, identities) : throw ZnodeBody.Malformed();
+                ? ZnodeChange.Delete(path, mzxid, identities).IfUnchanged(mzxid: null, OptionalCondition(context, "aversion"), identities)
+            : body is { Data: { } data, Acl: null } ? ZnodeChange.SetData(path, data, mzxid, identities)
+            : throw ZnodeBody.Malformed();
     }
 
     private static ZnodeChange ParseAclChange(HttpContext context, ZnodeBody body, byte[] identities)
     {
         long? aversion = Condition(context, "aversion");
-        if (aversion is < int.MinValue or > int.MaxValue) throw new FormatException("aversion: it must be a 32-bit number");
+        if (aversion is < int.MinValue or > int.MaxValue)
+            throw new FormatException("aversion: it must be a 32-bit number");
         return body is { Data: null, Acl: { } acl }
             ? ZnodeChange.SetAcl(PathOf(context), acl, Condition(context, "czxid"), (int?)aversion, identities)
             : throw ZnodeBody.Malformed();
@@ -130,14 +168,17 @@ internal sealed class ZnodeApi
 
     private static ZnodePath PathOf(HttpContext context) => ZnodePath.Parse(Parameter(context, "path"));
 
-    private static string Parameter(HttpContext context, string name) => context.Request.Query[name] is { Count: <= 1 } values
-        ? values.ToString() : throw new FormatException($"{name}: it must be specified only once");
+    private static string Parameter(HttpContext context, string name) =>
+        context.Request.Query[name] is { Count: <= 1 } values
+            ? values.ToString()
+            : throw new FormatException($"{name}: it must be specified only once");
 
     private static long? OptionalCondition(HttpContext context, string name) =>
         Parameter(context, name).Length == 0 ? null : Condition(context, name);
 
     /// <summary>Reads a required condition. Returns null for "any".</summary>
-    private static long? Condition(HttpContext context, string name) => Parameter(context, name) is var text && text == "any" ? null
+    private static long? Condition(HttpContext context, string name) =>
+        Parameter(context, name) is var text && text == "any" ? null
         : long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? value
         : throw new FormatException($"{name}: specify the value that was read, or 'any'");
 }

@@ -13,7 +13,9 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
     /// <summary>The bytes that a ZooKeeper frame has beyond a tree request: an xid, and three more for the operation.</summary>
     public const int FrameBytes = 7;
 
-    private const int AnyVersion = -1, SequentialFlag = 2, ContainerFlag = 4;
+    private const int AnyVersion = -1,
+        SequentialFlag = 2,
+        ContainerFlag = 4;
 
     public static ZnodeChange Create(string name, string mode, byte[] data, ZnodeAcl[]? acl, byte[] identities)
     {
@@ -37,9 +39,11 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
     public static ZnodeChange SetData(ZnodePath path, byte[] data, long? mzxid, byte[] identities) =>
         new(TreeOp.SetData, path, (tree, request) =>
         {
-            if (mzxid is not null && tree.Find(path.Bytes) == 0) throw ZnodeErrors.Changed(path.Text);
+            if (mzxid is not null && tree.Find(path.Bytes) == 0)
+                throw ZnodeErrors.Changed(path.Text);
             int node = path.Find(tree, TreePerms.Write, identities);
-            if (tree.IsComputed(node)) throw new BadHttpRequestException($"the member computes the data of {path}; it cannot be set");
+            if (tree.IsComputed(node))
+                throw new BadHttpRequestException($"the member computes the data of {path}; it cannot be set");
             TreeRequests.SetData(request, path.Bytes, data, dataIsNull: false, VersionAt(tree, path, mzxid, identities));
         });
 
@@ -55,35 +59,42 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
         });
 
     public static ZnodeChange Delete(ZnodePath path, long? mzxid, byte[] identities) => new(TreeOp.Delete, path, (tree, request) =>
-    {
-        Subtree.FindDeletable(tree, path, identities);
-        TreeRequests.Delete(request, path.Bytes, VersionAt(tree, path, mzxid, identities));
-    });
+        {
+            Subtree.FindDeletable(tree, path, identities);
+            TreeRequests.Delete(request, path.Bytes, VersionAt(tree, path, mzxid, identities));
+        });
 
     public static ZnodeChange DeleteSubtree(ZnodePath path, long? zxid, byte[] identities) => new(TreeOp.Multi, path, (tree, request) =>
-    {
-        var subtree = Subtree.Read(tree, path, identities);
-        if (zxid is not null && zxid != subtree.Zxid) throw ZnodeErrors.Changed(path.Text);
-        int start = TreeRequests.Multi(request);
-        foreach (var (node, version) in subtree.ChildrenFirst) TreeRequests.Delete(request, node, version);
-        TreeRequests.MultiEnd(request, start, subtree.ChildrenFirst.Count);
-    });
+        {
+            var subtree = Subtree.Read(tree, path, identities);
+            if (zxid is not null && zxid != subtree.Zxid)
+                throw ZnodeErrors.Changed(path.Text);
+            int start = TreeRequests.Multi(request);
+            foreach (var (node, version) in subtree.ChildrenFirst)
+                TreeRequests.Delete(request, node, version);
+            TreeRequests.MultiEnd(request, start, subtree.ChildrenFirst.Count);
+        });
 
     /// <summary>Adds conditions that a ZooKeeper request cannot carry. They need the permission to see the stat.</summary>
-    public ZnodeChange IfUnchanged(long? mzxid, long? aversion, byte[] identities) => mzxid is null && aversion is null ? this : this with
-    {
-        Encode = (tree, request) =>
-        {
-            Encode(tree, request);
-            var stat = tree.StoredStat(Path.Find(tree, TreePerms.Read | TreePerms.Admin, identities));
-            if ((mzxid ?? stat.Mzxid) != stat.Mzxid || (aversion ?? stat.Aversion) != stat.Aversion) throw ZnodeErrors.Changed(Path.Text);
-        },
-    };
+    public ZnodeChange IfUnchanged(long? mzxid, long? aversion, byte[] identities) =>
+        mzxid is null && aversion is null
+            ? this
+            : this with
+            {
+                Encode = (tree, request) =>
+                {
+                    Encode(tree, request);
+                    var stat = tree.StoredStat(Path.Find(tree, TreePerms.Read | TreePerms.Admin, identities));
+                    if ((mzxid ?? stat.Mzxid) != stat.Mzxid || (aversion ?? stat.Aversion) != stat.Aversion)
+                        throw ZnodeErrors.Changed(Path.Text);
+                },
+            };
 
     /// <summary>Converts an mzxid to a version. The comparison would confirm a guess, so it needs the permission to see the stat.</summary>
     private static int VersionAt(DataTree tree, ZnodePath path, long? mzxid, byte[] identities)
     {
-        if (mzxid is null) return AnyVersion;
+        if (mzxid is null)
+            return AnyVersion;
         var stat = tree.StoredStat(path.Find(tree, TreePerms.Read | TreePerms.Admin, identities));
         return mzxid == stat.Mzxid ? stat.Version : throw ZnodeErrors.Changed(path.Text);
     }
@@ -91,7 +102,9 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
     /// <summary>Copies the parent's ACL only if the caller sees all of it, because the child could reveal the rest.</summary>
     private static ZnodeAcl[] InheritedAcl(DataTree tree, int parent, byte[] identities) =>
         tree.Allows(tree.Access(parent), TreePerms.Read | TreePerms.Admin, identities)
-        && ZnodeAcl.Read(tree, parent, identities) is var acl && !Array.Exists(acl, static entry => entry.IsHidden) ? acl
+        && ZnodeAcl.Read(tree, parent, identities) is var acl
+        && !Array.Exists(acl, static entry => entry.IsHidden)
+            ? acl
             : throw new BadHttpRequestException("the parent's ACL cannot be copied without the admin permission; specify an ACL", 403);
 
     private static void WriteAcl(ByteWriter request, ZnodeAcl[] acl)

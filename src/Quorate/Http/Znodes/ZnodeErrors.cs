@@ -30,22 +30,26 @@ internal static class ZnodeErrors
     }
 
     /// <summary>Describes an error that the tree returned for a write.</summary>
-    public static BadHttpRequestException Of(int error, TreeOp operation, ZnodePath path) => (error, operation) switch
-    {
-        (TreeError.NoAuth, TreeOp.SetAcl) => Denied(path.Text, TreePerms.Admin),
-        (TreeError.NoAuth, _) => new($"an ACL denies the change of {path}; add a ZooKeeper identity that has the permission", 403),
-        (TreeError.BadVersion, _) or (TreeError.NoNode or TreeError.NotEmpty, TreeOp.Multi) => Changed(path.Text),
-        (TreeError.NoNode, TreeOp.Create or TreeOp.CreateContainer) => Missing(path.Parent.Text),
-        (TreeError.NoNode, _) => Missing(path.Text),
-        (TreeError.NodeExists, _) => new($"the znode {path} already exists", 409),
-        (TreeError.NotEmpty, _) => new($"the znode {path} has children; delete them first, or delete the subtree", 409),
-        (TreeError.NoChildrenForEphemerals, _) => new($"the znode {path.Parent} is ephemeral, so it cannot have children", 409),
-        (TreeError.QuotaExceeded, _) => new($"the change of {path} would exceed a quota; delete data, or raise the quota", 409),
-        (TreeError.InvalidAcl, _) => new("the ACL is invalid: use world:anyone, digest:USER:HASH, ip:ADDRESS[/BITS], auth with a "
-            + "ZooKeeper identity, or sasl and x509 if the members enable them", 400),
-        (TreeError.Marshalling, _) => TooLarge(path),
-        _ => new($"the change of {path} failed with ZooKeeper error {error}", 400),
-    };
+    public static BadHttpRequestException Of(int error, TreeOp operation, ZnodePath path) =>
+        (error, operation) switch
+        {
+            (TreeError.NoAuth, TreeOp.SetAcl) => Denied(path.Text, TreePerms.Admin),
+            (TreeError.NoAuth, _) => new($"an ACL denies the change of {path}; add a ZooKeeper identity that has the permission", 403),
+            (TreeError.BadVersion, _) or (TreeError.NoNode or TreeError.NotEmpty, TreeOp.Multi) => Changed(path.Text),
+            (TreeError.NoNode, TreeOp.Create or TreeOp.CreateContainer) => Missing(path.Parent.Text),
+            (TreeError.NoNode, _) => Missing(path.Text),
+            (TreeError.NodeExists, _) => new($"the znode {path} already exists", 409),
+            (TreeError.NotEmpty, _) => new($"the znode {path} has children; delete them first, or delete the subtree", 409),
+            (TreeError.NoChildrenForEphemerals, _) => new($"the znode {path.Parent} is ephemeral, so it cannot have children", 409),
+            (TreeError.QuotaExceeded, _) => new($"the change of {path} would exceed a quota; delete data, or raise the quota", 409),
+            (TreeError.InvalidAcl, _) => new(
+                "the ACL is invalid: use world:anyone, digest:USER:HASH, ip:ADDRESS[/BITS], auth with a "
+                    + "ZooKeeper identity, or sasl and x509 if the members enable them",
+                400
+            ),
+            (TreeError.Marshalling, _) => TooLarge(path),
+            _ => new($"the change of {path} failed with ZooKeeper error {error}", 400),
+        };
 
     public static BadHttpRequestException TooLarge(ZnodePath path) =>
         new($"the change of {path} exceeds jute.maxbuffer; make it smaller, or raise that setting at every member", 413);

@@ -15,9 +15,12 @@ internal sealed class ZnodePath
     public ZnodePath Parent => new(Encoding.UTF8.GetString(TreePaths.EventParent(Bytes)));
 
     public static ZnodePath Parse(string text, bool isSequential = false) =>
-        TreePaths.IsValid(Encoding.UTF8.GetBytes(isSequential ? text + "0" : text)) ? new(text)
-            : throw new FormatException("the path is invalid: it must begin with a slash, and a name must not be empty, '.' or '..', "
-                + "or contain control characters, private-use characters or emoji");
+        TreePaths.IsValid(Encoding.UTF8.GetBytes(isSequential ? text + "0" : text))
+            ? new(text)
+            : throw new FormatException(
+                "the path is invalid: it must begin with a slash, and a name must not be empty, '.' or '..', "
+                    + "or contain control characters, private-use characters or emoji"
+            );
 
     /// <summary>Finds the znode, or throws if it does not exist.</summary>
     public int Find(DataTree tree) => tree.Find(Bytes) is not 0 and var node ? node : throw ZnodeErrors.Missing(Text);

@@ -13,26 +13,42 @@ internal sealed record ZnodeView(TreeStat Stat, long Owner, ZnodeAcl[] Acl, int 
     /// <param name="known">The mzxid whose data the caller already has.</param>
     public static ZnodeView Read(DataTree tree, ZnodePath path, long? known, byte[] identities)
     {
-        int node = path.Find(tree, TreePerms.Read | TreePerms.Admin, identities), perms = 0;
+        int node = path.Find(tree, TreePerms.Read | TreePerms.Admin, identities),
+            perms = 0;
         for (int bit = TreePerms.Read; bit <= TreePerms.Admin; bit *= 2)
-            if (tree.Allows(tree.Access(node), bit, identities)) perms |= bit;
+            if (tree.Allows(tree.Access(node), bit, identities))
+                perms |= bit;
         var stat = tree.Stat(node);
         bool hasData = (perms & TreePerms.Read) != 0 && !tree.DataIsNull(node);
         bool isUnchanged = hasData && known == stat.Mzxid && !tree.IsComputed(node);
-        return new(stat, tree.OwnerOf(node), ZnodeAcl.Read(tree, node, identities), perms,
-            hasData && !isUnchanged ? tree.KeepData(node) : null, isUnchanged, tree.IsComputed(node));
+        return new(
+            stat,
+            tree.OwnerOf(node),
+            ZnodeAcl.Read(tree, node, identities),
+            perms,
+            hasData && !isUnchanged ? tree.KeepData(node) : null,
+            isUnchanged,
+            tree.IsComputed(node)
+        );
     }
 
     public static string TypeOf(long owner) =>
-        owner == NodeOwner.None ? "persistent" : owner == NodeOwner.Container ? "container" : NodeOwner.IsTtl(owner) ? "ttl" : "ephemeral";
+        owner == NodeOwner.None ? "persistent"
+        : owner == NodeOwner.Container ? "container"
+        : NodeOwner.IsTtl(owner) ? "ttl"
+        : "ephemeral";
 
     public void Write(Utf8JsonWriter json)
     {
         json.WriteString("type", TypeOf(Owner));
-        if (NodeOwner.IsTtl(Owner)) json.WriteNumber("ttlMs", NodeOwner.Ttl(Owner));
-        if (Data is not null) json.WriteBase64String("base64", Data);
-        if (IsUnchanged) json.WriteBoolean("unchanged", true);
-        if (IsComputed) json.WriteBoolean("computed", true);
+        if (NodeOwner.IsTtl(Owner))
+            json.WriteNumber("ttlMs", NodeOwner.Ttl(Owner));
+        if (Data is not null)
+            json.WriteBase64String("base64", Data);
+        if (IsUnchanged)
+            json.WriteBoolean("unchanged", true);
+        if (IsComputed)
+            json.WriteBoolean("computed", true);
         json.WriteNumber("perms", Perms);
         WriteStat(json);
         json.WriteBoolean("aclMasked", Array.Exists(Acl, static entry => entry.IsHidden));

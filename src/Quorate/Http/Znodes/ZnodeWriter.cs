@@ -22,12 +22,14 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
     /// <returns>The path of the znode, which a sequential create extends, and the zxid of the change.</returns>
     public async Task<(string Path, long Zxid)> WriteAsync(ZnodeCaller caller, ZnodeChange change, CancellationToken aborted)
     {
-        var session = await queries.WhileServingAsync((frontend, sessions) => TryOpen(frontend, sessions, caller), aborted)
+        var session = await queries
+            .WhileServingAsync((frontend, sessions) => TryOpen(frontend, sessions, caller), aborted)
             .ConfigureAwait(false);
         try
         {
-            await queries.WhileServingAsync((frontend, sessions) => TrySubmit(frontend, sessions, session, caller, change) ? session : null,
-                aborted).ConfigureAwait(false);
+            await queries
+                .WhileServingAsync((frontend, sessions) => TrySubmit(frontend, sessions, session, caller, change) ? session : null, aborted)
+                .ConfigureAwait(false);
             byte[] result = await ResultAsync(session, change).ConfigureAwait(false);
             return (Complete(caller, change, result, session.Zxid), session.Zxid);
         }
@@ -39,7 +41,8 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
 
     private HostedSession? TryOpen(ZooKeeperFrontend frontend, ISessions sessions, ZnodeCaller caller)
     {
-        if (!sessions.AcceptsSessions) throw ZnodeErrors.Unavailable("the disks of the members are full");
+        if (!sessions.AcceptsSessions)
+            throw ZnodeErrors.Unavailable("the disks of the members are full");
         int timeout = frontend.Options.Negotiate(SessionTimeoutMillis);
         member.Recorder?.Ask(RecordAsk.OpenSession, [timeout], caller.Name);
         return HostedSession.TryOpen(sessions, caller.Name, timeout);
@@ -47,8 +50,10 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
 
     private bool TrySubmit(ZooKeeperFrontend frontend, ISessions sessions, HostedSession session, ZnodeCaller caller, ZnodeChange change)
     {
-        if (session.IsGone) throw ZnodeErrors.NotServing();
-        if (!session.IsAttached || !sessions.HasWindowFor(0)) return false;
+        if (session.IsGone)
+            throw ZnodeErrors.NotServing();
+        if (!session.IsAttached || !sessions.HasWindowFor(0))
+            return false;
         if (change.Operation != TreeOp.Delete && !sessions.HasDiskSpace)
             throw ZnodeErrors.Unavailable("the disks of the members are full, so only single znodes can be deleted");
         if (change.Operation is not (TreeOp.Delete or TreeOp.Multi) && sessions.RefuseForMemory(CapacityNeed.Data) is { } full)
@@ -67,13 +72,17 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
     {
         try
         {
-            return await queries.RepeatAsync(_ => session.Result ?? (session.IsGone ? throw ZnodeErrors.NotServing() : null), default)
+            return await queries
+                .RepeatAsync(_ => session.Result ?? (session.IsGone ? throw ZnodeErrors.NotServing() : null), default)
                 .ConfigureAwait(false);
         }
         catch (BadHttpRequestException lost)
         {
             throw new BadHttpRequestException(
-                $"the cluster did not confirm the change of {change.Path}, which may still take effect; read the znode first", 504, lost);
+                $"the cluster did not confirm the change of {change.Path}, which may still take effect; read the znode first",
+                504,
+                lost
+            );
         }
     }
 
@@ -81,7 +90,8 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
     {
         var result = new TreeResult(record);
         int error = result.Error;
-        while (result.Failed && error == TreeError.Ok && result.Next()) error = result.Error;
+        while (result.Failed && error == TreeError.Ok && result.Next())
+            error = result.Error;
         string path = result.Path.IsEmpty ? change.Path.Text : Encoding.UTF8.GetString(result.Path);
         string who = AuditNames.UserOf(caller.Identities, "") is { Length: > 0 } identity ? $"{caller.Name} as {identity}" : caller.Name;
         string outcome = error == TreeError.Ok ? IAudit.Done : string.Create(CultureInfo.InvariantCulture, $"error {error}");
@@ -91,7 +101,8 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
 
     private void Close(HostedSession session)
     {
-        if (session.IsGone) return;
+        if (session.IsGone)
+            return;
         member.Recorder?.Ask(RecordAsk.CloseSession, [session.Number]);
         session.Close();
     }

@@ -26,21 +26,25 @@ internal sealed class ExportDirectory(string dataDir)
     /// <summary>Writes the snapshot, the epoch files and, unless it exists, <c>myid</c>.</summary>
     public void Write(ExportPosition position, long? serverId, Action<Stream> writeSnapshot)
     {
-        string partial = $"{Folder}.{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}", myId = Path.Combine(dataDir, "myid");
+        string partial = $"{Folder}.{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}",
+            myId = Path.Combine(dataDir, "myid");
         try
         {
             CreatePrivate(partial);
             WriteFile(Path.Combine(partial, SnapshotWriter.FileName(position.Zxid)), writeSnapshot);
             WriteNumber(Path.Combine(partial, "currentEpoch"), position.CurrentEpoch);
             WriteNumber(Path.Combine(partial, "acceptedEpoch"), position.AcceptedEpoch);
-            if (serverId is { } id && !File.Exists(myId)) WriteNumber(myId, id);
-            if (Directory.Exists(Folder)) Directory.Delete(Folder, recursive: false);
+            if (serverId is { } id && !File.Exists(myId))
+                WriteNumber(myId, id);
+            if (Directory.Exists(Folder))
+                Directory.Delete(Folder, recursive: false);
             Directory.Move(partial, Folder);
             DurableSync.Directory(dataDir);
         }
         finally
         {
-            if (Directory.Exists(partial)) Directory.Delete(partial, recursive: true);
+            if (Directory.Exists(partial))
+                Directory.Delete(partial, recursive: true);
         }
     }
 
@@ -51,10 +55,13 @@ internal sealed class ExportDirectory(string dataDir)
 
     private static void CreatePrivate(string folder)
     {
-        if (Directory.Exists(folder) || Path.GetDirectoryName(folder) is not { } parent) return;
+        if (Directory.Exists(folder) || Path.GetDirectoryName(folder) is not { } parent)
+            return;
         CreatePrivate(parent);
-        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(folder);
-        else Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (OperatingSystem.IsWindows())
+            Directory.CreateDirectory(folder);
+        else
+            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         DurableSync.Directory(parent);
     }
 

@@ -10,8 +10,14 @@ namespace Quorate.Migration.Export;
 /// <summary>The state of the root partition that is exported to ZooKeeper.</summary>
 /// <param name="Self">The member whose directory was read, or null for a backup.</param>
 /// <param name="Warnings">The reasons why this source may lack acknowledged writes.</param>
-internal sealed record ExportSource(PartitionStateMachine Machine, SessionTable Sessions, ClusterConfiguration Configuration,
-    ExportPosition Position, ReplicaId? Self, IReadOnlyList<string> Warnings)
+internal sealed record ExportSource(
+    PartitionStateMachine Machine,
+    SessionTable Sessions,
+    ClusterConfiguration Configuration,
+    ExportPosition Position,
+    ReplicaId? Self,
+    IReadOnlyList<string> Warnings
+)
 {
     private const string CopyAdvice = "Export all other members, and give this server a copy of the version-2 with the highest zxid";
 
@@ -25,11 +31,19 @@ internal sealed record ExportSource(PartitionStateMachine Machine, SessionTable 
         using var held = Hold(disk, options);
         var machine = new PartitionStateMachine(views: CatalogedViews.Instance);
         using var member = Survivor.Read(disk, options, machine, OfflineEnvironment.Instance);
-        if (member.Damage.Count > 0) throw new StorageRefusal($"{member.Damage[0]}. {CopyAdvice}");
-        if (member.Position == 0) throw new StorageRefusal($"member {member.Self.Value} has not received any data yet. {CopyAdvice}");
+        if (member.Damage.Count > 0)
+            throw new StorageRefusal($"{member.Damage[0]}. {CopyAdvice}");
+        if (member.Position == 0)
+            throw new StorageRefusal($"member {member.Self.Value} has not received any data yet. {CopyAdvice}");
         var table = member.Sessions.Table;
-        return new(machine, table, member.Configuration, ExportPosition.OfMember(table.Zxid, member.Root.HighestTerm), member.Self,
-            [.. WarningsOf(member)]);
+        return new(
+            machine,
+            table,
+            member.Configuration,
+            ExportPosition.OfMember(table.Zxid, member.Root.HighestTerm),
+            member.Self,
+            [.. WarningsOf(member)]
+        );
     }
 
     /// <summary>Reads and verifies a whole backup. Throws <see cref="InvalidDataException"/> if it is unusable.</summary>
@@ -38,11 +52,18 @@ internal sealed record ExportSource(PartitionStateMachine Machine, SessionTable 
         var loader = new BackupLoader(input);
         loader.ReadGroups(static (_, _, _) => { }, static (_, _) => { });
         var root = loader.Root.Sessions;
-        string warning = $"writes after {loader.Header.Time:u} are missing, so ZooKeeper can grant locks and sequential names again that "
+        string warning =
+            $"writes after {loader.Header.Time:u} are missing, so ZooKeeper can grant locks and sequential names again that "
             + "were granted since then. Stop all clients before ZooKeeper starts, and give every server a copy of this one export. To "
             + "lose nothing, stop the members and export each with --zoo-cfg or --data";
-        return new(BackupLoader.MachineOf(loader.Root), root.Table, root.Configuration, ExportPosition.OfBackup(root.Table.Zxid), null,
-            [warning]);
+        return new(
+            BackupLoader.MachineOf(loader.Root),
+            root.Table,
+            root.Configuration,
+            ExportPosition.OfBackup(root.Table.Zxid),
+            null,
+            [warning]
+        );
     }
 
     private static IDisposable Hold(IDisk disk, StorageOptions options)

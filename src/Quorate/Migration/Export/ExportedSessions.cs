@@ -27,7 +27,8 @@ internal sealed class ExportedSessions
                 while (table.Find(id) is not null);
                 _replacedIds.Add(session.Id, id);
             }
-            else if (isImported) Resumable++;
+            else if (isImported)
+                Resumable++;
             _timeouts.Add(id, session.TimeoutMillis);
         }
     }

@@ -10,7 +10,9 @@ internal sealed class SnapshotWriter
     /// <summary>Stands for the ACL that grants all permissions to <c>world:anyone</c>, which needs no entry in the table.</summary>
     public const int OpenAcl = -1;
 
-    private const int Magic = 0x5a4b534e, FormatVersion = 2, FlushBytes = 256 * 1024;
+    private const int Magic = 0x5a4b534e,
+        FormatVersion = 2,
+        FlushBytes = 256 * 1024;
     private const long DatabaseId = -1;
 
     private readonly Stream _output;
@@ -59,12 +61,20 @@ internal sealed class SnapshotWriter
 
     /// <summary>Writes a node. The path of the root is empty or a slash.</summary>
     public void WriteNode(
-        ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, in PersistedStat stat, int acl = OpenAcl, bool dataIsNull = false)
+        ReadOnlySpan<byte> path,
+        ReadOnlySpan<byte> data,
+        in PersistedStat stat,
+        int acl = OpenAcl,
+        bool dataIsNull = false
+    )
     {
-        if (path.SequenceEqual("/"u8)) path = []; // in the file, a slash ends the list of nodes
+        if (path.SequenceEqual("/"u8))
+            path = []; // in the file, a slash ends the list of nodes
         WriteBuffer(path);
-        if (dataIsNull) WriteInt32(-1);
-        else WriteBuffer(data);
+        if (dataIsNull)
+            WriteInt32(-1);
+        else
+            WriteBuffer(data);
         WriteInt64(KeyOf(acl));
         stat.WriteTo(Take(PersistedStat.Size));
         _digest += ZooKeeperDigest.Of(path, data, stat);
@@ -110,7 +120,8 @@ internal sealed class SnapshotWriter
 
     private Span<byte> Take(int bytes)
     {
-        if (_buffer.Length >= FlushBytes) Flush();
+        if (_buffer.Length >= FlushBytes)
+            Flush();
         return _buffer.Take(bytes);
     }
 

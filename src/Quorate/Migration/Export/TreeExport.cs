@@ -24,11 +24,14 @@ internal sealed class TreeExport
         long largest = 0;
         foreach (int node in Nodes())
         {
-            if (_aclIndexes.TryAdd(tree.Access(node), _acls.Count)) _acls.Add(Decode(tree.Acl(tree.Access(node))));
+            if (_aclIndexes.TryAdd(tree.Access(node), _acls.Count))
+                _acls.Add(Decode(tree.Acl(tree.Access(node))));
             var (owner, pathBytes) = (tree.OwnerOf(node), PathOf(node).Length);
             largest = Math.Max(largest, pathBytes + tree.Data(node).Length);
-            if (NodeOwner.IsTtl(owner)) TtlNodes++;
-            if (!NodeOwner.IsSession(owner)) continue;
+            if (NodeOwner.IsTtl(owner))
+                TtlNodes++;
+            if (!NodeOwner.IsSession(owner))
+                continue;
             largest = Math.Max(largest, CollectionsMarshal.GetValueRefOrAddDefault(closingBytes, owner, out _) += sizeof(int) + pathBytes);
         }
         MaxBuffer = largest > DefaultMaxBuffer ? largest + HeaderBytes : DefaultMaxBuffer;
@@ -57,7 +60,8 @@ internal sealed class TreeExport
     private IEnumerable<int> Nodes()
     {
         int root = _tree.Find("/"u8);
-        for (int node = root; node != 0; node = _tree.NextInSubtree(node, root)) yield return node;
+        for (int node = root; node != 0; node = _tree.NextInSubtree(node, root))
+            yield return node;
     }
 
     private ReadOnlySpan<byte> PathOf(int node)
@@ -71,14 +75,24 @@ internal sealed class TreeExport
     {
         var stat = _tree.Stat(node);
         int created = unchecked(stat.Cversion + stat.NumChildren) >>> 1; // zookeeper.md §2.2
-        return new(stat.Czxid, stat.Mzxid, stat.Ctime, stat.Mtime, stat.Version, created, stat.Aversion,
-            stat.EphemeralOwner != 0 ? Sessions.IdOf(stat.EphemeralOwner) : _tree.OwnerOf(node), stat.Pzxid);
+        return new(
+            stat.Czxid,
+            stat.Mzxid,
+            stat.Ctime,
+            stat.Mtime,
+            stat.Version,
+            created,
+            stat.Aversion,
+            stat.EphemeralOwner != 0 ? Sessions.IdOf(stat.EphemeralOwner) : _tree.OwnerOf(node),
+            stat.Pzxid
+        );
     }
 
     private static ZooKeeperAcl[] Decode(AclReader list)
     {
         var entries = new List<ZooKeeperAcl>(list.Count);
-        while (list.Next()) entries.Add(new(list.Perms, Encoding.UTF8.GetString(list.Scheme), Encoding.UTF8.GetString(list.Id)));
+        while (list.Next())
+            entries.Add(new(list.Perms, Encoding.UTF8.GetString(list.Scheme), Encoding.UTF8.GetString(list.Id)));
         return [.. entries];
     }
 }

@@ -9,12 +9,15 @@ internal readonly record struct ZooKeeperAcl(int Permissions, string Scheme, str
 /// <summary>Numbers the distinct access control lists of a tree.</summary>
 internal sealed class AclTable
 {
-    public const int Missing = -1, Open = 0, ReadOnly = 1;
+    public const int Missing = -1,
+        Open = 0,
+        ReadOnly = 1;
 
     private readonly List<ZooKeeperAcl[]> _lists = [];
 
-    private readonly Dictionary<ZooKeeperAcl[], int> _numbers = new(EqualityComparer<ZooKeeperAcl[]>.Create(
-        (a, b) => a.AsSpan().SequenceEqual(b), list => list.Aggregate(0, HashCode.Combine)));
+    private readonly Dictionary<ZooKeeperAcl[], int> _numbers = new(
+        EqualityComparer<ZooKeeperAcl[]>.Create((a, b) => a.AsSpan().SequenceEqual(b), list => list.Aggregate(0, HashCode.Combine))
+    );
 
     public AclTable()
     {
@@ -28,7 +31,8 @@ internal sealed class AclTable
 
     public int Intern(ZooKeeperAcl[] list)
     {
-        if (_numbers.TryGetValue(list, out int number)) return number;
+        if (_numbers.TryGetValue(list, out int number))
+            return number;
         _lists.Add(list);
         return _numbers[list] = _lists.Count - 1;
     }
@@ -36,9 +40,11 @@ internal sealed class AclTable
     public int Read(ref RecordReader record)
     {
         int count = record.ReadInt();
-        if (count == -1) return Open;
+        if (count == -1)
+            return Open;
         var entries = new List<ZooKeeperAcl>();
-        for (; count != 0; count--) entries.Add(new ZooKeeperAcl(record.ReadInt(), Text(record.ReadBuffer()), Text(record.ReadBuffer())));
+        for (; count != 0; count--)
+            entries.Add(new ZooKeeperAcl(record.ReadInt(), Text(record.ReadBuffer()), Text(record.ReadBuffer())));
         return Intern([.. entries]);
     }
 }

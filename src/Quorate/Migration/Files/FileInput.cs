@@ -11,7 +11,9 @@ internal sealed class FileInput(Stream stream, long maxLength, Action reading)
     private const int ReadBytes = 1 << 20;
 
     private byte[] _buffer = new byte[4096];
-    private int _start, _end, _summed;
+    private int _start,
+        _end,
+        _summed;
     private uint _checksum = Adler32.Initial;
 
     public long Offset { get; private set; }
@@ -39,7 +41,8 @@ internal sealed class FileInput(Stream stream, long maxLength, Action reading)
 
     public ReadOnlySpan<byte> Take(int count)
     {
-        if (count < 0 || count > Array.MaxLength) throw new InvalidDataException($"the length {count} is invalid");
+        if (count < 0 || count > Array.MaxLength)
+            throw new InvalidDataException($"the length {count} is invalid");
         if (_end - _start < count && (count > maxLength - Offset || Fill(count) < count))
             throw new InvalidDataException("the file ends unexpectedly");
         _start += count;
@@ -62,7 +65,8 @@ internal sealed class FileInput(Stream stream, long maxLength, Action reading)
             reading();
             var free = _buffer.AsSpan(_end, Math.Min(_buffer.Length - _end, ReadBytes));
             int read = stream.ReadAtLeast(free, free.Length, throwOnEndOfStream: false);
-            if (read == 0) break;
+            if (read == 0)
+                break;
             _end += read;
         }
         return _end;

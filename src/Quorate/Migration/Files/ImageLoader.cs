@@ -19,7 +19,8 @@ internal sealed class ImageLoader(ZooKeeperDirectory directory, Action<ReadProgr
 
         // The logs are listed after the snapshot is read, so that those of a running server reach its end.
         var logs = directory.LogsAfter(replay.LastZxid);
-        if (snapshot is null && logs.Count == 0 && _skipped.Count > 0) throw _skipped[0].Error;
+        if (snapshot is null && logs.Count == 0 && _skipped.Count > 0)
+            throw _skipped[0].Error;
         CheckLocation(logs, snapshot);
         replay.Run(logs, progress, cancellation);
         RemoveOrphans(tree, replay.LastZxid);
@@ -57,8 +58,12 @@ internal sealed class ImageLoader(ZooKeeperDirectory directory, Action<ReadProgr
         {
             if (!Directory.Exists(directory.LogDirectory))
             {
-                throw new ZooKeeperFileException(directory.LogDirectory, 0, "the directory of the transaction logs does not exist",
-                    "Check dataLogDir, and that its volume is mounted. If there are no logs, create the directory.");
+                throw new ZooKeeperFileException(
+                    directory.LogDirectory,
+                    0,
+                    "the directory of the transaction logs does not exist",
+                    "Check dataLogDir, and that its volume is mounted. If there are no logs, create the directory."
+                );
             }
             if (snapshot.File.Zxid > 0)
                 _warnings.Add($"{directory.LogDirectory} has no transaction logs, so only {snapshot.File.Path} is read. Check dataLogDir.");
@@ -71,7 +76,8 @@ internal sealed class ImageLoader(ZooKeeperDirectory directory, Action<ReadProgr
     {
         int before = tree.Count;
         foreach (long owner in tree.Owners.ToArray())
-            if (tree.KindOf(owner) == ZooKeeperNodeKind.Ephemeral && !tree.Sessions.ContainsKey(owner)) tree.RemoveNodesOf(owner, zxid);
+            if (tree.KindOf(owner) == ZooKeeperNodeKind.Ephemeral && !tree.Sessions.ContainsKey(owner))
+                tree.RemoveNodesOf(owner, zxid);
         if (tree.Count < before)
             _warnings.Add($"Ephemeral nodes whose session has ended are removed, as at a start of ZooKeeper: {before - tree.Count}.");
     }

@@ -10,9 +10,17 @@ internal struct ImageRow : IHashed
     public PersistedStat Stat;
     public ulong NameHash;
     public NodeDigest Digest;
-    public uint Name, Data;
-    public int NameLength, DataLength, PathLength, Acl;
-    public int Parent, FirstChild, Next, Previous, Children;
+    public uint Name,
+        Data;
+    public int NameLength,
+        DataLength,
+        PathLength,
+        Acl;
+    public int Parent,
+        FirstChild,
+        Next,
+        Previous,
+        Children;
 
     /// <summary>The node's position in the finished <see cref="ZooKeeperImage"/>.</summary>
     public int Index;
@@ -62,42 +70,49 @@ internal sealed class ImageTree
     {
         byte[] path = new byte[Math.Max(1, _rows[node].PathLength)];
         Array.Fill(path, (byte)'/');
-        for (; node != Root; node = _rows[node].Parent) NameOf(node).CopyTo(path.AsSpan(_rows[node].PathLength - _rows[node].NameLength));
+        for (; node != Root; node = _rows[node].Parent)
+            NameOf(node).CopyTo(path.AsSpan(_rows[node].PathLength - _rows[node].NameLength));
         return Encoding.UTF8.GetString(path);
     }
 
     /// <summary>Classifies an owner without ZooKeeper's settings (zookeeper-files.md §4).</summary>
-    public ZooKeeperNodeKind KindOf(long owner) => owner switch
-    {
-        0 => ZooKeeperNodeKind.Persistent,
-        PersistedStat.ContainerOwner => ZooKeeperNodeKind.Container,
-        _ when (owner & ~PersistedStat.TtlMask) is PersistedStat.TtlOwner or PersistedStat.ContainerOwner && !Sessions.ContainsKey(owner)
-            => ZooKeeperNodeKind.Ttl,
-        _ => ZooKeeperNodeKind.Ephemeral,
-    };
+    public ZooKeeperNodeKind KindOf(long owner) =>
+        owner switch
+        {
+            0 => ZooKeeperNodeKind.Persistent,
+            PersistedStat.ContainerOwner => ZooKeeperNodeKind.Container,
+            _ when (owner & ~PersistedStat.TtlMask) is PersistedStat.TtlOwner or PersistedStat.ContainerOwner
+                    && !Sessions.ContainsKey(owner) => ZooKeeperNodeKind.Ttl,
+            _ => ZooKeeperNodeKind.Ephemeral,
+        };
 
     public int Find(ReadOnlySpan<byte> path)
     {
-        if (TreePaths.IsRoot(path)) return Root;
-        if (path is not [(byte)'/', .. var names]) return 0;
+        if (TreePaths.IsRoot(path))
+            return Root;
+        if (path is not [(byte)'/', .. var names])
+            return 0;
         int node = Root;
         foreach (var name in names.Split((byte)'/'))
-            if ((node = Child(node, names[name])) == 0) break;
+            if ((node = Child(node, names[name])) == 0)
+                break;
         return node;
     }
 
     public int Child(int parent, ReadOnlySpan<byte> name)
     {
         ulong hash = Hash64.Of(name, (ulong)parent);
-        for (int probe = 0, node; (node = _index.Find(hash, ref probe)) != 0;)
-            if (_rows[node].Parent == parent && NameOf(node).SequenceEqual(name)) return node;
+        for (int probe = 0, node; (node = _index.Find(hash, ref probe)) != 0; )
+            if (_rows[node].Parent == parent && NameOf(node).SequenceEqual(name))
+                return node;
         return 0;
     }
 
     /// <summary>Adds the nodes that every ZooKeeper has, where they are missing. ZooKeeper 3.4 has no /zookeeper/config.</summary>
     public void AddBuiltInNodes()
     {
-        if (Count == 0) Add(0, [], [], false, AclTable.Open, default);
+        if (Count == 0)
+            Add(0, [], [], false, AclTable.Open, default);
         AddIfMissing("/zookeeper"u8, AclTable.Open, default);
         AddIfMissing("/zookeeper/quota"u8, AclTable.Open, default);
         AddIfMissing("/zookeeper/config"u8, AclTable.ReadOnly, new PersistedStat { Aversion = -1 });
@@ -113,14 +128,17 @@ internal sealed class ImageTree
         (row.Name, row.NameLength, row.NameHash) = (_bytes.Store(name), name.Length, Hash64.Of(name, (ulong)parent));
         SetData(node, path, data, dataIsNull, stat);
         Count++;
-        if (parent == 0) return node;
+        if (parent == 0)
+            return node;
 
         _index.Add(node);
         row.Next = _rows[parent].FirstChild;
-        if (row.Next != 0) _rows[row.Next].Previous = node;
+        if (row.Next != 0)
+            _rows[row.Next].Previous = node;
         _rows[parent].FirstChild = node;
         _rows[parent].Children++;
-        if (stat.EphemeralOwner != 0) (CollectionsMarshal.GetValueRefOrAddDefault(_owned, stat.EphemeralOwner, out _) ??= []).Add(node);
+        if (stat.EphemeralOwner != 0)
+            (CollectionsMarshal.GetValueRefOrAddDefault(_owned, stat.EphemeralOwner, out _) ??= []).Add(node);
         return node;
     }
 
@@ -142,23 +160,27 @@ internal sealed class ImageTree
 
     public void RaisePzxid(int node, long zxid)
     {
-        if (zxid > _rows[node].Stat.Pzxid) SetStat(node, _rows[node].Stat with { Pzxid = zxid });
+        if (zxid > _rows[node].Stat.Pzxid)
+            SetStat(node, _rows[node].Stat with { Pzxid = zxid });
     }
 
     /// <summary>Removes a child and its descendants, if it exists. The parent's stat does not change.</summary>
     public void RemoveChild(int parent, ReadOnlySpan<byte> name)
     {
         int node = Child(parent, name);
-        while (node != 0 && node != parent) node = _rows[node].FirstChild != 0 ? _rows[node].FirstChild : RemoveLeaf(node);
+        while (node != 0 && node != parent)
+            node = _rows[node].FirstChild != 0 ? _rows[node].FirstChild : RemoveLeaf(node);
     }
 
     public void RemoveNodesOf(long session, long zxid)
     {
-        if (!_owned.Remove(session, out var nodes)) return;
+        if (!_owned.Remove(session, out var nodes))
+            return;
         foreach (int node in nodes)
         {
             int parent = _rows[node].Parent;
-            if (parent == 0) continue; // removed with an ancestor
+            if (parent == 0)
+                continue; // removed with an ancestor
             RemoveChild(parent, NameOf(node));
             RaisePzxid(parent, zxid);
         }
@@ -172,12 +194,16 @@ internal sealed class ImageTree
         _index.Remove(node);
         _bytes.Free(row.Name, row.NameLength);
         _bytes.Free(row.Data, row.DataLength);
-        if (row.Next != 0) _rows[row.Next].Previous = row.Previous;
-        if (row.Previous != 0) _rows[row.Previous].Next = row.Next;
-        else _rows[row.Parent].FirstChild = row.Next;
+        if (row.Next != 0)
+            _rows[row.Next].Previous = row.Previous;
+        if (row.Previous != 0)
+            _rows[row.Previous].Next = row.Next;
+        else
+            _rows[row.Parent].FirstChild = row.Next;
         _rows[row.Parent].Children--;
         long owner = row.Stat.EphemeralOwner;
-        if (_owned.TryGetValue(owner, out var nodes) && nodes.Remove(node) && nodes.Count == 0) _owned.Remove(owner);
+        if (_owned.TryGetValue(owner, out var nodes) && nodes.Remove(node) && nodes.Count == 0)
+            _owned.Remove(owner);
         _rows[node] = default;
         _free.Push(node);
         Count--;
@@ -186,6 +212,7 @@ internal sealed class ImageTree
 
     private void AddIfMissing(ReadOnlySpan<byte> path, int acl, in PersistedStat stat)
     {
-        if (Find(path) == 0) Add(Find(ParentPath(path)), path, [], false, acl, stat);
+        if (Find(path) == 0)
+            Add(Find(ParentPath(path)), path, [], false, acl, stat);
     }
 }

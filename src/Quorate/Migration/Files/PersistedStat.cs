@@ -4,7 +4,16 @@ namespace Quorate.Migration.Files;
 
 /// <summary>A stat as ZooKeeper stores it. Unlike the cversion that clients see, this one counts only the children created.</summary>
 internal record struct PersistedStat(
-    long Czxid, long Mzxid, long Ctime, long Mtime, int Version, int Cversion, int Aversion, long EphemeralOwner, long Pzxid)
+    long Czxid,
+    long Mzxid,
+    long Ctime,
+    long Mtime,
+    int Version,
+    int Cversion,
+    int Aversion,
+    long EphemeralOwner,
+    long Pzxid
+)
 {
     public const int Size = 60;
 
@@ -15,10 +24,18 @@ internal record struct PersistedStat(
 
     public const long TtlMask = (1L << 40) - 1;
 
-    public static PersistedStat Read(ReadOnlySpan<byte> bytes) => new(
-        ReadInt64BigEndian(bytes), ReadInt64BigEndian(bytes[8..]), ReadInt64BigEndian(bytes[16..]), ReadInt64BigEndian(bytes[24..]),
-        ReadInt32BigEndian(bytes[32..]), ReadInt32BigEndian(bytes[36..]), ReadInt32BigEndian(bytes[40..]),
-        ReadInt64BigEndian(bytes[44..]), ReadInt64BigEndian(bytes[52..]));
+    public static PersistedStat Read(ReadOnlySpan<byte> bytes) =>
+        new(
+            ReadInt64BigEndian(bytes),
+            ReadInt64BigEndian(bytes[8..]),
+            ReadInt64BigEndian(bytes[16..]),
+            ReadInt64BigEndian(bytes[24..]),
+            ReadInt32BigEndian(bytes[32..]),
+            ReadInt32BigEndian(bytes[36..]),
+            ReadInt32BigEndian(bytes[40..]),
+            ReadInt64BigEndian(bytes[44..]),
+            ReadInt64BigEndian(bytes[52..])
+        );
 
     public readonly void WriteTo(Span<byte> bytes)
     {

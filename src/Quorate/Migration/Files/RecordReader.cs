@@ -22,7 +22,8 @@ internal ref struct RecordReader(ReadOnlySpan<byte> bytes)
 
     public ReadOnlySpan<byte> Take(int count)
     {
-        if ((uint)count > Rest.Length) throw new InvalidDataException("the record is malformed");
+        if ((uint)count > Rest.Length)
+            throw new InvalidDataException("the record is malformed");
         var taken = Rest[..count];
         Rest = Rest[count..];
         return taken;

@@ -20,7 +20,11 @@ internal sealed class SnappyJavaStream(Stream file) : Stream
 
     public override long Length => throw new NotSupportedException();
 
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -28,16 +32,15 @@ internal sealed class SnappyJavaStream(Stream file) : Stream
     {
         if (_input.Offset == 0 && !(_input.Take(16) is [0x82, .. var name] && name.StartsWith("SNAPPY\0"u8)))
             throw new InvalidDataException("the file is not a snappy-java stream");
-        while (_unread.IsEmpty && _input.Offset < file.Length) Decompress(_input.Take(_input.ReadInt()));
+        while (_unread.IsEmpty && _input.Offset < file.Length)
+            Decompress(_input.Take(_input.ReadInt()));
         int count = Math.Min(buffer.Length, _unread.Length);
         _unread.Span[..count].CopyTo(buffer);
         _unread = _unread[count..];
         return count;
     }
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
@@ -48,8 +51,10 @@ internal sealed class SnappyJavaStream(Stream file) : Stream
     private void Decompress(ReadOnlySpan<byte> compressed)
     {
         int length = Snappy.GetUncompressedLength(compressed);
-        if (length is <= 0 or > MaxBlockBytes) throw new InvalidDataException("the length of a compressed block is damaged");
-        if (length > _block.Length) _block = new byte[length];
+        if (length is <= 0 or > MaxBlockBytes)
+            throw new InvalidDataException("the length of a compressed block is damaged");
+        if (length > _block.Length)
+            _block = new byte[length];
         _unread = _block.AsMemory(0, Snappy.Decompress(compressed, _block));
     }
 }

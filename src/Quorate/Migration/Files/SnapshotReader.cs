@@ -11,7 +11,8 @@ internal sealed record SnapshotExtent(ZooKeeperFile File, long FuzzyEnd, Recorde
 /// <summary>Loads a snapshot into an empty tree (zookeeper-files.md §2).</summary>
 internal sealed class SnapshotReader(FileInput input, ImageTree tree)
 {
-    private const int SealBytes = 13, DigestBytes = 20;
+    private const int SealBytes = 13,
+        DigestBytes = 20;
     private const long OpenAclReference = -1;
 
     private readonly Dictionary<long, int> _acls = new() { [OpenAclReference] = AclTable.Open };
@@ -20,7 +21,11 @@ internal sealed class SnapshotReader(FileInput input, ImageTree tree)
     private long _fuzzyEnd;
 
     public static SnapshotExtent Read(
-        ZooKeeperFile snapshot, ImageTree tree, Action<ReadProgress>? progress, CancellationToken cancellation)
+        ZooKeeperFile snapshot,
+        ImageTree tree,
+        Action<ReadProgress>? progress,
+        CancellationToken cancellation
+    )
     {
         FileInput? input = null;
         try
@@ -47,11 +52,16 @@ internal sealed class SnapshotReader(FileInput input, ImageTree tree)
 
     private SnapshotExtent ReadContent(ZooKeeperFile snapshot)
     {
-        if (!input.Take(16).StartsWith("ZKSN\0\0\0\u0002"u8)) throw new InvalidDataException("the file is not a snapshot of format 2");
-        for (int count = input.ReadCount(); count > 0; count--) tree.Sessions[input.ReadLong()] = input.ReadInt();
-        for (int count = input.ReadCount(); count > 0; count--) _acls[input.ReadLong()] = ReadAcl();
-        while (input.Take(input.ReadInt()) is not [(byte)'/'] and var path) ReadNode(path);
-        if (_previous == 0) throw new InvalidDataException("the snapshot has no root node");
+        if (!input.Take(16).StartsWith("ZKSN\0\0\0\u0002"u8))
+            throw new InvalidDataException("the file is not a snapshot of format 2");
+        for (int count = input.ReadCount(); count > 0; count--)
+            tree.Sessions[input.ReadLong()] = input.ReadInt();
+        for (int count = input.ReadCount(); count > 0; count--)
+            _acls[input.ReadLong()] = ReadAcl();
+        while (input.Take(input.ReadInt()) is not [(byte)'/'] and var path)
+            ReadNode(path);
+        if (_previous == 0)
+            throw new InvalidDataException("the snapshot has no root node");
         CheckSeal();
 
         // Each of the two trailers can be disabled, so only the remaining length shows which are present.
@@ -82,12 +92,14 @@ internal sealed class SnapshotReader(FileInput input, ImageTree tree)
     private void ReadNode(ReadOnlySpan<byte> path)
     {
         int parent = ParentOf(path);
-        if (path.Length > _path.Length) _path = new byte[Math.Max(path.Length, _path.Length * 2)];
+        if (path.Length > _path.Length)
+            _path = new byte[Math.Max(path.Length, _path.Length * 2)];
         path.CopyTo(_path);
         path = _path.AsSpan(0, path.Length);
 
         int length = input.ReadInt();
-        if (length < -1) throw new InvalidDataException($"the length {length} is invalid");
+        if (length < -1)
+            throw new InvalidDataException($"the length {length} is invalid");
         var record = new RecordReader(input.Take(Math.Max(0, length) + sizeof(long) + PersistedStat.Size));
         var data = record.Take(Math.Max(0, length));
         // The ACLs are written before the nodes, so a node can refer to a newer one. The log then supplies it.
@@ -96,24 +108,30 @@ internal sealed class SnapshotReader(FileInput input, ImageTree tree)
         _previous = tree.Add(parent, path, data, length == -1, acl, stat);
 
         // The mzxid of this node is the version of the configuration, which can come from a file.
-        if (!path.SequenceEqual("/zookeeper/config"u8)) Contains(Math.Max(stat.Mzxid, stat.Pzxid));
+        if (!path.SequenceEqual("/zookeeper/config"u8))
+            Contains(Math.Max(stat.Mzxid, stat.Pzxid));
     }
 
     /// <summary>Finds the parent. In ZooKeeper's depth-first order, it is the previous node or one of its ancestors.</summary>
     private int ParentOf(ReadOnlySpan<byte> path)
     {
-        if (_previous == 0) return path.IsEmpty ? 0 : throw new InvalidDataException("the first node is not the root");
+        if (_previous == 0)
+            return path.IsEmpty ? 0 : throw new InvalidDataException("the first node is not the root");
         var parentPath = ImageTree.ParentPath(path);
         int parent = _previous;
-        while (tree[parent].PathLength > parentPath.Length) parent = tree[parent].Parent;
-        if (!parentPath.SequenceEqual(_path.AsSpan(0, tree[parent].PathLength))) parent = tree.Find(parentPath);
-        if (parent == 0) throw new InvalidDataException("a node has no parent");
+        while (tree[parent].PathLength > parentPath.Length)
+            parent = tree[parent].Parent;
+        if (!parentPath.SequenceEqual(_path.AsSpan(0, tree[parent].PathLength)))
+            parent = tree.Find(parentPath);
+        if (parent == 0)
+            throw new InvalidDataException("a node has no parent");
         return tree.Child(parent, path[(parentPath.Length + 1)..]) == 0 ? parent : throw new InvalidDataException("a node occurs twice");
     }
 
     private void Contains(long zxid)
     {
-        if (!LogReplay.IsEpochStart(zxid)) _fuzzyEnd = Math.Max(_fuzzyEnd, zxid);
+        if (!LogReplay.IsEpochStart(zxid))
+            _fuzzyEnd = Math.Max(_fuzzyEnd, zxid);
     }
 
     private void CheckSeal()

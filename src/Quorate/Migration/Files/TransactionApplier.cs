@@ -8,8 +8,20 @@ internal sealed class TransactionApplier(ImageTree tree)
     /// <summary>The size of the version and the digest that follow a transaction since ZooKeeper 3.6.</summary>
     public const int DigestBytes = 12;
 
-    private const int Create = 1, Delete = 2, SetData = 5, SetAcl = 7, Check = 13, Multi = 14, Create2 = 15, Reconfig = 16;
-    private const int CreateContainer = 19, DeleteContainer = 20, CreateTtl = 21, Error = -1, CreateSession = -10, CloseSession = -11;
+    private const int Create = 1,
+        Delete = 2,
+        SetData = 5,
+        SetAcl = 7,
+        Check = 13,
+        Multi = 14,
+        Create2 = 15,
+        Reconfig = 16;
+    private const int CreateContainer = 19,
+        DeleteContainer = 20,
+        CreateTtl = 21,
+        Error = -1,
+        CreateSession = -10,
+        CloseSession = -11;
 
     private bool _rootChanged;
 
@@ -18,10 +30,18 @@ internal sealed class TransactionApplier(ImageTree tree)
     {
         switch (header.Type)
         {
-            case CreateSession: tree.Sessions[header.Session] = body.ReadInt(); break;
-            case CloseSession: ApplyClose(header, ref body); break;
-            case Multi: ApplyMulti(header, ref body); break;
-            default: ApplyOperation(header, ref body); break;
+            case CreateSession:
+                tree.Sessions[header.Session] = body.ReadInt();
+                break;
+            case CloseSession:
+                ApplyClose(header, ref body);
+                break;
+            case Multi:
+                ApplyMulti(header, ref body);
+                break;
+            default:
+                ApplyOperation(header, ref body);
+                break;
         }
     }
 
@@ -29,16 +49,27 @@ internal sealed class TransactionApplier(ImageTree tree)
     {
         switch (header.Type)
         {
-            case Create or Create2 or CreateContainer or CreateTtl: ApplyCreate(header, ref body); break;
-            case Delete or DeleteContainer: ApplyDelete(body.ReadBuffer(), header.Zxid); break;
-            case SetData or Reconfig: ApplySetData(header, ref body); break;
-            case SetAcl: ApplySetAcl(ref body); break;
-            case Error: body.ReadInt(); break;
+            case Create or Create2 or CreateContainer or CreateTtl:
+                ApplyCreate(header, ref body);
+                break;
+            case Delete or DeleteContainer:
+                ApplyDelete(body.ReadBuffer(), header.Zxid);
+                break;
+            case SetData or Reconfig:
+                ApplySetData(header, ref body);
+                break;
+            case SetAcl:
+                ApplySetAcl(ref body);
+                break;
+            case Error:
+                body.ReadInt();
+                break;
             case Check:
                 body.ReadBuffer();
                 body.ReadInt();
                 break;
-            default: throw new InvalidDataException($"the transaction type {header.Type} is unknown");
+            default:
+                throw new InvalidDataException($"the transaction type {header.Type} is unknown");
         }
     }
 
@@ -49,15 +80,21 @@ internal sealed class TransactionApplier(ImageTree tree)
         int acl = tree.Acls.Read(ref body);
         long owner = header.Type is Create or Create2 && body.Take(1)[0] != 0 ? header.Session : 0;
         int cversion = header.Type == Create && body.Rest.IsEmpty ? -1 : body.ReadInt(); // absent before ZooKeeper 3.4
-        if (header.Type == CreateContainer) owner = PersistedStat.ContainerOwner;
-        if (header.Type == CreateTtl) owner = PersistedStat.TtlOwner | body.ReadLong() & PersistedStat.TtlMask;
+        if (header.Type == CreateContainer)
+            owner = PersistedStat.ContainerOwner;
+        if (header.Type == CreateTtl)
+            owner = PersistedStat.TtlOwner | body.ReadLong() & PersistedStat.TtlMask;
 
         int parent = Find(ImageTree.ParentPath(path));
-        if (parent == 0) return;
+        if (parent == 0)
+            return;
         var parentStat = tree[parent].Stat;
-        if (cversion == -1) cversion = parentStat.Cversion + 1;
-        if (cversion > parentStat.Cversion) tree.SetStat(parent, parentStat with { Cversion = cversion, Pzxid = header.Zxid });
-        else if (parentStat.Cversion == int.MaxValue) tree.Digest.ExpectMismatch("a sequence counter has reached its maximum");
+        if (cversion == -1)
+            cversion = parentStat.Cversion + 1;
+        if (cversion > parentStat.Cversion)
+            tree.SetStat(parent, parentStat with { Cversion = cversion, Pzxid = header.Zxid });
+        else if (parentStat.Cversion == int.MaxValue)
+            tree.Digest.ExpectMismatch("a sequence counter has reached its maximum");
 
         // An existing node and its descendants are from this or later transactions, so the log has their whole history.
         tree.RemoveChild(parent, TreePaths.Name(path));
@@ -68,7 +105,8 @@ internal sealed class TransactionApplier(ImageTree tree)
     private void ApplyDelete(ReadOnlySpan<byte> path, long zxid)
     {
         int parent = Find(ImageTree.ParentPath(path));
-        if (parent == 0) return;
+        if (parent == 0)
+            return;
         tree.RemoveChild(parent, TreePaths.Name(path));
         tree.RaisePzxid(parent, zxid);
     }
@@ -77,15 +115,20 @@ internal sealed class TransactionApplier(ImageTree tree)
     {
         var path = body.ReadBuffer();
         var data = body.ReadBuffer(out bool dataIsNull);
-        int version = body.ReadInt(), node = Find(path);
-        if (node == 0) return;
+        int version = body.ReadInt(),
+            node = Find(path);
+        if (node == 0)
+            return;
         tree.SetData(node, path, data, dataIsNull, tree[node].Stat with { Version = version, Mzxid = header.Zxid, Mtime = header.Time });
     }
 
     private void ApplySetAcl(ref RecordReader body)
     {
-        int node = Find(body.ReadBuffer()), acl = tree.Acls.Read(ref body), version = body.ReadInt();
-        if (node == 0) return;
+        int node = Find(body.ReadBuffer()),
+            acl = tree.Acls.Read(ref body),
+            version = body.ReadInt();
+        if (node == 0)
+            return;
         tree[node].Acl = acl;
         tree.SetStat(node, tree[node].Stat with { Aversion = version });
     }
@@ -95,13 +138,16 @@ internal sealed class TransactionApplier(ImageTree tree)
         // The list of paths is optional. A digest alone cannot be mistaken for it, because two paths do not fit into its size.
         if (body.Rest is [0, 0, 0, ZooKeeperDigest.Version, ..] and { Length: DigestBytes })
         {
-            if (!tree.Digest.IsVerified) tree.Digest.ExpectMismatch("closeSessionTxn is disabled and a session ended during the snapshot");
+            if (!tree.Digest.IsVerified)
+                tree.Digest.ExpectMismatch("closeSessionTxn is disabled and a session ended during the snapshot");
         }
         else if (!body.Rest.IsEmpty)
         {
-            for (int count = body.ReadInt(); count > 0; count--) ApplyDelete(body.ReadBuffer(), header.Zxid);
+            for (int count = body.ReadInt(); count > 0; count--)
+                ApplyDelete(body.ReadBuffer(), header.Zxid);
         }
-        if (tree.KindOf(header.Session) == ZooKeeperNodeKind.Ephemeral) tree.RemoveNodesOf(header.Session, header.Zxid);
+        if (tree.KindOf(header.Session) == ZooKeeperNodeKind.Ephemeral)
+            tree.RemoveNodesOf(header.Session, header.Zxid);
         tree.Sessions.Remove(header.Session);
     }
 
@@ -127,7 +173,8 @@ internal sealed class TransactionApplier(ImageTree tree)
     private int Find(ReadOnlySpan<byte> path)
     {
         _rootChanged |= path is [(byte)'/'];
-        if (_rootChanged && TreePaths.IsRoot(path)) tree.Digest.ExpectMismatch("it miscalculates concurrent changes of the root node");
+        if (_rootChanged && TreePaths.IsRoot(path))
+            tree.Digest.ExpectMismatch("it miscalculates concurrent changes of the root node");
         return tree.Find(path);
     }
 }

@@ -10,9 +10,11 @@ internal readonly record struct NodeDigest(bool IsCovered, uint Utf8, uint UsAsc
 {
     public static NodeDigest Of(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data)
     {
-        if (!ZooKeeperDigest.Covers(path)) return default;
+        if (!ZooKeeperDigest.Covers(path))
+            return default;
         uint utf8 = ZooKeeperDigest.Begin(path, data);
-        if (Ascii.IsValid(path)) return new NodeDigest(true, utf8, utf8);
+        if (Ascii.IsValid(path))
+            return new NodeDigest(true, utf8, utf8);
         return new NodeDigest(true, utf8, ZooKeeperDigest.Begin(Encoding.ASCII.GetBytes(Encoding.UTF8.GetString(path)), data));
     }
 }
@@ -22,9 +24,23 @@ internal sealed class TreeDigest
 {
     /// <summary>The default character sets of JVMs before version 18 on Windows and in legacy Unix locales.</summary>
     private static readonly int[] s_codePages =
-        [874, 932, 936, 949, 950, .. Enumerable.Range(1250, 9), 20866, .. Enumerable.Range(28591, 9), 28605, 51932, 54936];
+    [
+        874,
+        932,
+        936,
+        949,
+        950,
+        .. Enumerable.Range(1250, 9),
+        20866,
+        .. Enumerable.Range(28591, 9),
+        28605,
+        51932,
+        54936,
+    ];
 
-    private long _utf8, _usAscii, _lastRecorded;
+    private long _utf8,
+        _usAscii,
+        _lastRecorded;
     private RecordedDigest? _firstMismatch;
     private string? _explanation;
 
@@ -38,29 +54,39 @@ internal sealed class TreeDigest
     /// <summary>Notes why a healthy server's digests can differ from here until the next match.</summary>
     public void ExpectMismatch(string explanation)
     {
-        if (_firstMismatch is null) _explanation = explanation;
+        if (_firstMismatch is null)
+            _explanation = explanation;
     }
 
     public void Compare(in RecordedDigest recorded)
     {
-        if (recorded.Version != ZooKeeperDigest.Version) return;
+        if (recorded.Version != ZooKeeperDigest.Version)
+            return;
         IsVerified = recorded.Value == _utf8 || recorded.Value == _usAscii;
         _lastRecorded = recorded.Value;
-        if (IsVerified) (_firstMismatch, _explanation) = (null, null);
-        else _firstMismatch ??= recorded;
+        if (IsVerified)
+            (_firstMismatch, _explanation) = (null, null);
+        else
+            _firstMismatch ??= recorded;
     }
 
     /// <summary>Reports a mismatch that lasted to the end. A digest covers the whole tree, so a later match clears earlier ones.</summary>
     public void Conclude(ImageTree tree, List<string> warnings)
     {
-        if (_firstMismatch is not { } first) return;
+        if (_firstMismatch is not { } first)
+            return;
         IsVerified = MatchesInAnotherCharacterSet(tree);
-        if (IsVerified) return;
+        if (IsVerified)
+            return;
         string reason = $"the data does not match ZooKeeper's digest from zxid 0x{first.Zxid:x} on";
         if (_explanation is null)
         {
-            throw new ZooKeeperFileException(first.File, first.Offset, reason,
-                $"A log is missing, or this server diverged from its leader. {ZooKeeperFileException.CopyAdvice}");
+            throw new ZooKeeperFileException(
+                first.File,
+                first.Offset,
+                reason,
+                $"A log is missing, or this server diverged from its leader. {ZooKeeperFileException.CopyAdvice}"
+            );
         }
         warnings.Add($"In {first.File} at offset {first.Offset}, {reason}. A healthy ZooKeeper can cause this, because {_explanation}.");
     }
@@ -69,8 +95,13 @@ internal sealed class TreeDigest
     {
         int[] nonAscii = [.. tree.Nodes.Where(node => tree[node].Digest.Utf8 != tree[node].Digest.UsAscii)];
         long ofAscii = _utf8 - nonAscii.Sum(node => ZooKeeperDigest.Finish(tree[node].Digest.Utf8, tree[node].Stat));
-        return nonAscii.Length > 0 && s_codePages.Select(EncodingOf).Any(encoding => _lastRecorded - ofAscii
-            == nonAscii.Sum(node => ZooKeeperDigest.Of(encoding.GetBytes(tree.PathOf(node)), tree.DataOf(node), tree[node].Stat)));
+        return nonAscii.Length > 0
+            && s_codePages
+                .Select(EncodingOf)
+                .Any(encoding =>
+                    _lastRecorded - ofAscii
+                    == nonAscii.Sum(node => ZooKeeperDigest.Of(encoding.GetBytes(tree.PathOf(node)), tree.DataOf(node), tree[node].Stat))
+                );
     }
 
     private static Encoding EncodingOf(int codePage) =>
@@ -79,10 +110,12 @@ internal sealed class TreeDigest
 
     private void Change(in ImageRow row, int sign)
     {
-        if (!row.Digest.IsCovered) return;
+        if (!row.Digest.IsCovered)
+            return;
         long digest = ZooKeeperDigest.Finish(row.Digest.Utf8, row.Stat);
         _utf8 += sign * digest;
-        if (row.Digest.UsAscii != row.Digest.Utf8) digest = ZooKeeperDigest.Finish(row.Digest.UsAscii, row.Stat);
+        if (row.Digest.UsAscii != row.Digest.Utf8)
+            digest = ZooKeeperDigest.Finish(row.Digest.UsAscii, row.Stat);
         _usAscii += sign * digest;
     }
 }

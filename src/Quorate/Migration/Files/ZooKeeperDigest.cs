@@ -34,11 +34,18 @@ internal static class ZooKeeperDigest
         for (; bytes.Length >= 8; bytes = bytes[8..])
         {
             uint first = crc ^ BinaryPrimitives.ReadUInt32LittleEndian(bytes);
-            crc = tables[0x300 + bytes[4]] ^ tables[0x200 + bytes[5]] ^ tables[0x100 + bytes[6]] ^ tables[bytes[7]]
-                ^ tables[0x700 + (byte)first] ^ tables[0x600 + (byte)(first >> 8)]
-                ^ tables[0x500 + (byte)(first >> 16)] ^ tables[0x400 + (byte)(first >> 24)];
+            crc =
+                tables[0x300 + bytes[4]]
+                ^ tables[0x200 + bytes[5]]
+                ^ tables[0x100 + bytes[6]]
+                ^ tables[bytes[7]]
+                ^ tables[0x700 + (byte)first]
+                ^ tables[0x600 + (byte)(first >> 8)]
+                ^ tables[0x500 + (byte)(first >> 16)]
+                ^ tables[0x400 + (byte)(first >> 24)];
         }
-        foreach (byte value in bytes) crc = tables[(byte)(crc ^ value)] ^ crc >> 8;
+        foreach (byte value in bytes)
+            crc = tables[(byte)(crc ^ value)] ^ crc >> 8;
         return crc;
     }
 
@@ -49,7 +56,8 @@ internal static class ZooKeeperDigest
         for (uint i = 0; i < tables.Length; i++)
         {
             uint crc = i < 256 ? i : tables[i - 256];
-            for (int bit = 0; bit < 8; bit++) crc = crc >> 1 ^ (crc & 1) * 0xEDB88320;
+            for (int bit = 0; bit < 8; bit++)
+                crc = crc >> 1 ^ (crc & 1) * 0xEDB88320;
             tables[i] = crc;
         }
         return tables;

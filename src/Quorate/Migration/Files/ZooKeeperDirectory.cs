@@ -42,7 +42,8 @@ internal sealed partial class ZooKeeperDirectory(string dataDir, string dataLogD
     private long ReadEpoch(string name)
     {
         string path = Path.Combine(SnapshotDirectory, name);
-        if (!File.Exists(path)) return 0; // a standalone server has no epochs
+        if (!File.Exists(path))
+            return 0; // a standalone server has no epochs
         try
         {
             using var file = Open(path);

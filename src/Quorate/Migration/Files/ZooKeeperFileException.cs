@@ -18,7 +18,12 @@ internal sealed class ZooKeeperFileException(string file, long offset, string re
     public static bool CanWrap(Exception error) => error is InvalidDataException or IOException or UnauthorizedAccessException;
 
     /// <summary>Adds the location to an error of a decoder or of the file system.</summary>
-    public static ZooKeeperFileException Wrap(string file, long offset, Exception error) => new(
-        file, offset, error.Message.TrimEnd('.'),
-        error is InvalidDataException ? CopyAdvice : "Check that it exists and that this user can read it.", error);
+    public static ZooKeeperFileException Wrap(string file, long offset, Exception error) =>
+        new(
+            file,
+            offset,
+            error.Message.TrimEnd('.'),
+            error is InvalidDataException ? CopyAdvice : "Check that it exists and that this user can read it.",
+            error
+        );
 }

@@ -25,16 +25,20 @@ internal sealed class ZooKeeperImage
         {
             ref var row = ref tree[node];
             var kind = tree.KindOf(row.Stat.EphemeralOwner);
-            if (row.Acl == AclTable.Missing) throw new InvalidDataException($"the ACL of {tree.PathOf(node)} is missing");
+            if (row.Acl == AclTable.Missing)
+                throw new InvalidDataException($"the ACL of {tree.PathOf(node)} is missing");
             if (kind == ZooKeeperNodeKind.Ephemeral && row.Children > 0)
                 throw new InvalidDataException($"the ephemeral node {tree.PathOf(node)} has children");
-            if (kind == ZooKeeperNodeKind.Ttl) row.Stat.EphemeralOwner |= PersistedStat.TtlOwner; // ZooKeeper 3.5.3 set only the top bit
-            if (aclIndexes.TryAdd(row.Acl, _acls.Count)) _acls.Add(tree.Acls[row.Acl]);
+            if (kind == ZooKeeperNodeKind.Ttl)
+                row.Stat.EphemeralOwner |= PersistedStat.TtlOwner; // ZooKeeper 3.5.3 set only the top bit
+            if (aclIndexes.TryAdd(row.Acl, _acls.Count))
+                _acls.Add(tree.Acls[row.Acl]);
             (row.Acl, row.Index, _order[index]) = (aclIndexes[row.Acl], index, node);
             DataBytes += row.DataLength;
             NameBytes += row.NameLength;
             LastTime = Math.Max(LastTime, row.Stat.Mtime);
-            for (int child = row.FirstChild; child != 0; child = tree[child].Next) pending.Push(child);
+            for (int child = row.FirstChild; child != 0; child = tree[child].Next)
+                pending.Push(child);
         }
     }
 
@@ -65,7 +69,11 @@ internal sealed class ZooKeeperImage
     /// <summary>Reads the files of a server, which may be running. Directories without files yield the empty tree.</summary>
     /// <exception cref="ZooKeeperFileException">A file is unreadable or damaged, or transactions are missing.</exception>
     public static ZooKeeperImage Read(
-        string dataDir, string dataLogDir, Action<ReadProgress>? progress = null, CancellationToken cancellation = default)
+        string dataDir,
+        string dataLogDir,
+        Action<ReadProgress>? progress = null,
+        CancellationToken cancellation = default
+    )
     {
         var directory = new ZooKeeperDirectory(dataDir, dataLogDir);
         for (int attempt = 1; ; attempt++)
@@ -78,7 +86,8 @@ internal sealed class ZooKeeperImage
             catch (ZooKeeperFileException) when (attempt < MaxAttempts)
             {
                 // A running server may have purged a file, or may not have flushed its log yet.
-                if (directory.AllFiles().SequenceEqual(files)) throw;
+                if (directory.AllFiles().SequenceEqual(files))
+                    throw;
             }
         }
     }

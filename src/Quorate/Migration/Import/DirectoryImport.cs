@@ -18,7 +18,8 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     private readonly string _data = Path.GetFullPath(options.Data);
     private readonly CompatibilityOptions _settings = options.Compatibility;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private long _loggedAt, _memoryBytes;
+    private long _loggedAt,
+        _memoryBytes;
 
     private ServerLine? OwnLine => _settings.Servers.FirstOrDefault(line => line.Id == _settings.ServerId);
 
@@ -28,13 +29,15 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
         EnsureStopped();
         using var held = LockAndClean();
         ulong signature = ImportReceipt.SignatureOf(dataDir, dataLogDir);
-        var state = !ZooKeeperPosition.Exists(dataDir, dataLogDir) ? WithoutData()
+        var state =
+            !ZooKeeperPosition.Exists(dataDir, dataLogDir) ? WithoutData()
             : OwnLine is { IsObserver: true } ? ImageImport.StateOf(ZooKeeperPosition.Read(dataDir, dataLogDir, cancellation), options)
             : ConvertWithinMemory();
         if (ImportReceipt.SignatureOf(dataDir, dataLogDir) != signature)
             throw new StorageRefusal($"import: the files in {dataDir} changed during the import. Stop ZooKeeper, and start again");
         new ImportReceipt(dataDir, dataLogDir, signature, state).Save(disk, _data);
-        if (_memoryBytes > LargeBytes) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        if (_memoryBytes > LargeBytes)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         return state;
     }
 
@@ -43,7 +46,8 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     /// </summary>
     private void EnsureStopped()
     {
-        if (OwnLine is not { ElectionPort: > 0 } line) return;
+        if (OwnLine is not { ElectionPort: > 0 } line)
+            return;
         string host = options.Peer.Length > 0 ? Address.Parse(options.Peer, out _)!.Value.Host : line.Host;
         if (Listening.Validate("import", new Address(host, line.ElectionPort)) is { } reason)
             throw new StorageRefusal($"{reason}. This is ZooKeeper's election port: stop all ZooKeeper servers before the import");
@@ -53,7 +57,14 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     private IDisposable LockAndClean()
     {
         var level = Enum.Parse<StorageLevel>(options.Storage, ignoreCase: true);
-        string root = StorePaths.Root(new StorageOptions { DataDirectory = _data, Self = ReplicaId.None, Level = level });
+        string root = StorePaths.Root(
+            new StorageOptions
+            {
+                DataDirectory = _data,
+                Self = ReplicaId.None,
+                Level = level,
+            }
+        );
         disk.CreateDirectory(root);
         var held = disk.Lock(root);
         try
@@ -74,8 +85,10 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     {
         int voters = options.ParseMembers().Count - _settings.Servers.Count(static line => line.IsObserver);
         if (voters == 1 && OwnLine is not { IsObserver: true })
-            throw new StorageRefusal($"import: {_settings.DataDir} contains no ZooKeeper data. Check dataDir and dataLogDir, or remove "
-                + "--import to start empty");
+            throw new StorageRefusal(
+                $"import: {_settings.DataDir} contains no ZooKeeper data. Check dataDir and dataLogDir, or remove "
+                    + "--import to start empty"
+            );
         Log(1, $"{_settings.DataDir} contains no ZooKeeper data, so this member will receive the data of the others");
         return ImportedState.Empty;
     }
@@ -88,17 +101,24 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
         }
         catch (OutOfMemoryException)
         {
-            throw new StorageRefusal($"import: the data in {_settings.DataDir} does not fit into this process's heap of "
-                + $"{MemoryLimits.Text(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)}. Give the member more memory");
+            throw new StorageRefusal(
+                $"import: the data in {_settings.DataDir} does not fit into this process's heap of "
+                    + $"{MemoryLimits.Text(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)}. Give the member more memory"
+            );
         }
     }
 
     private ImportedState Convert()
     {
         Log(1, $"importing ZooKeeper's data from {_settings.DataDir}");
-        var image = ZooKeeperImage.Read(_settings.DataDir, _settings.DataLogDir,
-            read => Report($"reading {read.File}: {MemoryLimits.Text(read.Bytes)} of {MemoryLimits.Text(read.TotalBytes)}"), cancellation);
-        foreach (string warning in image.Warnings.Concat(ImageProblems.UnsatisfiableAcls(image, options))) Log(2, warning);
+        var image = ZooKeeperImage.Read(
+            _settings.DataDir,
+            _settings.DataLogDir,
+            read => Report($"reading {read.File}: {MemoryLimits.Text(read.Bytes)} of {MemoryLimits.Text(read.TotalBytes)}"),
+            cancellation
+        );
+        foreach (string warning in image.Warnings.Concat(ImageProblems.UnsatisfiableAcls(image, options)))
+            Log(2, warning);
         var import = new ImageImport(image, options);
         if (import.Refusals() is { Count: > 0 } refusals)
             throw new StorageRefusal($"import: the data in {_settings.DataDir} cannot be imported. {string.Join(' ', refusals)}");
@@ -111,7 +131,8 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
     private void Report(string progress)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (_clock.ElapsedMilliseconds - _loggedAt >= ProgressMillis) Log(1, progress);
+        if (_clock.ElapsedMilliseconds - _loggedAt >= ProgressMillis)
+            Log(1, progress);
     }
 
     private void Log(int level, string text)

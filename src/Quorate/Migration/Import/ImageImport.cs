@@ -43,10 +43,15 @@ internal sealed class ImageImport
     /// </summary>
     /// <exception cref="DiskException">The scratch directory cannot be written.</exception>
     public static IReadOnlyList<string> Rehearse(
-        ZooKeeperImage image, QuorateOptions options, string scratchDirectory, CancellationToken cancellation = default)
+        ZooKeeperImage image,
+        QuorateOptions options,
+        string scratchDirectory,
+        CancellationToken cancellation = default
+    )
     {
         var import = new ImageImport(image, options);
-        if (import.Refusals() is { Count: > 0 } refusals) return refusals;
+        if (import.Refusals() is { Count: > 0 } refusals)
+            return refusals;
         using var disk = new FileDisk(static () => { });
         try
         {
@@ -68,13 +73,16 @@ internal sealed class ImageImport
             refusals[^1] += $" Raise jute.maxbuffer (up to {Limits.MaxJuteBufferBytes}), or shrink or delete such nodes in ZooKeeper.";
         long budget = _options.MemoryLimitsFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes).Data;
         if (MemoryBytes >= budget)
-            refusals.Add($"The data needs {MemoryLimits.Text(MemoryBytes)}, but the memory budget is {MemoryLimits.Text(budget)}. "
-                + "Give the member more memory, raise memoryBudget, or delete nodes in ZooKeeper.");
+            refusals.Add(
+                $"The data needs {MemoryLimits.Text(MemoryBytes)}, but the memory budget is {MemoryLimits.Text(budget)}. "
+                    + "Give the member more memory, raise memoryBudget, or delete nodes in ZooKeeper."
+            );
         if (_highestEpoch > MaxEpoch)
             refusals.Add($"The epoch {_highestEpoch} exceeds the limit of {MaxEpoch}. Check the files acceptedEpoch and currentEpoch.");
         foreach (long id in _image.Sessions.Keys.Where(ImportedSessions.IsReserved).Take(1))
             refusals.Add($"The session id 0x{id:x} is reserved. Close that session in ZooKeeper, or let it expire.");
-        if (ImportStart.Unsupported(_options) is { } unsupported) refusals.Add($"ZooKeeper's data {unsupported}.");
+        if (ImportStart.Unsupported(_options) is { } unsupported)
+            refusals.Add($"ZooKeeper's data {unsupported}.");
         return refusals;
     }
 
@@ -86,7 +94,8 @@ internal sealed class ImageImport
         bool WriteSlice(ByteWriter slice)
         {
             progress(next);
-            if (next == 0) _encoder.WriteFirst(slice);
+            if (next == 0)
+                _encoder.WriteFirst(slice);
             do TreeSnapshotEncoder.WriteRow(NodeAt(next), slice);
             while (++next < _image.NodeCount && slice.Length < OfflineSnapshots.SliceBytes);
             return next == _image.NodeCount;
@@ -97,8 +106,10 @@ internal sealed class ImageImport
     }
 
     /// <summary>Describes a position for which there is no seed.</summary>
-    public static ImportedState StateOf(ZooKeeperPosition position, QuorateOptions options) => !position.HasData ? ImportedState.Empty
-        : new(new ReplicaId((byte)options.Id), (uint)position.CurrentEpoch, position.LastZxid, (uint)position.AcceptedEpoch, 0);
+    public static ImportedState StateOf(ZooKeeperPosition position, QuorateOptions options) =>
+        !position.HasData
+            ? ImportedState.Empty
+            : new(new ReplicaId((byte)options.Id), (uint)position.CurrentEpoch, position.LastZxid, (uint)position.AcceptedEpoch, 0);
 
     /// <summary>Does the work with which a member makes a seed its first snapshot, and restores that.</summary>
     internal static DataTree CopyAndLoad(IDisk disk, ImportSeed seed, CancellationToken cancellation)
@@ -142,16 +153,27 @@ internal sealed class ImageImport
         };
         return new TreeSnapshotEncoder.Node
         {
-            Number = index + 1, Name = node.Name, Data = node.Data,
+            Number = index + 1,
+            Name = node.Name,
+            Data = node.Data,
             Row = new NodeRow
             {
-                Parent = node.Parent + 1, Czxid = stat.Czxid, Ctime = stat.Ctime, Access = _accessLists[node.Acl],
+                Parent = node.Parent + 1,
+                Czxid = stat.Czxid,
+                Ctime = stat.Ctime,
+                Access = _accessLists[node.Acl],
                 DataLength = node.DataIsNull ? -1 : node.Data.Length,
             },
             Side = new NodeSide
             {
-                Mzxid = stat.Mzxid, Pzxid = stat.Pzxid, Mtime = stat.Mtime, Owner = owner, Version = stat.Version,
-                Cversion = stat.Cversion, Aversion = stat.Aversion, Children = node.Children,
+                Mzxid = stat.Mzxid,
+                Pzxid = stat.Pzxid,
+                Mtime = stat.Mtime,
+                Owner = owner,
+                Version = stat.Version,
+                Cversion = stat.Cversion,
+                Aversion = stat.Aversion,
+                Children = node.Children,
             },
         };
     }

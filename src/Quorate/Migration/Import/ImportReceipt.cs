@@ -25,7 +25,8 @@ internal sealed record ImportReceipt(string DataDir, string DataLogDir, ulong Si
     public static ImportReceipt? Load(IDisk disk, string dataDirectory)
     {
         string path = PathIn(dataDirectory);
-        if (!disk.Exists(path)) return null;
+        if (!disk.Exists(path))
+            return null;
         using var file = new SeedFile(disk, path, create: false);
         try
         {
@@ -46,11 +47,14 @@ internal sealed record ImportReceipt(string DataDir, string DataLogDir, ulong Si
         record.Text(DataLogDir);
         record.UInt64(Signature);
         State.Write(record);
-        string path = PathIn(dataDirectory), part = path + StorePaths.Part;
+        string path = PathIn(dataDirectory),
+            part = path + StorePaths.Part;
         disk.CreateDirectory(ImportSeed.FolderIn(dataDirectory));
         disk.SyncDirectory(dataDirectory);
-        using (var file = new SeedFile(disk, part, create: true)) file.Append(record.Written);
-        using (var file = disk.Open(part, create: false)) file.Sync();
+        using (var file = new SeedFile(disk, part, create: true))
+            file.Append(record.Written);
+        using (var file = disk.Open(part, create: false))
+            file.Sync();
         disk.Rename(part, path);
         disk.SyncDirectory(ImportSeed.FolderIn(dataDirectory));
     }

@@ -17,9 +17,11 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
     private readonly CompatibilityOptions _settings = options.Compatibility;
 
     /// <summary>Returns why <c>--import</c> cannot be combined with the other settings, or null.</summary>
-    public static string? ValidateSettings(QuorateOptions options) => !options.Compatibility.Import ? null
+    public static string? ValidateSettings(QuorateOptions options) =>
+        !options.Compatibility.Import ? null
         : options.Compatibility.DataDir.Length == 0 ? "import: ZooKeeper's data directory is unknown. Add --zoo-cfg FILE"
-        : Unsupported(options) is { } reason ? "import: ZooKeeper's data " + reason : null;
+        : Unsupported(options) is { } reason ? "import: ZooKeeper's data " + reason
+        : null;
 
     /// <summary>Completes a sentence about ZooKeeper's data if these options rule out an import; otherwise returns null.</summary>
     public static string? Unsupported(QuorateOptions options) =>
@@ -45,28 +47,40 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
     public bool IsDue(CancellationToken cancellation)
     {
         var receipt = ImportReceipt.Load(disk, _data);
-        bool isVersioned = Path.GetFileName(_data) == Versioned, hasZooCfg = _settings.DataDir.Length > 0;
-        if (receipt is null && !hasZooCfg && !isVersioned && !Directory.Exists(Path.Join(_data, Versioned))) return false;
+        bool isVersioned = Path.GetFileName(_data) == Versioned,
+            hasZooCfg = _settings.DataDir.Length > 0;
+        if (receipt is null && !hasZooCfg && !isVersioned && !Directory.Exists(Path.Join(_data, Versioned)))
+            return false;
         var (dataDir, dataLogDir) = hasZooCfg ? (_settings.DataDir, _settings.DataLogDir) : (receipt?.DataDir, receipt?.DataLogDir);
         if (FormedIdentity(receipt) is { } identity)
         {
             var chosen = BootstrapRecord.Decode(identity.BootstrapState.Span)?.Import;
             if ((receipt?.State ?? chosen) is { } imported)
             {
-                if (dataDir is not null) EnsureUnchanged(dataDir, dataLogDir!, imported, receipt, cancellation);
+                if (dataDir is not null)
+                    EnsureUnchanged(dataDir, dataLogDir!, imported, receipt, cancellation);
             }
             else if (_settings.Import && Backups.RestoreDirectory.MemberIn(_data) is null)
-                throw new StorageRefusal($"import: {_data} belongs to a cluster that did not import ZooKeeper's data. To continue with "
-                    + "that cluster, remove --import. To import, stop all members, and move their Quorate data directories away");
+                throw new StorageRefusal(
+                    $"import: {_data} belongs to a cluster that did not import ZooKeeper's data. To continue with "
+                        + "that cluster, remove --import. To import, stop all members, and move their Quorate data directories away"
+                );
             return false;
         }
-        if (_settings.Import && !isVersioned) return true;
-        string? found = isVersioned || dataDir is null ? _data
-            : ZooKeeperPosition.Exists(dataDir, dataLogDir!) ? dataDir : ZooKeeperPosition.Exists(_data, _data) ? _data : null;
-        if (found is null) return false;
-        throw new StorageRefusal($"{found} is a ZooKeeper data directory. To continue with its data, stop all ZooKeeper servers, and run "
-            + $"`quorate serve --zoo-cfg FILE --import`{(found == _data ? " without --data" : "")} on each. To start empty, "
-            + (found == _data ? "choose another directory" : $"move ZooKeeper's {Versioned} directories away"));
+        if (_settings.Import && !isVersioned)
+            return true;
+        string? found =
+            isVersioned || dataDir is null ? _data
+            : ZooKeeperPosition.Exists(dataDir, dataLogDir!) ? dataDir
+            : ZooKeeperPosition.Exists(_data, _data) ? _data
+            : null;
+        if (found is null)
+            return false;
+        throw new StorageRefusal(
+            $"{found} is a ZooKeeper data directory. To continue with its data, stop all ZooKeeper servers, and run "
+                + $"`quorate serve --zoo-cfg FILE --import`{(found == _data ? " without --data" : "")} on each. To start empty, "
+                + (found == _data ? "choose another directory" : $"move ZooKeeper's {Versioned} directories away")
+        );
     }
 
     /// <summary>Returns the identity of a directory that belongs to a cluster, or null.</summary>
@@ -75,19 +89,29 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
         IdentityFile? other = null;
         foreach (var level in (StorageLevel[])[StorageLevel.Disk, StorageLevel.Mapped])
         {
-            if (IdentityFile.Inspect(disk, _data, level) is not { Formed: true } identity) continue;
-            if (level == Enum.Parse<StorageLevel>(options.Storage, ignoreCase: true)) return identity;
+            if (IdentityFile.Inspect(disk, _data, level) is not { Formed: true } identity)
+                continue;
+            if (level == Enum.Parse<StorageLevel>(options.Storage, ignoreCase: true))
+                return identity;
             other = identity;
         }
-        if (other is null || receipt is null) return other;
+        if (other is null || receipt is null)
+            return other;
         string name = other.Level.ToString().ToLowerInvariant();
-        throw new StorageRefusal($"{_data} was imported with storage={name}, so this member would start without that data. "
-            + $"Set storage={name}, or empty the directory and let this member rejoin");
+        throw new StorageRefusal(
+            $"{_data} was imported with storage={name}, so this member would start without that data. "
+                + $"Set storage={name}, or empty the directory and let this member rejoin"
+        );
     }
 
     /// <summary>Refuses ZooKeeper files that have moved past the import. Without a receipt, only their epoch can be compared.</summary>
     private void EnsureUnchanged(
-        string dataDir, string dataLogDir, ImportedState imported, ImportReceipt? receipt, CancellationToken cancellation)
+        string dataDir,
+        string dataLogDir,
+        ImportedState imported,
+        ImportReceipt? receipt,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -99,8 +123,10 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
         }
         catch (ZooKeeperFileException failure)
         {
-            throw new StorageRefusal($"ZooKeeper's files may have changed since the import, and cannot be read. If ZooKeeper has not run "
-                + $"since then, move its {Versioned} directories away. {failure.Message}");
+            throw new StorageRefusal(
+                $"ZooKeeper's files may have changed since the import, and cannot be read. If ZooKeeper has not run "
+                    + $"since then, move its {Versioned} directories away. {failure.Message}"
+            );
         }
     }
 }

@@ -10,25 +10,35 @@ internal sealed class Bulk(QuorateClient quorate, string group, int megabytes)
 
     private int Entries => megabytes * 1_000_000 / ValueBytes;
 
-    public Task FillAsync() => ForEachAsync(async (key, value) =>
-    {
-        if (IsGossip) await quorate.GetGossip(group).GetMap<string, string>("bulk").PutAsync(key, value);
-        else await quorate.GetGroup(group).GetMap<string, string>("bulk").SetAsync(key, value);
-    });
+    public Task FillAsync() =>
+        ForEachAsync(
+            async (key, value) =>
+            {
+                if (IsGossip)
+                    await quorate.GetGossip(group).GetMap<string, string>("bulk").PutAsync(key, value);
+                else
+                    await quorate.GetGroup(group).GetMap<string, string>("bulk").SetAsync(key, value);
+            }
+        );
 
     public async Task CountAsync()
     {
         int missing = 0;
-        await ForEachAsync(async (key, value) =>
-        {
-            string? found = IsGossip ? (await quorate.GetGossip(group).GetMap<string, string>("bulk").SeeAsync(key))?.Newest
-                : (await quorate.GetGroup(group).GetMap<string, string>("bulk").GetAsync(key))?.Value;
-            if (found != value) Interlocked.Increment(ref missing);
-        });
+        await ForEachAsync(
+            async (key, value) =>
+            {
+                string? found = IsGossip
+                    ? (await quorate.GetGossip(group).GetMap<string, string>("bulk").SeeAsync(key))?.Newest
+                    : (await quorate.GetGroup(group).GetMap<string, string>("bulk").GetAsync(key))?.Value;
+                if (found != value)
+                    Interlocked.Increment(ref missing);
+            }
+        );
         Console.WriteLine($"missing {missing} of {Entries}");
     }
 
     private Task ForEachAsync(Func<string, string, Task> action) =>
-        Parallel.ForAsync(0, Entries, new ParallelOptions { MaxDegreeOfParallelism = 8 },
-            async (i, _) => await action($"key{i}", new string((char)('a' + i % 26), ValueBytes)));
+        Parallel.ForAsync(0, Entries, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (i, _) =>
+            await action($"key{i}", new string((char)('a' + i % 26), ValueBytes))
+        );
 }

@@ -15,11 +15,13 @@ internal sealed partial class Mixed
         {
             fence = new Fence(grant.Fence.Name, grant.Fence.Token); // as another process would be sent it
             var writing = WriteAsync(fence);
-            long from = Clock.Micros(), last = from;
+            long from = Clock.Micros(),
+                last = from;
             while ((last - from < 10_000 || !writing.IsCompleted) && !stop.IsCancellationRequested)
             {
                 long asked = Clock.Micros();
-                if (!grant.IsHeld) break;
+                if (!grant.IsHeld)
+                    break;
                 last = asked;
                 await Task.Delay(1, CancellationToken.None);
             }

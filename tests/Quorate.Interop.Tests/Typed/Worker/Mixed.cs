@@ -6,24 +6,37 @@ using Quorate;
 /// </summary>
 internal sealed partial class Mixed(QuorateClient quorate, string name, CancellationToken stop)
 {
-    private const int Permits = 2, MostItems = 100;
+    private const int Permits = 2,
+        MostItems = 100;
 
-    public Task RunAsync() => Task.WhenAll(
-        Again(GuardAsync), Again(CountAsync), Again(AddAsync), Again(WorkAsync), Again(LeadAsync), Again(AppendAsync), Again(NumberAsync),
-        Again(EnterAsync), Again(ReadOrWriteAsync));
+    public Task RunAsync() =>
+        Task.WhenAll(
+            Again(GuardAsync),
+            Again(CountAsync),
+            Again(AddAsync),
+            Again(WorkAsync),
+            Again(LeadAsync),
+            Again(AppendAsync),
+            Again(NumberAsync),
+            Again(EnterAsync),
+            Again(ReadOrWriteAsync)
+        );
 
     /// <summary>What there is at the end.</summary>
     public async Task SumAsync()
     {
         var work = quorate.GetWorkQueue<string>("work");
-        while (await work.CountAsync(stop) > 0) await WorkAsync(0);
+        while (await work.CountAsync(stop) > 0)
+            await WorkAsync(0);
         Say($"sum {await quorate.GetCounter("count").GetAsync(stop)}");
-        await foreach (var entry in quorate.GetMap<string, long>("own").ReadAllAsync(stop)) Say($"value {entry.Key} {entry.Value}");
+        await foreach (var entry in quorate.GetMap<string, long>("own").ReadAllAsync(stop))
+            Say($"value {entry.Key} {entry.Value}");
         long last = await quorate.GetLog<string>("log").AppendAsync("end", stop);
         await foreach (var record in quorate.GetLog<string>("log").ReadAsync(1, stop))
         {
             Say($"record {record.Position} {record.Value}");
-            if (record.Position == last) return;
+            if (record.Position == last)
+                return;
         }
     }
 
@@ -121,11 +134,13 @@ internal sealed partial class Mixed(QuorateClient quorate, string name, Cancella
     /// <summary>Says from when until when it was sure to hold it.</summary>
     private async Task HoldAsync(string what, Grant grant)
     {
-        long from = Clock.Micros(), last = from;
+        long from = Clock.Micros(),
+            last = from;
         while (last - from < 10_000 && !stop.IsCancellationRequested)
         {
             long asked = Clock.Micros();
-            if (!grant.IsHeld) break;
+            if (!grant.IsHeld)
+                break;
             last = asked;
             await Task.Delay(1, CancellationToken.None);
         }

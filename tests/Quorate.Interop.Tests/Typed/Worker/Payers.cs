@@ -6,7 +6,8 @@ using Quorate;
 /// </summary>
 internal sealed class Payers(string connection, int first, CancellationToken stop)
 {
-    private const int Clients = 10, Accounts = 16;
+    private const int Clients = 10,
+        Accounts = 16;
 
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(first, Clients).Select(PayAsync));
 
@@ -16,7 +17,8 @@ internal sealed class Payers(string connection, int first, CancellationToken sto
         await using var client = QuorateClient.Create(connection);
         var group = client.GetGroup("pay");
         long sum = 0;
-        for (int i = 0; i < Accounts; i++) sum += await group.GetCounter("account" + i).GetAsync(stop);
+        for (int i = 0; i < Accounts; i++)
+            sum += await group.GetCounter("account" + i).GetAsync(stop);
         await foreach (var receipt in group.GetMap<int, int>("receipts").ReadAllAsync(stop))
             Console.WriteLine($"receipt {receipt.Key} {receipt.Value}");
         Console.WriteLine($"sum {sum}");
@@ -30,14 +32,18 @@ internal sealed class Payers(string connection, int first, CancellationToken sto
         var chance = new Random(payer);
         for (int number = 1; ; number++)
         {
-            int from = chance.Next(Accounts), to = (from + 1 + chance.Next(Accounts - 1)) % Accounts;
-            await client.TransactAsync((payment, _) =>
-            {
-                payment.Add(group.GetCounter("account" + from), -1);
-                payment.Add(group.GetCounter("account" + to), 1);
-                payment.Set(receipts, payer, number);
-                return Task.FromResult(true);
-            }, stop);
+            int from = chance.Next(Accounts),
+                to = (from + 1 + chance.Next(Accounts - 1)) % Accounts;
+            await client.TransactAsync(
+                (payment, _) =>
+                {
+                    payment.Add(group.GetCounter("account" + from), -1);
+                    payment.Add(group.GetCounter("account" + to), 1);
+                    payment.Set(receipts, payer, number);
+                    return Task.FromResult(true);
+                },
+                stop
+            );
             Console.WriteLine($"paid {payer} {number}");
         }
     }

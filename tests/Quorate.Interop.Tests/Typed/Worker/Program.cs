@@ -30,7 +30,8 @@ try
     {
         var heard = await quorate.Messages.SubscribeAsync<string>("news", stop.Token);
         _ = Task.Run(() => SpeakAsync(args[2]));
-        await foreach (var message in heard) Console.WriteLine($"heard {message.Value}");
+        await foreach (var message in heard)
+            Console.WriteLine($"heard {message.Value}");
     }
     if (args[1] is "fences" or "fence-by-name")
     {
@@ -58,18 +59,26 @@ try
     if (args[1] is "mixed" or "fenced" or "sum")
     {
         var mixed = new Mixed(quorate, args[2], stop.Token);
-        await (args[1] == "sum" ? mixed.SumAsync() : args[1] == "fenced" ? mixed.RunFencedAsync() : mixed.RunAsync());
+        await (
+            args[1] == "sum" ? mixed.SumAsync()
+            : args[1] == "fenced" ? mixed.RunFencedAsync()
+            : mixed.RunAsync()
+        );
         Console.WriteLine("ended");
         return;
     }
     if (args[1].Split('*') is [var name, var count])
     {
-        await Task.WhenAll(Enumerable.Range(0, int.Parse(count)).Select(async i =>
-        {
-            var grant = await quorate.GetLock(name + i).AcquireAsync(stop.Token);
-            Console.WriteLine($"got {grant.Fence.Token} {i}");
-            grant.Lost.Register(() => Console.WriteLine($"lost {grant.Fence.Token} {i}"));
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, int.Parse(count))
+                .Select(async i =>
+                {
+                    var grant = await quorate.GetLock(name + i).AcquireAsync(stop.Token);
+                    Console.WriteLine($"got {grant.Fence.Token} {i}");
+                    grant.Lost.Register(() => Console.WriteLine($"lost {grant.Fence.Token} {i}"));
+                })
+        );
         Console.WriteLine("all");
         await Task.Delay(Timeout.Infinite, stop.Token);
     }
@@ -77,12 +86,15 @@ try
     while (true)
     {
         await using var grant = await quorate.GetLock(args[1]).AcquireAsync(stop.Token);
-        long from = Clock.Micros(), until = from, last = from;
+        long from = Clock.Micros(),
+            until = from,
+            last = from;
         Console.WriteLine($"got {grant.Fence.Token}");
         while (until - from < held.TotalMicroseconds && !stop.IsCancellationRequested)
         {
             until = Clock.Micros();
-            if (!grant.IsHeld) break;
+            if (!grant.IsHeld)
+                break;
             last = until; // asked before the answer: it was held then
             await Task.Delay(1);
         }

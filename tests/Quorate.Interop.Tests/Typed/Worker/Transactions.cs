@@ -9,40 +9,55 @@ internal sealed class Transactions(string connection, CancellationToken stop)
     /// <summary>These names live in different partitions of a group of four.</summary>
     private static readonly string[] s_accounts = ["account0", "account1", "account8", "account9"];
 
-    public Task RunAsync(string scenario, int count) => scenario switch
-    {
-        "contend" => ContendAsync(count),
-        "large" => WriteLargeAsync(count),
-        "outbox" => CountOutboxAsync(count),
-        _ => throw new ArgumentException($"there is no scenario \"{scenario}\"", nameof(scenario)),
-    };
+    public Task RunAsync(string scenario, int count) =>
+        scenario switch
+        {
+            "contend" => ContendAsync(count),
+            "large" => WriteLargeAsync(count),
+            "outbox" => CountOutboxAsync(count),
+            _ => throw new ArgumentException($"there is no scenario \"{scenario}\"", nameof(scenario)),
+        };
 
     /// <summary>Sixteen clients move money and one sums it up. None stops until each has committed so often.</summary>
     private async Task ContendAsync(int commits)
     {
         int unfinished = Movers + 1;
-        await Task.WhenAll(Enumerable.Range(0, Movers + 1).Select(async number =>
-        {
-            await using var client = QuorateClient.Create(connection);
-            var accounts = s_accounts.Select(client.GetGroup("bank").GetCounter).ToArray();
-            var chance = new Random(number);
-            int done = 0, mostRuns = 0;
-            long longest = 0;
-            while (Volatile.Read(ref unfinished) > 0)
-            {
-                int runs = 0, from = chance.Next(accounts.Length), to = (from + chance.Next(1, accounts.Length)) % accounts.Length;
-                var watch = Stopwatch.StartNew();
-                long sum = await client.TransactAsync((transaction, _) =>
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, Movers + 1)
+                .Select(async number =>
                 {
-                    runs++;
-                    return number == Movers ? SumAsync(transaction, accounts) : MoveAsync(transaction, accounts[from], accounts[to]);
-                }, stop);
-                if (sum != 0) throw new InvalidOperationException($"the accounts sum up to {sum}");
-                (mostRuns, longest) = (Math.Max(mostRuns, runs), Math.Max(longest, watch.ElapsedMilliseconds));
-                if (++done == commits) Interlocked.Decrement(ref unfinished);
-            }
-            Console.WriteLine($"client {number} {done} commits, at most {mostRuns} runs and {longest} ms");
-        }));
+                    await using var client = QuorateClient.Create(connection);
+                    var accounts = s_accounts.Select(client.GetGroup("bank").GetCounter).ToArray();
+                    var chance = new Random(number);
+                    int done = 0,
+                        mostRuns = 0;
+                    long longest = 0;
+                    while (Volatile.Read(ref unfinished) > 0)
+                    {
+                        int runs = 0,
+                            from = chance.Next(accounts.Length),
+                            to = (from + chance.Next(1, accounts.Length)) % accounts.Length;
+                        var watch = Stopwatch.StartNew();
+                        long sum = await client.TransactAsync(
+                            (transaction, _) =>
+                            {
+                                runs++;
+                                return number == Movers
+                                    ? SumAsync(transaction, accounts)
+                                    : MoveAsync(transaction, accounts[from], accounts[to]);
+                            },
+                            stop
+                        );
+                        if (sum != 0)
+                            throw new InvalidOperationException($"the accounts sum up to {sum}");
+                        (mostRuns, longest) = (Math.Max(mostRuns, runs), Math.Max(longest, watch.ElapsedMilliseconds));
+                        if (++done == commits)
+                            Interlocked.Decrement(ref unfinished);
+                    }
+                    Console.WriteLine($"client {number} {done} commits, at most {mostRuns} runs and {longest} ms");
+                })
+        );
     }
 
     private async Task<long> MoveAsync(QuorateTransaction transaction, QuorateCounter from, QuorateCounter to)
@@ -57,7 +72,8 @@ internal sealed class Transactions(string connection, CancellationToken stop)
     private async Task<long> SumAsync(QuorateTransaction transaction, QuorateCounter[] accounts)
     {
         long sum = 0;
-        foreach (var account in accounts) sum += await transaction.GetAsync(account, stop);
+        foreach (var account in accounts)
+            sum += await transaction.GetAsync(account, stop);
         return sum;
     }
 
@@ -65,12 +81,16 @@ internal sealed class Transactions(string connection, CancellationToken stop)
     {
         await using var client = QuorateClient.Create(connection);
         var map = client.GetGroup("bank").GetMap<int, int>("large");
-        await client.TransactAsync((transaction, _) =>
-        {
-            transaction.Add(client.GetCounter("large"), 1);
-            for (int i = 0; i < entries; i++) transaction.Set(map, i, i);
-            return Task.FromResult(true);
-        }, stop);
+        await client.TransactAsync(
+            (transaction, _) =>
+            {
+                transaction.Add(client.GetCounter("large"), 1);
+                for (int i = 0; i < entries; i++)
+                    transaction.Set(map, i, i);
+                return Task.FromResult(true);
+            },
+            stop
+        );
         Console.WriteLine($"entries {await map.CountAsync(stop)}");
     }
 
@@ -82,18 +102,22 @@ internal sealed class Transactions(string connection, CancellationToken stop)
         var writing = Task.Run(async () =>
         {
             for (int i = 0; i < orders; i++)
-                await writer.TransactAsync((transaction, _) =>
-                {
-                    transaction.Add(writer.GetCounter("orders"), 1);
-                    transaction.Add(writer.GetGroup("bank").GetWorkQueue<int>("mails"), i);
-                    return Task.FromResult(true);
-                }, stop);
+                await writer.TransactAsync(
+                    (transaction, _) =>
+                    {
+                        transaction.Add(writer.GetCounter("orders"), 1);
+                        transaction.Add(writer.GetGroup("bank").GetWorkQueue<int>("mails"), i);
+                        return Task.FromResult(true);
+                    },
+                    stop
+                );
         });
         int halves = 0;
         while (!writing.IsCompleted)
         {
             long seen = await reader.GetCounter("orders").GetAsync(stop);
-            if (await reader.GetGroup("bank").GetWorkQueue<int>("mails").CountAsync(stop) < seen) halves++;
+            if (await reader.GetGroup("bank").GetWorkQueue<int>("mails").CountAsync(stop) < seen)
+                halves++;
         }
         await writing;
         Console.WriteLine($"halves {halves}");

@@ -67,14 +67,18 @@ public class CatalogLimitTests
         Assert.Equal(group.LastEpochOf(group.Partitions[0]) + jumps * 131_072 + 1, _ground.Begin("wide").Epoch);
     }
 
-    private AnswerCode Report(GroupOperation operation, byte member, int[] partitions) => _ground.Say(operation, w =>
-    {
-        foreach (int partition in partitions)
-        {
-            w.Int32(partition);
-            w.Byte(member);
-            w.UInt64(member);
-            if (operation == GroupOperation.Over) w.UInt32((uint)partition);
-        }
-    }).Code;
+    private AnswerCode Report(GroupOperation operation, byte member, int[] partitions) =>
+        _ground
+            .Say(operation, w =>
+            {
+                foreach (int partition in partitions)
+                {
+                    w.Int32(partition);
+                    w.Byte(member);
+                    w.UInt64(member);
+                    if (operation == GroupOperation.Over)
+                        w.UInt32((uint)partition);
+                }
+            })
+            .Code;
 }

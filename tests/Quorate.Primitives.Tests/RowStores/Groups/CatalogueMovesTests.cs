@@ -15,35 +15,35 @@ public sealed class CatalogueMovesTests
         new(new ReplicaId((byte)id), (ulong)(directory == 0 ? id : directory), votes, $"host{id}:1");
 
     private Answer Move(ConfiguredMember? coming, int going, long? version = null) => _ground.Say(GroupOperation.Move, w =>
-    {
-        w.Int32(1);
-        w.Int64(version ?? _ground.Group("orders").Version);
-        w.Sized((coming is null ? ClusterConfiguration.None : new ClusterConfiguration([coming])).Encode());
-        w.Byte((byte)going);
-    });
+        {
+            w.Int32(1);
+            w.Int64(version ?? _ground.Group("orders").Version);
+            w.Sized((coming is null ? ClusterConfiguration.None : new ClusterConfiguration([coming])).Encode());
+            w.Byte((byte)going);
+        });
 
     private Answer Moved(long index, params ConfiguredMember[] members) => Moved(Partition.Moves, index, members);
 
     private Answer Moved(int move, long index, params ConfiguredMember[] members) => _ground.Say(GroupOperation.Moved, w =>
-    {
-        w.Int32(1);
-        w.Int32(move);
-        w.Int64(index);
-        w.Sized(new ClusterConfiguration(members).Encode());
-    });
+        {
+            w.Int32(1);
+            w.Int32(move);
+            w.Int64(index);
+            w.Sized(new ClusterConfiguration(members).Encode());
+        });
 
     private Answer Stray(int member, int directory) => _ground.Say(GroupOperation.Stray, w =>
-    {
-        w.Int32(1);
-        w.Byte((byte)member);
-        w.UInt64((ulong)directory);
-    });
+        {
+            w.Int32(1);
+            w.Byte((byte)member);
+            w.UInt64((ulong)directory);
+        });
 
     private Answer SetReplicas(string name, int replicas) => _ground.Say(GroupOperation.SetReplicas, w =>
-    {
-        w.Text(name);
-        w.Int32(replicas);
-    });
+        {
+            w.Text(name);
+            w.Int32(replicas);
+        });
 
     [Fact]
     public void The_replica_count_changes_within_its_limits_and_a_refusal_changes_nothing()
@@ -162,10 +162,10 @@ public sealed class CatalogueMovesTests
     public void An_operators_wishes_stand_with_every_group()
     {
         void Drain(byte member, bool drains) => _ground.Say(GroupOperation.Drain, w =>
-        {
-            w.Byte(member);
-            w.Bool(drains);
-        });
+            {
+                w.Byte(member);
+                w.Bool(drains);
+            });
         Drain(3, true);
         Drain(2, true);
         _ground.Create("mail");

@@ -27,7 +27,8 @@ public sealed class CatalogueRecoveryTests
         Assert.Equal(AnswerCode.Done, Renew(2).Code);
         var next = _ground.Group("orders").Partitions[1];
         Assert.True(next.Number > 2 + 5 && next.Epoch > 900 + Unknown, $"partition {next.Number} in epoch {next.Epoch}");
-        for (byte m = 1; m <= 3; m++) Assert.Equal(AnswerCode.Done, _ground.Ready(next.Number, m).Code);
+        for (byte m = 1; m <= 3; m++)
+            Assert.Equal(AnswerCode.Done, _ground.Ready(next.Number, m).Code);
         Assert.Equal(GroupState.Listed, _ground.Group("orders").Partitions[1].State);
     }
 
@@ -45,11 +46,16 @@ public sealed class CatalogueRecoveryTests
     public void A_partition_on_lost_disks_begins_above_what_its_leader_named()
     {
         _ground.Begin("orders");
-        Assert.Equal(AnswerCode.Done, _ground.Say(GroupOperation.Epoch, static w =>
-        {
-            w.Int32(1);
-            w.UInt32(500_000);
-        }).Code);
+        Assert.Equal(
+            AnswerCode.Done,
+            _ground
+                .Say(GroupOperation.Epoch, static w =>
+                {
+                    w.Int32(1);
+                    w.UInt32(500_000);
+                })
+                .Code
+        );
         BeginNumbers(highest: 3, leftOut: 1);
         BeginAnew("orders");
         Assert.Equal(AnswerCode.Done, Renew(1).Code);
@@ -73,11 +79,16 @@ public sealed class CatalogueRecoveryTests
         uint before = _ground.Begin("orders").Epoch;
         _ground.Delete("orders");
         Assert.Contains("was not deleted by force", Abandon(1).Reason, StringComparison.Ordinal);
-        Assert.Equal(AnswerCode.Done, _ground.Say(GroupOperation.Delete, static w =>
-        {
-            w.Text("orders");
-            w.Bool(true);
-        }).Code);
+        Assert.Equal(
+            AnswerCode.Done,
+            _ground
+                .Say(GroupOperation.Delete, static w =>
+                {
+                    w.Text("orders");
+                    w.Bool(true);
+                })
+                .Code
+        );
         Assert.Equal(AnswerCode.Done, Abandon(1).Code);
         Assert.Equal(AnswerCode.Done, _ground.Forget("orders").Code);
         Assert.True(_ground.Begin("orders").Epoch > before + Unknown, "who was cut off may still name epochs");
@@ -86,14 +97,16 @@ public sealed class CatalogueRecoveryTests
     [Fact]
     public void Recovery_reads_the_epochs_of_more_deleted_groups_than_the_row_budget_allows()
     {
-        const int Budget = 200, Highest = 900_000;
+        const int Budget = 200,
+            Highest = 900_000;
         var ground = new CatalogueGround(limits: new RowStoreLimits { RowBudget = Budget });
         for (int i = 0; i <= Budget; i++)
         {
             string name = $"g{1000 + i}";
             int partition = ground.Begin(name).Partitions[0].Number;
             ground.Delete(name);
-            for (byte member = 1; member <= 3; member++) ground.Over(partition, member, i == Budget ? Highest : 5u);
+            for (byte member = 1; member <= 3; member++)
+                ground.Over(partition, member, i == Budget ? Highest : 5u);
             Assert.Equal(AnswerCode.Done, ground.Forget(name).Code);
         }
         var answer = ground.Say(GroupOperation.BeginAnew, static w =>
@@ -108,25 +121,31 @@ public sealed class CatalogueRecoveryTests
     }
 
     private Answer Abandon(int partition) => _ground.Say(GroupOperation.Abandon, w =>
-    {
-        w.Int32(partition);
-        w.Int64(_ground.Group("orders").Version);
-    });
+        {
+            w.Int32(partition);
+            w.Int64(_ground.Group("orders").Version);
+        });
 
     private Answer Renew(int partition) => _ground.Say(GroupOperation.Renew, w =>
-    {
-        w.Int32(partition);
-        w.Int64(_ground.Group("orders").Version);
-        w.Sized(CatalogueGround.Three.Encode());
-    });
+        {
+            w.Int32(partition);
+            w.Int64(_ground.Group("orders").Version);
+            w.Sized(CatalogueGround.Three.Encode());
+        });
 
-    private void BeginNumbers(uint highest, int leftOut) => Assert.Equal(AnswerCode.Done, _ground.Say(GroupOperation.BeginAnew, w =>
-    {
-        w.Text("");
-        w.Int32(leftOut);
-        w.UInt32(highest);
-        w.UInt32(Unknown);
-    }).Code);
+    private void BeginNumbers(uint highest, int leftOut) =>
+        Assert.Equal(
+            AnswerCode.Done,
+            _ground
+                .Say(GroupOperation.BeginAnew, w =>
+                {
+                    w.Text("");
+                    w.Int32(leftOut);
+                    w.UInt32(highest);
+                    w.UInt32(Unknown);
+                })
+                .Code
+        );
 
     private Answer BeginAnew(string group, params (int Partition, ClusterConfiguration Formed)[] kept) =>
         _ground.Say(GroupOperation.BeginAnew, w =>

@@ -25,7 +25,8 @@ public sealed class CatalogueRenewalTests
         Assert.Equal([1, 4, 3], _ground.Group("cache").Partitions.Select(p => p.Number));
         Assert.Equal([GroupState.Listed, GroupState.Offered, GroupState.Listed], States);
         Assert.Equal([false, true, false, false], new[] { 1, 2, 3, 4 }.Select(_ground.Head.IsGone));
-        for (byte m = 1; m <= 3; m++) Assert.Equal(AnswerCode.Done, _ground.Ready(4, m).Code);
+        for (byte m = 1; m <= 3; m++)
+            Assert.Equal(AnswerCode.Done, _ground.Ready(4, m).Code);
         Assert.Equal([GroupState.Listed, GroupState.Listed, GroupState.Listed], States);
         var next = _ground.Group("cache");
         Assert.Equal(made.Epoch, next.EpochOf(next.Partitions[0]));
@@ -37,14 +38,16 @@ public sealed class CatalogueRenewalTests
     {
         _ground.Begin("cache", 1, storage: GroupRow.Memory);
         Lose(1);
-        for (byte m = 1; m <= 3; m++) _ground.Over(1, m, 1, directory: 10u + m);
+        for (byte m = 1; m <= 3; m++)
+            _ground.Over(1, m, 1, directory: 10u + m);
         Renew(1);
         _ground.Ready(2, 1);
         Assert.Equal(AnswerCode.Done, Renew(2).Code);
         Assert.Equal((3, 0), (_ground.Group("cache").Partitions[0].Number, _ground.Group("cache").Partitions[0].Reported.Count));
         Assert.Equal(AnswerCode.No, _ground.Ready(2, 2).Code);
         _ground.Delete("cache");
-        for (byte m = 1; m <= 3; m++) _ground.Over(3, m, 1);
+        for (byte m = 1; m <= 3; m++)
+            _ground.Over(3, m, 1);
         Assert.Equal(AnswerCode.Done, _ground.Forget("cache").Code);
         Assert.Equal([true, true, true, false], new[] { 1, 2, 3, 4 }.Select(_ground.Head.IsGone));
     }
@@ -53,12 +56,14 @@ public sealed class CatalogueRenewalTests
     [Fact]
     public void A_group_that_was_in_memory_is_followed_by_one_above_all_its_epochs()
     {
-        uint ahead = _ground.Begin("cache", 1, storage: GroupRow.Memory).EpochsAhead, far = 3 * ahead;
+        uint ahead = _ground.Begin("cache", 1, storage: GroupRow.Memory).EpochsAhead,
+            far = 3 * ahead;
         Assert.Equal(AnswerCode.No, Name(1, 7).Code);
         Assert.Equal(AnswerCode.Done, Name(1, far).Code);
         Assert.Equal(AnswerCode.No, Name(1, far).Code);
         _ground.Delete("cache");
-        for (byte m = 1; m <= 3; m++) _ground.Over(1, m, 1, directory: 10u + m);
+        for (byte m = 1; m <= 3; m++)
+            _ground.Over(1, m, 1, directory: 10u + m);
         Assert.Equal(AnswerCode.Done, _ground.Forget("cache").Code);
         Assert.True(_ground.Begin("cache").Epoch > far + ahead);
     }
@@ -75,21 +80,21 @@ public sealed class CatalogueRenewalTests
     private IEnumerable<GroupState> States => _ground.Group("cache").Partitions.Select(p => p.State);
 
     private Answer Lose(int partition) => _ground.Say(GroupOperation.Lost, w =>
-    {
-        w.Int32(partition);
-        w.Int64(_ground.All[0].Version);
-    });
+        {
+            w.Int32(partition);
+            w.Int64(_ground.All[0].Version);
+        });
 
     private Answer Renew(int partition) => _ground.Say(GroupOperation.Renew, w =>
-    {
-        w.Int32(partition);
-        w.Int64(_ground.All[0].Version);
-        w.Sized(CatalogueGround.Three.Encode());
-    });
+        {
+            w.Int32(partition);
+            w.Int64(_ground.All[0].Version);
+            w.Sized(CatalogueGround.Three.Encode());
+        });
 
     private Answer Name(int partition, uint epoch) => _ground.Say(GroupOperation.Epoch, w =>
-    {
-        w.Int32(partition);
-        w.UInt32(epoch);
-    });
+        {
+            w.Int32(partition);
+            w.UInt32(epoch);
+        });
 }

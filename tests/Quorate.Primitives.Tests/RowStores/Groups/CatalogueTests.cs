@@ -77,8 +77,19 @@ public sealed class CatalogueTests
     public void The_row_of_a_group_without_labels_is_as_it_was_before_there_were_any()
     {
         _ground.Create("a");
-        string row = "01000000" + "61" + "01" + "04000000" + "72616674" + "01000000" + "00000000" + "01000000" + "00000000" + "00000000"
-            + "00000000" + "00";
+        string row =
+            "01000000"
+            + "61"
+            + "01"
+            + "04000000"
+            + "72616674"
+            + "01000000"
+            + "00000000"
+            + "01000000"
+            + "00000000"
+            + "00000000"
+            + "00000000"
+            + "00";
         Assert.Equal(row, Convert.ToHexStringLower(_ground.Group("a").Encode()));
         Assert.Empty(GroupRow.Decode(Convert.FromHexString(row))!.Labels);
     }
@@ -203,7 +214,8 @@ public sealed class CatalogueTests
     [Fact]
     public void Groups_are_read_in_order_of_their_names()
     {
-        foreach (string name in new[] { "shop", "Bank", "orders" }) _ground.Create(name);
+        foreach (string name in new[] { "shop", "Bank", "orders" })
+            _ground.Create(name);
         Assert.Equal(["Bank", "orders", "shop"], Read(""));
         Assert.Equal(["Bank"], Read("bank"));
         Assert.Empty(Read("mail"));
@@ -214,7 +226,8 @@ public sealed class CatalogueTests
         var r = new ByteReader(_ground.Root.Ask(PrimitiveKind.Groups, "groups", (byte)GroupOperation.Read, w => w.Text(name)));
         Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
         var names = new List<string>();
-        for (int left = r.Int32(); left > 0; left--) names.Add(GroupRow.Decode(r.Sized())!.Name);
+        for (int left = r.Int32(); left > 0; left--)
+            names.Add(GroupRow.Decode(r.Sized())!.Name);
         Assert.True(r.Ok && r.AtEnd);
         return names;
     }

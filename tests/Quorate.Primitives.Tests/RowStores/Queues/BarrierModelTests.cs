@@ -7,7 +7,9 @@ public sealed class BarrierModelTests
 {
     private sealed class Arrival
     {
-        public long Session, Number, Phase;
+        public long Session,
+            Number,
+            Phase;
         public bool HasEnded;
     }
 
@@ -16,7 +18,9 @@ public sealed class BarrierModelTests
     [InlineData(true)]
     public void As_many_as_take_part_go_on_together(bool atApply)
     {
-        int opened = 0, gaveUp = 0, ended = 0;
+        int opened = 0,
+            gaveUp = 0,
+            ended = 0;
         for (ulong seed = 1; seed <= 40; seed++)
         {
             var run = new Run(atApply, seed);
@@ -34,7 +38,9 @@ public sealed class BarrierModelTests
         private readonly List<long> _sessions = [1, 2, 3, 4];
         private Prng _prng;
         private long _nextSession = 5;
-        public int Opened, GaveUp, Ended;
+        public int Opened,
+            GaveUp,
+            Ended;
 
         public Run(bool atApply, ulong seed)
         {
@@ -44,10 +50,12 @@ public sealed class BarrierModelTests
 
         public void Go(int steps)
         {
-            for (int i = 0; i < steps; i++) Step();
+            for (int i = 0; i < steps; i++)
+                Step();
             Settle();
             Assert.True(_arrivals.Count(a => a.Phase == 0) < Participants, "enough are there, and wait");
-            foreach (long session in _sessions) _partition.End(session);
+            foreach (long session in _sessions)
+                _partition.End(session);
             Settle();
             Assert.Empty(_partition.Watched);
         }
@@ -62,38 +70,66 @@ public sealed class BarrierModelTests
         {
             switch (_prng.Below(100))
             {
-                case < 35: Arrive(); break;
-                case < 50 when _arrivals.Count > 0: Leave(_arrivals[(int)_prng.Below(_arrivals.Count)]); break;
-                case < 58: EndSession(); break;
-                case < 78: RunDue(1 + (int)_prng.Below(3)); break;
+                case < 35:
+                    Arrive();
+                    break;
+                case < 50 when _arrivals.Count > 0:
+                    Leave(_arrivals[(int)_prng.Below(_arrivals.Count)]);
+                    break;
+                case < 58:
+                    EndSession();
+                    break;
+                case < 78:
+                    RunDue(1 + (int)_prng.Below(3));
+                    break;
                 case < 80:
                     foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
-                        if (lost.Transaction is null) _sessions.Add(lost.Session);
+                        if (lost.Transaction is null)
+                            _sessions.Add(lost.Session);
                     break;
-                default: _partition.Apply(1 + (int)_prng.Below(8)); break;
+                default:
+                    _partition.Apply(1 + (int)_prng.Below(8));
+                    break;
             }
         }
 
         private void Arrive()
         {
             long session = _sessions[(int)_prng.Below(_sessions.Count)];
-            _partition.Send(session, PrimitiveKind.Barrier, "gate", (byte)BarrierOperation.Arrive, w => w.Int32(Participants), answer =>
-            {
-                Assert.Equal(AnswerCode.Done, answer.Code);
-                _arrivals.Add(new Arrival { Session = session, Number = answer.Number });
-            });
+            _partition.Send(
+                session,
+                PrimitiveKind.Barrier,
+                "gate",
+                (byte)BarrierOperation.Arrive,
+                w => w.Int32(Participants),
+                answer =>
+                {
+                    Assert.Equal(AnswerCode.Done, answer.Code);
+                    _arrivals.Add(new Arrival { Session = session, Number = answer.Number });
+                }
+            );
         }
 
         private void Leave(Arrival arrival)
         {
-            if (!_sessions.Contains(arrival.Session)) return;
+            if (!_sessions.Contains(arrival.Session))
+                return;
             const byte Operation = (byte)BarrierOperation.Leave;
-            _partition.Send(arrival.Session, PrimitiveKind.Barrier, "gate", Operation, w => w.Int64(arrival.Number), answer =>
-            {
-                Assert.Equal(_arrivals.Remove(arrival) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
-                if (answer.Code == AnswerCode.Done) Assert.Equal(arrival.Phase, answer.Fields.Int64());
-                if (arrival.Phase == 0) GaveUp++;
-            });
+            _partition.Send(
+                arrival.Session,
+                PrimitiveKind.Barrier,
+                "gate",
+                Operation,
+                w => w.Int64(arrival.Number),
+                answer =>
+                {
+                    Assert.Equal(_arrivals.Remove(arrival) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
+                    if (answer.Code == AnswerCode.Done)
+                        Assert.Equal(arrival.Phase, answer.Fields.Int64());
+                    if (arrival.Phase == 0)
+                        GaveUp++;
+                }
+            );
         }
 
         private void EndSession()
@@ -106,8 +142,10 @@ public sealed class BarrierModelTests
         private int RunDue(int most)
         {
             var requests = new List<byte[]>();
-            if (_partition.Leader.HasDue(_partition.ClockMillis)) _partition.Leader.CollectDue(most, requests);
-            foreach (byte[] request in requests) _partition.Prepare(0, request, answer => Tell(request, answer.Zxid));
+            if (_partition.Leader.HasDue(_partition.ClockMillis))
+                _partition.Leader.CollectDue(most, requests);
+            foreach (byte[] request in requests)
+                _partition.Prepare(0, request, answer => Tell(request, answer.Zxid));
             return requests.Count;
         }
 
@@ -124,15 +162,18 @@ public sealed class BarrierModelTests
                 return;
             }
             var first = _arrivals.Where(a => a.Phase == 0).Take(Participants).ToList();
-            if (first.Count < Participants) return;
-            foreach (var arrival in first) arrival.Phase = zxid;
+            if (first.Count < Participants)
+                return;
+            foreach (var arrival in first)
+                arrival.Phase = zxid;
             Opened++;
         }
 
         private void Check(Answer answer)
         {
             if (answer.Entry.Transaction is null)
-                foreach (var arrival in _arrivals.Where(a => a.Session == answer.Entry.Session)) arrival.HasEnded = true;
+                foreach (var arrival in _arrivals.Where(a => a.Session == answer.Entry.Session))
+                    arrival.HasEnded = true;
             foreach (var arrival in _arrivals.Where(a => !a.HasEnded))
             {
                 byte[] key = new byte[17];

@@ -7,7 +7,8 @@ namespace Quorate.Primitives.Tests.RowStores.Queues;
 public sealed class DequeueModelTests
 {
     private const long Producer = 1;
-    private readonly SortedSet<long> _items = [], _restored = [];
+    private readonly SortedSet<long> _items = [],
+        _restored = [];
     private readonly List<long> _consumers = [];
     private Partition _partition = new();
     private long _lastSession = Producer;
@@ -20,9 +21,11 @@ public sealed class DequeueModelTests
         {
             var prng = new Prng(seed);
             _partition = new Partition { JudgesAtApply = atApply };
-            for (int i = 0; i < 400; i++) Step(ref prng);
+            for (int i = 0; i < 400; i++)
+                Step(ref prng);
             _partition.Settle();
-            foreach (long session in _consumers) _partition.End(session);
+            foreach (long session in _consumers)
+                _partition.End(session);
             _consumers.Clear();
             EndDelays();
             for (int left = _items.Count; left > 0; left--)
@@ -62,7 +65,8 @@ public sealed class DequeueModelTests
     public void One_clear_releases_many_producers(int waiting, bool isLatest, long removed)
     {
         _partition.Level = isLatest ? RulesLevel.Latest : RulesLevel.V5;
-        for (int i = 0; i <= waiting; i++) Put(capacity: 1);
+        for (int i = 0; i <= waiting; i++)
+            Put(capacity: 1);
         Send(Producer, QueueOperation.Clear, w => w.Byte(0), answer => Assert.Equal(removed, answer.Fields.Int64()));
         _partition.Settle();
         Assert.Equal(waiting < removed ? 0 : 1, Count());
@@ -73,15 +77,33 @@ public sealed class DequeueModelTests
         long session = _consumers.Count == 0 ? 0 : _consumers[(int)prng.Below(Math.Min(_consumers.Count, 6))];
         switch (prng.Below(100))
         {
-            case < 15: Put(int.MaxValue); break;
-            case < 33: _consumers.Add(Take()); break;
-            case < 55 when session != 0: Dequeue(session); break;
-            case < 60 when session != 0: Complete(session); break;
-            case < 71 when _consumers.Remove(session): Leave(session, hasFailed: prng.Chance(0.5)); break;
-            case < 77 when _consumers.Remove(session): _partition.End(session); break;
-            case < 82: _partition.RunDue(1); break;
-            case < 84: EndDelays(); break;
-            default: _partition.Apply(1 + (int)prng.Below(12)); break;
+            case < 15:
+                Put(int.MaxValue);
+                break;
+            case < 33:
+                _consumers.Add(Take());
+                break;
+            case < 55 when session != 0:
+                Dequeue(session);
+                break;
+            case < 60 when session != 0:
+                Complete(session);
+                break;
+            case < 71 when _consumers.Remove(session):
+                Leave(session, hasFailed: prng.Chance(0.5));
+                break;
+            case < 77 when _consumers.Remove(session):
+                _partition.End(session);
+                break;
+            case < 82:
+                _partition.RunDue(1);
+                break;
+            case < 84:
+                EndDelays();
+                break;
+            default:
+                _partition.Apply(1 + (int)prng.Below(12));
+                break;
         }
         Assert.Equal(_items.Count + _restored.Count, Count());
     }
@@ -98,11 +120,17 @@ public sealed class DequeueModelTests
         _restored.Clear();
     }
 
-    private void Put(int capacity, int bytes = 1) => Send(Producer, QueueOperation.Put, w =>
-    {
-        w.Int32(capacity);
-        w.Sized(new byte[bytes]);
-    }, answer => _items.Add(answer.Zxid));
+    private void Put(int capacity, int bytes = 1) =>
+        Send(
+            Producer,
+            QueueOperation.Put,
+            w =>
+            {
+                w.Int32(capacity);
+                w.Sized(new byte[bytes]);
+            },
+            answer => _items.Add(answer.Zxid)
+        );
 
     /// <returns>A new session, whose first command is the Take.</returns>
     private long Take()
@@ -123,7 +151,8 @@ public sealed class DequeueModelTests
             }
             Assert.Equal((AnswerCode.Done, _items.Min), (answer.Code, answer.Fields.AtEnd ? claimed : answer.Fields.Int64()));
             Assert.True(_items.Remove(_items.Min));
-            if (!answer.Fields.AtEnd) _exchanges++;
+            if (!answer.Fields.AtEnd)
+                _exchanges++;
         });
     }
 
@@ -137,20 +166,27 @@ public sealed class DequeueModelTests
 
     private void Leave(long session, bool hasFailed)
     {
-        if (hasFailed) _partition.Apply(int.MaxValue);
+        if (hasFailed)
+            _partition.Apply(int.MaxValue);
         long restored = hasFailed && ClaimOf(session) is { Terms.Part: QueuePart.Dequeued } claim ? claim.Id : 0;
-        Send(session, QueueOperation.Leave, w =>
-        {
-            w.Int64(1);
-            w.Bool(hasFailed);
-        }, _ => Assert.True(restored == 0 || _restored.Add(restored)));
+        Send(
+            session,
+            QueueOperation.Leave,
+            w =>
+            {
+                w.Int64(1);
+                w.Bool(hasFailed);
+            },
+            _ => Assert.True(restored == 0 || _restored.Add(restored))
+        );
     }
 
     private TakenItem ClaimOf(long session)
     {
         byte[] key = new byte[QueueKeys.TakerBytes];
         QueueKeys.WriteTaker(key, session, 1);
-        if (!_partition.Leader.Store.TryGetRow(PrimitiveKind.Queue, "q"u8, key, out var row)) return default;
+        if (!_partition.Leader.Store.TryGetRow(PrimitiveKind.Queue, "q"u8, key, out var row))
+            return default;
         var r = new ByteReader(row.Value.ToArray());
         return TakenItem.Read(ref r);
     }
@@ -158,16 +194,30 @@ public sealed class DequeueModelTests
     private long Count() =>
         new ByteReader(_partition.Ask(PrimitiveKind.Queue, "q", (byte)QueueOperation.Count, w => w.UInt16(0)).AsSpan(1)).Int64();
 
-    private void SendWithToken(long session, QueueOperation operation, long first, Action<Answer> then) => Send(session, operation, w =>
-    {
-        w.Int64(first);
-        w.Int64(ClaimOf(session).Token);
-    }, then);
+    private void SendWithToken(long session, QueueOperation operation, long first, Action<Answer> then) =>
+        Send(
+            session,
+            operation,
+            w =>
+            {
+                w.Int64(first);
+                w.Int64(ClaimOf(session).Token);
+            },
+            then
+        );
 
     private void Send(long session, QueueOperation operation, Action<ByteWriter> arguments, Action<Answer>? then) =>
-        _partition.Send(session, PrimitiveKind.Queue, "q", (byte)operation, w =>
-        {
-            if (operation != QueueOperation.Leave) default(FenceMark).Write(w);
-            arguments(w);
-        }, then);
+        _partition.Send(
+            session,
+            PrimitiveKind.Queue,
+            "q",
+            (byte)operation,
+            w =>
+            {
+                if (operation != QueueOperation.Leave)
+                    default(FenceMark).Write(w);
+                arguments(w);
+            },
+            then
+        );
 }

@@ -5,7 +5,9 @@ namespace Quorate.Primitives.Tests.RowStores.Queues;
 /// <summary>A call that waits in a queue has its fence checked again at its turn (primitives.md §9).</summary>
 public sealed class FencedWaiterTests
 {
-    private const long Earlier = 1, Later = 2, Plain = 3;
+    private const long Earlier = 1,
+        Later = 2,
+        Plain = 3;
     private Partition _partition = new() { Before = 100 };
 
     [Theory, InlineData(false), InlineData(true)]
@@ -13,7 +15,8 @@ public sealed class FencedWaiterTests
     {
         _partition = new Partition { Before = 100, JudgesAtApply = judgesAtApply };
         Mark(Earlier);
-        for (int i = 0; i < 1_200; i++) Assert.Equal(0, Take(Earlier)); // more than one log entry removes
+        for (int i = 0; i < 1_200; i++)
+            Assert.Equal(0, Take(Earlier)); // more than one log entry removes
         Mark(Later);
         Assert.Equal(0, Take(Later));
         Put(Plain, capacity: 10);
@@ -63,27 +66,38 @@ public sealed class FencedWaiterTests
     private long Take(long session) => Send(session, QueueOperation.Take, new TakeTerms(QueuePart.Items, 0, 5, 0).Write).Fields.Int64();
 
     /// <returns>The id of the item, or 0 if the call waits.</returns>
-    private long Put(long session, int capacity) => Send(session, QueueOperation.Put, w =>
-    {
-        w.Int32(capacity);
-        w.Sized([1]);
-    }).Fields.Int64();
+    private long Put(long session, int capacity) =>
+        Send(session, QueueOperation.Put, w =>
+        {
+            w.Int32(capacity);
+            w.Sized([1]);
+        })
+            .Fields.Int64();
 
     private Answer Leave(long session, long number) => Run(session, QueueOperation.Leave, w =>
-    {
-        w.Int64(number);
-        w.Bool(false);
-    });
+        {
+            w.Int64(number);
+            w.Bool(false);
+        });
 
     private long Count() =>
         new ByteReader(_partition.Ask(PrimitiveKind.Queue, "q", (byte)QueueOperation.Count, w => w.UInt16(0)).AsSpan(1)).Int64();
 
     /// <summary>Each holder's token is the number of its session.</summary>
     private Answer Send(long session, QueueOperation operation, Action<ByteWriter> arguments) => Run(session, operation, w =>
-    {
-        (session == Plain ? default : new FenceMark { Kind = PrimitiveKind.Lock, Name = "night"u8, Token = session }).Write(w);
-        arguments(w);
-    });
+        {
+            (
+                session == Plain
+                    ? default
+                    : new FenceMark
+                    {
+                        Kind = PrimitiveKind.Lock,
+                        Name = "night"u8,
+                        Token = session,
+                    }
+            ).Write(w);
+            arguments(w);
+        });
 
     private Answer Run(long session, QueueOperation operation, Action<ByteWriter> arguments)
     {

@@ -12,7 +12,9 @@ internal sealed class PlainWorkQueue
 
     public sealed class Item
     {
-        public long Id, Token, Until;
+        public long Id,
+            Token,
+            Until;
         public int Attempts;
         public QueuePart Part;
         public bool CanBeTaken;
@@ -22,7 +24,9 @@ internal sealed class PlainWorkQueue
 
     public sealed class Taker
     {
-        public long Session, Number, Until;
+        public long Session,
+            Number,
+            Until;
         public TakeTerms Terms;
         public Item? Item;
         public long Token;
@@ -33,7 +37,9 @@ internal sealed class PlainWorkQueue
     /// <summary>Who waits for room, or did.</summary>
     public sealed class Adder
     {
-        public long Session, Number, Token;
+        public long Session,
+            Number,
+            Token;
         public bool HasEnded;
         public byte[] Value = [];
     }
@@ -52,32 +58,42 @@ internal sealed class PlainWorkQueue
 
     public long Add(long zxid, QueuePart part, long delay, byte[] value)
     {
-        var item = new Item { Id = _lastId = Math.Max(zxid, _lastId + 1), Part = part, Value = value };
+        var item = new Item
+        {
+            Id = _lastId = Math.Max(zxid, _lastId + 1),
+            Part = part,
+            Value = value,
+        };
         Items.Add(item);
         PutIn(item, delay, zxid);
         return item.Id;
     }
 
     public ItemStatus StatusOf(Item item) =>
-        item.CanBeTaken ? ItemStatus.Ready : Holder(item.Id, item.Token) is null ? ItemStatus.Delayed : ItemStatus.Taken;
+        item.CanBeTaken ? ItemStatus.Ready
+        : Holder(item.Id, item.Token) is null ? ItemStatus.Delayed
+        : ItemStatus.Taken;
 
     public bool Report(long id, long token, string error)
     {
-        if (Items.Find(i => i.Id == id && i.Token == token) is not { } item) return false;
+        if (Items.Find(i => i.Id == id && i.Token == token) is not { } item)
+            return false;
         item.Error = error;
         return true;
     }
 
     public bool Remove(QueuePart part, long id, long zxid)
     {
-        if (Items.RemoveAll(i => i.Id == id && i.Part == part) == 0) return false;
+        if (Items.RemoveAll(i => i.Id == id && i.Part == part) == 0)
+            return false;
         LetIn(zxid);
         return true;
     }
 
     public bool Requeue(long id, long zxid)
     {
-        if (Items.Find(i => i.Id == id && i.Part == QueuePart.DeadLetters && (i.CanBeTaken || i.Until > 0)) is not { } item) return false;
+        if (Items.Find(i => i.Id == id && i.Part == QueuePart.DeadLetters && (i.CanBeTaken || i.Until > 0)) is not { } item)
+            return false;
         (item.Part, item.Attempts) = (QueuePart.Items, 0);
         PutIn(item, 0, zxid);
         return true;
@@ -100,16 +116,19 @@ internal sealed class PlainWorkQueue
     /// <summary>One at a time: two items would have one id.</summary>
     public void LetIn(long zxid)
     {
-        if (Adders.Find(a => a.Token == 0) is not { HasEnded: false } first || CountOf(QueuePart.Items) >= _capacity) return;
+        if (Adders.Find(a => a.Token == 0) is not { HasEnded: false } first || CountOf(QueuePart.Items) >= _capacity)
+            return;
         first.Token = zxid;
         Add(zxid, QueuePart.Items, 0, first.Value);
     }
 
     private bool StopAdding(long session, long number, long zxid)
     {
-        if (Adders.Find(a => a.Session == session && a.Number == number) is not { } adder) return false;
+        if (Adders.Find(a => a.Session == session && a.Number == number) is not { } adder)
+            return false;
         Adders.Remove(adder);
-        if (adder.Token == 0) LetIn(zxid);
+        if (adder.Token == 0)
+            LetIn(zxid);
         return true;
     }
 
@@ -117,7 +136,8 @@ internal sealed class PlainWorkQueue
     {
         bool isNext = !Takers.Exists(t => t.Terms.Part == taker.Terms.Part && t.Token == 0);
         Takers.Add(taker);
-        if (isNext) GiveOut(taker.Terms.Part, zxid);
+        if (isNext)
+            GiveOut(taker.Terms.Part, zxid);
     }
 
     public bool Leave(long session, long number, bool hasFailed, long zxid)
@@ -130,7 +150,8 @@ internal sealed class PlainWorkQueue
 
     public bool Complete(long id, long token, long zxid)
     {
-        if (Items.Find(i => i.Id == id && i.Token == token) is not { } item) return false;
+        if (Items.Find(i => i.Id == id && i.Token == token) is not { } item)
+            return false;
         Items.Remove(item);
         Takers.RemoveAll(t => t.Item == item && t.Token == token && !t.HasEnded);
         LetIn(zxid);
@@ -139,7 +160,8 @@ internal sealed class PlainWorkQueue
 
     public bool Retry(long id, long token, long delay, long zxid)
     {
-        if (Holder(id, token) is not { } taker) return false;
+        if (Holder(id, token) is not { } taker)
+            return false;
         if (taker.Terms.Part == QueuePart.DeadLetters)
         {
             Takers.Remove(taker);
@@ -147,20 +169,23 @@ internal sealed class PlainWorkQueue
             PutIn(taker.Item, delay, zxid);
             LetIn(zxid);
         }
-        else GoBack(taker, true, zxid, delay);
+        else
+            GoBack(taker, true, zxid, delay);
         return true;
     }
 
     public bool Extend(long id, long token)
     {
-        if (Holder(id, token) is not { } taker) return false;
+        if (Holder(id, token) is not { } taker)
+            return false;
         taker.Until = Clock + taker.Terms.TtlMillis;
         return true;
     }
 
     public void Clear(QueuePart part, long zxid)
     {
-        if (Items.RemoveAll(i => i.Part == part) > 0) LetIn(zxid);
+        if (Items.RemoveAll(i => i.Part == part) > 0)
+            LetIn(zxid);
     }
 
     /// <summary>The taker's row is gone, by its session or its time.</summary>
@@ -180,7 +205,8 @@ internal sealed class PlainWorkQueue
 
     public void TellDelay(long id, long zxid)
     {
-        if (Items.Find(i => i.Id == id) is { Until: -1 } item) PutIn(item, 0, zxid);
+        if (Items.Find(i => i.Id == id) is { Until: -1 } item)
+            PutIn(item, 0, zxid);
     }
 
     private Taker? Holder(long id, long token) =>
@@ -190,8 +216,10 @@ internal sealed class PlainWorkQueue
     {
         Takers.Remove(taker);
         var (item, terms) = (taker.Item, taker.Terms);
-        if (item is null) GiveOut(terms.Part, zxid);
-        if (item is null || !Items.Contains(item) || item.Token != taker.Token) return;
+        if (item is null)
+            GiveOut(terms.Part, zxid);
+        if (item is null || !Items.Contains(item) || item.Token != taker.Token)
+            return;
         if (hasFailed && terms.Part == QueuePart.Items && item.Attempts >= terms.MaxAttempts)
         {
             item.Part = QueuePart.DeadLetters;
@@ -202,9 +230,11 @@ internal sealed class PlainWorkQueue
         if (hasFailed && delay < 0)
         {
             delay = terms.RetryMillis;
-            for (int i = 1; i < item.Attempts && delay < LongestPauseMillis; i++) delay = Math.Min(delay * 2, LongestPauseMillis);
+            for (int i = 1; i < item.Attempts && delay < LongestPauseMillis; i++)
+                delay = Math.Min(delay * 2, LongestPauseMillis);
         }
-        if (!hasFailed) item.Attempts--;
+        if (!hasFailed)
+            item.Attempts--;
         PutIn(item, hasFailed ? delay : 0, zxid);
     }
 
@@ -212,13 +242,16 @@ internal sealed class PlainWorkQueue
     {
         item.CanBeTaken = delay == 0;
         item.Until = delay == 0 ? 0 : Clock + delay;
-        if (delay == 0) GiveOut(item.Part, zxid);
+        if (delay == 0)
+            GiveOut(item.Part, zxid);
     }
 
     private void GiveOut(QueuePart part, long zxid)
     {
-        while (Items.Where(i => i.Part == part && i.CanBeTaken).MinBy(i => i.Id) is { } item
-            && Takers.Find(t => t.Terms.Part == part && t.Token == 0) is { HasEnded: false } taker)
+        while (
+            Items.Where(i => i.Part == part && i.CanBeTaken).MinBy(i => i.Id) is { } item
+            && Takers.Find(t => t.Terms.Part == part && t.Token == 0) is { HasEnded: false } taker
+        )
         {
             item.CanBeTaken = false;
             item.Attempts++;

@@ -15,7 +15,8 @@ public sealed class RecordsModelTests
         {
             var prng = new Prng(seed);
             var log = new List<byte>();
-            int published = 0, trimmed = 0;
+            int published = 0,
+                trimmed = 0;
             var partition = new Partition { JudgesAtApply = atApply };
             for (int i = 0; i < 400; i++)
             {
@@ -23,17 +24,32 @@ public sealed class RecordsModelTests
                 byte value = (byte)prng.Below(256);
                 switch (prng.Below(20))
                 {
-                    case < 9: Append(PrimitiveKind.Log, session, value, () => log.Add(value), () => log.Count); break;
-                    case < 12: Append(PrimitiveKind.Topic, session, value, () => published++, () => published); break;
+                    case < 9:
+                        Append(PrimitiveKind.Log, session, value, () => log.Add(value), () => log.Count);
+                        break;
+                    case < 12:
+                        Append(PrimitiveKind.Topic, session, value, () => published++, () => published);
+                        break;
                     case < 13:
                         int before = log.Count / 2;
-                        partition.Send(session, PrimitiveKind.Log, "log", (byte)DataOperation.Change, w => PlainChange.Write(
-                            [new(DataAction.RemoveRange, KeyOf(0), KeyOf(before))], w), _ => trimmed = Math.Max(trimmed, before - 1));
+                        partition.Send(
+                            session,
+                            PrimitiveKind.Log,
+                            "log",
+                            (byte)DataOperation.Change,
+                            w => PlainChange.Write([new(DataAction.RemoveRange, KeyOf(0), KeyOf(before))], w),
+                            _ => trimmed = Math.Max(trimmed, before - 1)
+                        );
                         break;
-                    case < 14: partition.ChangeLeader((int)prng.Below(3)); break;
-                    default: partition.Apply(1 + (int)prng.Below(5)); break;
+                    case < 14:
+                        partition.ChangeLeader((int)prng.Below(3));
+                        break;
+                    default:
+                        partition.Apply(1 + (int)prng.Below(5));
+                        break;
                 }
-                if (i % 100 == 99) partition.End(session);
+                if (i % 100 == 99)
+                    partition.End(session);
             }
             partition.Settle();
             var rows = DataTests.ReadAll(partition, PrimitiveKind.Log, "log", KeyOf(0), [2], false);
@@ -43,15 +59,22 @@ public sealed class RecordsModelTests
             Assert.True(log.Count > 50 && published > 10 && trimmed > 5, $"{log.Count} appended, {published} published, {trimmed} trimmed");
 
             void Append(PrimitiveKind kind, long who, byte value, Action add, Func<int> count) =>
-                partition.Send(who, kind, "log", (byte)RecordOperation.Append, w =>
-                {
-                    default(FenceMark).Write(w);
-                    w.Sized([value]);
-                }, answer =>
-                {
-                    add();
-                    Assert.Equal((AnswerCode.Done, count()), (answer.Code, answer.Fields.Int64()));
-                });
+                partition.Send(
+                    who,
+                    kind,
+                    "log",
+                    (byte)RecordOperation.Append,
+                    w =>
+                    {
+                        default(FenceMark).Write(w);
+                        w.Sized([value]);
+                    },
+                    answer =>
+                    {
+                        add();
+                        Assert.Equal((AnswerCode.Done, count()), (answer.Code, answer.Fields.Int64()));
+                    }
+                );
         }
     }
 

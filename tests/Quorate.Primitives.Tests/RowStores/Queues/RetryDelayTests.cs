@@ -5,7 +5,8 @@ namespace Quorate.Primitives.Tests.RowStores.Queues;
 /// <summary>The delays between the attempts at an item (docs/primitives/queues.md).</summary>
 public sealed class RetryDelayTests
 {
-    private const long Second = 1000, Hour = 3600 * Second;
+    private const long Second = 1000,
+        Hour = 3600 * Second;
     private readonly Partition _partition = new();
     private long _session = 1;
 
@@ -41,11 +42,18 @@ public sealed class RetryDelayTests
     private long Send(QueueOperation operation, Action<ByteWriter> arguments)
     {
         long result = -1;
-        _partition.Send(_session, PrimitiveKind.WorkQueue, "mails", (byte)operation, w =>
-        {
-            default(FenceMark).Write(w);
-            arguments(w);
-        }, answer => result = answer.Fields.Int64());
+        _partition.Send(
+            _session,
+            PrimitiveKind.WorkQueue,
+            "mails",
+            (byte)operation,
+            w =>
+            {
+                default(FenceMark).Write(w);
+                arguments(w);
+            },
+            answer => result = answer.Fields.Int64()
+        );
         Run();
         return result;
     }

@@ -15,11 +15,27 @@ public sealed class WorkQueueModelTests
     public void A_work_queue_does_what_two_lists_do(bool atApply)
     {
         var seen = new Dictionary<string, int>();
-        for (ulong seed = 1; seed <= 40; seed++) new Run(atApply, seed, seen).Go(400);
+        for (ulong seed = 1; seed <= 40; seed++)
+            new Run(atApply, seed, seen).Go(400);
         string[] expected =
         [
-            "given", "waited", "gave up", "failed", "completed", "refused", "late", "retried", "extended", "expired", "delayed", "dead",
-            "let in", "added many", "reported", "removed", "requeued",
+            "given",
+            "waited",
+            "gave up",
+            "failed",
+            "completed",
+            "refused",
+            "late",
+            "retried",
+            "extended",
+            "expired",
+            "delayed",
+            "dead",
+            "let in",
+            "added many",
+            "reported",
+            "removed",
+            "requeued",
         ];
         Assert.All(expected, what => Assert.True(seen.GetValueOrDefault(what) > 10, $"{what}: {seen.GetValueOrDefault(what)} times"));
     }
@@ -45,9 +61,11 @@ public sealed class WorkQueueModelTests
 
         public void Go(int steps)
         {
-            for (int i = 0; i < steps; i++) Step();
+            for (int i = 0; i < steps; i++)
+                Step();
             Drain();
-            foreach (long session in _sessions) _partition.End(session);
+            foreach (long session in _sessions)
+                _partition.End(session);
             _partition.Settle();
             Assert.Empty(_partition.Watched);
         }
@@ -56,38 +74,80 @@ public sealed class WorkQueueModelTests
         {
             switch (_prng.Below(108))
             {
-                case >= 106: AddMany(); break;
-                case >= 104 when _given.Count > 0: Report(); break;
-                case >= 100 when _queue.Items.Count > 0: RemoveOrRequeue(); break;
-                case var n when n < _adds: Add(); break;
-                case < 30: Put(); break;
-                case < 45: Take(); break;
-                case < 55 when _takes.Count > 0: Leave(); break;
-                case < 67 when _given.Count > 0: Complete(); break;
-                case < 70 when _given.Count > 0: Retry(); break;
-                case < 72 when _given.Count > 0: Extend(); break;
-                case < 73: Clear(); break;
-                case < 76: EndSession(); break;
-                case < 80: _partition.ClockMillis += _prng.Below(3) == 0 ? _prng.Below(5000) : _prng.Below(100); break;
-                case < 88: RunDue(1 + (int)_prng.Below(3)); break;
-                case < 90: ChangeLeader(); break;
-                case < 91: _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2)); break;
-                default: _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4)); break;
+                case >= 106:
+                    AddMany();
+                    break;
+                case >= 104 when _given.Count > 0:
+                    Report();
+                    break;
+                case >= 100 when _queue.Items.Count > 0:
+                    RemoveOrRequeue();
+                    break;
+                case var n when n < _adds:
+                    Add();
+                    break;
+                case < 30:
+                    Put();
+                    break;
+                case < 45:
+                    Take();
+                    break;
+                case < 55 when _takes.Count > 0:
+                    Leave();
+                    break;
+                case < 67 when _given.Count > 0:
+                    Complete();
+                    break;
+                case < 70 when _given.Count > 0:
+                    Retry();
+                    break;
+                case < 72 when _given.Count > 0:
+                    Extend();
+                    break;
+                case < 73:
+                    Clear();
+                    break;
+                case < 76:
+                    EndSession();
+                    break;
+                case < 80:
+                    _partition.ClockMillis += _prng.Below(3) == 0 ? _prng.Below(5000) : _prng.Below(100);
+                    break;
+                case < 88:
+                    RunDue(1 + (int)_prng.Below(3));
+                    break;
+                case < 90:
+                    ChangeLeader();
+                    break;
+                case < 91:
+                    _partition.Restore(1 + (int)_prng.Below(2000), (int)_prng.Below(2));
+                    break;
+                default:
+                    _partition.Apply(1 + (int)_prng.Below(8), 1 + (int)_prng.Below(4));
+                    break;
             }
         }
 
         private void Send(long session, QueueOperation operation, Action<ByteWriter> arguments, Action<Answer> then)
         {
             long clock = _partition.ClockMillis;
-            _partition.Send(session, PrimitiveKind.WorkQueue, "mails", (byte)operation, w =>
-            {
-                if (operation != QueueOperation.Leave) default(FenceMark).Write(w);
-                arguments(w);
-            }, answer =>
-            {
-                _queue.Clock = clock;
-                then(answer);
-            });
+            _partition.Send(
+                session,
+                PrimitiveKind.WorkQueue,
+                "mails",
+                (byte)operation,
+                w =>
+                {
+                    if (operation != QueueOperation.Leave)
+                        default(FenceMark).Write(w);
+                    arguments(w);
+                },
+                answer =>
+                {
+                    _queue.Clock = clock;
+                    then(answer);
+                }
+            );
         }
 
         private long AnySession() => _sessions[(int)_prng.Below(_sessions.Count)];
@@ -108,41 +168,58 @@ public sealed class WorkQueueModelTests
             long delay = _prng.Below(3) == 0 ? 1 + _prng.Below(5000) : 0;
             byte[] value = new byte[_prng.Below(10) == 0 ? 5000 : _prng.Below(30)];
             Array.Fill(value, (byte)_prng.Next());
-            Send(AnySession(), QueueOperation.Add, w =>
-            {
-                w.Byte((byte)part);
-                w.Int64(delay);
-                w.Sized(value);
-            }, answer =>
-            {
-                Assert.Equal(AnswerCode.Done, answer.Code);
-                Assert.Equal(_queue.Add(answer.Zxid, part, delay, value), answer.Fields.Int64());
-            });
+            Send(
+                AnySession(),
+                QueueOperation.Add,
+                w =>
+                {
+                    w.Byte((byte)part);
+                    w.Int64(delay);
+                    w.Sized(value);
+                },
+                answer =>
+                {
+                    Assert.Equal(AnswerCode.Done, answer.Code);
+                    Assert.Equal(_queue.Add(answer.Zxid, part, delay, value), answer.Fields.Int64());
+                }
+            );
         }
 
         private void AddMany()
         {
             byte[][] values = [.. Enumerable.Range(0, (int)_prng.Below(5)).Select(i => new byte[] { (byte)i })];
-            Send(AnySession(), QueueOperation.AddMany, w =>
-            {
-                w.Int32(values.Length);
-                foreach (byte[] value in values) w.Sized(value);
-            }, answer =>
-            {
-                foreach (byte[] value in values) _queue.Add(answer.Zxid, QueuePart.Items, 0, value);
-                Expect(true, answer, "added many");
-            });
+            Send(
+                AnySession(),
+                QueueOperation.AddMany,
+                w =>
+                {
+                    w.Int32(values.Length);
+                    foreach (byte[] value in values)
+                        w.Sized(value);
+                },
+                answer =>
+                {
+                    foreach (byte[] value in values)
+                        _queue.Add(answer.Zxid, QueuePart.Items, 0, value);
+                    Expect(true, answer, "added many");
+                }
+            );
         }
 
         private void Report()
         {
             var (id, token) = _given[^(1 + (int)_prng.Below(Math.Min(_given.Count, 3)))];
             string error = $"error {_prng.Below(100)}";
-            Send(AnySession(), QueueOperation.Report, w =>
-            {
-                Name(w, id, token);
-                w.Text(error);
-            }, answer => Expect(_queue.Report(id, token, error), answer, "reported"));
+            Send(
+                AnySession(),
+                QueueOperation.Report,
+                w =>
+                {
+                    Name(w, id, token);
+                    w.Text(error);
+                },
+                answer => Expect(_queue.Report(id, token, error), answer, "reported")
+            );
         }
 
         private void RemoveOrRequeue()
@@ -154,27 +231,34 @@ public sealed class WorkQueueModelTests
                 Send(AnySession(), QueueOperation.Requeue, w => w.Int64(id), a => Expect(_queue.Requeue(id, a.Zxid), a, "requeued"));
                 return;
             }
-            Send(AnySession(), QueueOperation.Remove, w =>
-            {
-                w.Byte((byte)part);
-                w.Int64(id);
-            }, answer => Expect(_queue.Remove(part, id, answer.Zxid), answer, "removed"));
+            Send(
+                AnySession(),
+                QueueOperation.Remove,
+                w =>
+                {
+                    w.Byte((byte)part);
+                    w.Int64(id);
+                },
+                answer => Expect(_queue.Remove(part, id, answer.Zxid), answer, "removed")
+            );
         }
 
         private void CheckListing(QueuePart part)
         {
             var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.List, w =>
-            {
-                default(FenceMark).Write(w);
-                w.Byte((byte)part);
-                w.Int64(0);
-            }));
+                {
+                    default(FenceMark).Write(w);
+                    w.Byte((byte)part);
+                    w.Int64(0);
+                }));
             Assert.Equal((AnswerCode.Done, _queue.CountOf(part)), ((AnswerCode)r.Byte(), r.Int32()));
             foreach (var item in _queue.Items.Where(i => i.Part == part))
             {
                 var listed = ListedItem.Read(ref r);
-                Assert.Equal((item.Id, _queue.StatusOf(item), item.Attempts, item.Error),
-                    (listed.Id, listed.Status, listed.Attempts, System.Text.Encoding.UTF8.GetString(listed.Error)));
+                Assert.Equal(
+                    (item.Id, _queue.StatusOf(item), item.Attempts, item.Error),
+                    (listed.Id, listed.Status, listed.Attempts, System.Text.Encoding.UTF8.GetString(listed.Error))
+                );
                 Assert.True(listed.Value.SequenceEqual(item.Value));
             }
         }
@@ -184,17 +268,23 @@ public sealed class WorkQueueModelTests
             int capacity = _prng.Below(10) == 0 ? 20 : 5;
             byte[] value = new byte[_prng.Below(30)];
             var adder = new PlainWorkQueue.Adder { Session = AnySession(), Value = value };
-            Send(adder.Session, QueueOperation.Put, w =>
-            {
-                w.Int32(capacity);
-                w.Sized(value);
-            }, answer =>
-            {
-                adder.Number = answer.Number;
-                bool fits = _queue.Put(adder, capacity, answer.Zxid);
-                Assert.Equal((AnswerCode.Done, fits ? answer.Zxid : 0), (answer.Code, answer.Fields.Int64()));
-                if (!fits) _takes.Add((adder.Session, adder.Number));
-            });
+            Send(
+                adder.Session,
+                QueueOperation.Put,
+                w =>
+                {
+                    w.Int32(capacity);
+                    w.Sized(value);
+                },
+                answer =>
+                {
+                    adder.Number = answer.Number;
+                    bool fits = _queue.Put(adder, capacity, answer.Zxid);
+                    Assert.Equal((AnswerCode.Done, fits ? answer.Zxid : 0), (answer.Code, answer.Fields.Int64()));
+                    if (!fits)
+                        _takes.Add((adder.Session, adder.Number));
+                }
+            );
         }
 
         private void Take()
@@ -210,7 +300,8 @@ public sealed class WorkQueueModelTests
                 var r = answer.Fields;
                 Assert.Equal(taker.Token, r.Int64());
                 r.Sized();
-                if (taker.Token != 0) Compare(taker, TakenItem.ReadAfterToken(taker.Token, ref r));
+                if (taker.Token != 0)
+                    Compare(taker, TakenItem.ReadAfterToken(taker.Token, ref r));
                 Assert.True(r.Ok && r.AtEnd);
                 Saw(taker.Token != 0 ? "given" : "waited");
                 _takes.Add((taker.Session, taker.Number));
@@ -223,57 +314,84 @@ public sealed class WorkQueueModelTests
             var (session, number) = _takes[i];
             _takes.RemoveAt(i);
             bool hasFailed = _prng.Below(3) > 0;
-            if (_sessions.Contains(session)) Leave(session, number, hasFailed);
+            if (_sessions.Contains(session))
+                Leave(session, number, hasFailed);
         }
 
-        private void Leave(long session, long number, bool hasFailed) => Send(session, QueueOperation.Leave, w =>
-        {
-            w.Int64(number);
-            w.Bool(hasFailed);
-        }, answer =>
-        {
-            Assert.Equal(_queue.Leave(session, number, hasFailed, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
-            Saw(hasFailed ? "failed" : "gave up");
-        });
+        private void Leave(long session, long number, bool hasFailed) =>
+            Send(
+                session,
+                QueueOperation.Leave,
+                w =>
+                {
+                    w.Int64(number);
+                    w.Bool(hasFailed);
+                },
+                answer =>
+                {
+                    Assert.Equal(_queue.Leave(session, number, hasFailed, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
+                    Saw(hasFailed ? "failed" : "gave up");
+                }
+            );
 
         /// <summary>By any session, and also by who had an item long ago.</summary>
         private void Complete()
         {
             var (id, token) = _given[_prng.Below(2) == 0 ? _given.Count - 1 : (int)_prng.Below(_given.Count)];
-            Send(AnySession(), QueueOperation.Complete, w => Name(w, id, token), answer =>
-            {
-                bool isHeld = _queue.Takers.Exists(t => t.Token == token && !t.HasEnded);
-                Expect(_queue.Complete(id, token, answer.Zxid), answer, isHeld ? "completed" : "late");
-            });
+            Send(
+                AnySession(),
+                QueueOperation.Complete,
+                w => Name(w, id, token),
+                answer =>
+                {
+                    bool isHeld = _queue.Takers.Exists(t => t.Token == token && !t.HasEnded);
+                    Expect(_queue.Complete(id, token, answer.Zxid), answer, isHeld ? "completed" : "late");
+                }
+            );
         }
 
         private void Retry()
         {
             var (id, token) = _given[^(1 + (int)_prng.Below(Math.Min(_given.Count, 3)))];
             long delay = _prng.Below(2) * _prng.Below(3000);
-            Send(AnySession(), QueueOperation.Retry, w =>
-            {
-                Name(w, id, token);
-                w.Int64(delay);
-            }, answer => Expect(_queue.Retry(id, token, delay, answer.Zxid), answer, "retried"));
+            Send(
+                AnySession(),
+                QueueOperation.Retry,
+                w =>
+                {
+                    Name(w, id, token);
+                    w.Int64(delay);
+                },
+                answer => Expect(_queue.Retry(id, token, delay, answer.Zxid), answer, "retried")
+            );
         }
 
         private void Extend()
         {
             var (id, token) = _given[^(1 + (int)_prng.Below(Math.Min(_given.Count, 3)))];
-            Send(AnySession(), QueueOperation.Extend, w => Name(w, id, token), answer =>
-                Expect(_queue.Extend(id, token), answer, "extended"));
+            Send(
+                AnySession(),
+                QueueOperation.Extend,
+                w => Name(w, id, token),
+                answer => Expect(_queue.Extend(id, token), answer, "extended")
+            );
         }
 
         private void Clear()
         {
-            if (_prng.Below(4) > 0) return;
+            if (_prng.Below(4) > 0)
+                return;
             var part = AnyPart();
-            Send(AnySession(), QueueOperation.Clear, w => w.Byte((byte)part), answer =>
-            {
-                Assert.Equal(_queue.CountOf(part), answer.Fields.Int64());
-                _queue.Clear(part, answer.Zxid);
-            });
+            Send(
+                AnySession(),
+                QueueOperation.Clear,
+                w => w.Byte((byte)part),
+                answer =>
+                {
+                    Assert.Equal(_queue.CountOf(part), answer.Fields.Int64());
+                    _queue.Clear(part, answer.Zxid);
+                }
+            );
         }
 
         private static void Name(ByteWriter w, long id, long token)
@@ -293,13 +411,15 @@ public sealed class WorkQueueModelTests
         private void ChangeLeader()
         {
             foreach (var lost in _partition.ChangeLeader((int)_prng.Below(3)))
-                if (lost.Transaction is null) _sessions.Add(lost.Session); // its end was not to be
+                if (lost.Transaction is null)
+                    _sessions.Add(lost.Session); // its end was not to be
         }
 
         private int RunDue(int most)
         {
             var requests = new List<byte[]>();
-            if (_partition.Leader.HasDue(_partition.ClockMillis)) _partition.Leader.CollectDue(most, requests);
+            if (_partition.Leader.HasDue(_partition.ClockMillis))
+                _partition.Leader.CollectDue(most, requests);
             long clock = _partition.ClockMillis;
             foreach (byte[] request in requests)
             {
@@ -318,16 +438,21 @@ public sealed class WorkQueueModelTests
             var r = new ByteReader(request);
             r.Int32();
             var due = r.Sized();
-            if (due.SequenceEqual(RowKeys.RunningTime)) FindExpired();
+            if (due.SequenceEqual(RowKeys.RunningTime))
+                FindExpired();
             else if (RowKeys.TrySplit(RowKeys.OfDue(due), out _, out _, out var key))
             {
-                if (key[0] == (byte)QueueRow.Head && key[1] == (byte)QueuePart.Room) _queue.LetIn(zxid);
-                if (key[0] == (byte)QueueRow.Delayed) _queue.TellDelay(QueueKeys.NumberOf(key), zxid);
-                if (key[0] != (byte)QueueRow.Taker) return;
+                if (key[0] == (byte)QueueRow.Head && key[1] == (byte)QueuePart.Room)
+                    _queue.LetIn(zxid);
+                if (key[0] == (byte)QueueRow.Delayed)
+                    _queue.TellDelay(QueueKeys.NumberOf(key), zxid);
+                if (key[0] != (byte)QueueRow.Taker)
+                    return;
                 var numbers = new ByteReader(key[1..]);
                 long session = System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(numbers.Int64());
                 _queue.TellEnd(session, QueueKeys.TakeOf(key), zxid);
-                if (_queue.CountOf(QueuePart.DeadLetters) > 0) Saw("dead");
+                if (_queue.CountOf(QueuePart.DeadLetters) > 0)
+                    Saw("dead");
             }
         }
 
@@ -336,7 +461,8 @@ public sealed class WorkQueueModelTests
         {
             foreach (var taker in _queue.Takers.Where(t => t is { HasEnded: false, Until: > 0 }))
             {
-                if (IsThere(TakerKey(taker))) continue;
+                if (IsThere(TakerKey(taker)))
+                    continue;
                 Assert.True(taker.Until <= _queue.Clock, $"taken away after {_queue.Clock - taker.Until + taker.Terms.TtlMillis} ms");
                 _queue.End(taker);
                 Saw("expired");
@@ -345,7 +471,8 @@ public sealed class WorkQueueModelTests
             {
                 byte[] key = new byte[QueueKeys.NumberedBytes];
                 QueueKeys.Write(key, QueueRow.Delayed, item.Part, item.Id);
-                if (IsThere(key)) continue;
+                if (IsThere(key))
+                    continue;
                 Assert.True(item.Until <= _queue.Clock, $"delayed for {item.Until - _queue.Clock} ms too few");
                 item.Until = -1;
                 Saw("delayed");
@@ -368,25 +495,29 @@ public sealed class WorkQueueModelTests
         {
             if (answer.Entry.Transaction is null)
             {
-                foreach (var taker in _queue.Takers.Where(t => t.Session == answer.Entry.Session)) _queue.End(taker);
-                foreach (var adder in _queue.Adders.Where(a => a.Session == answer.Entry.Session)) adder.HasEnded = true;
+                foreach (var taker in _queue.Takers.Where(t => t.Session == answer.Entry.Session))
+                    _queue.End(taker);
+                foreach (var adder in _queue.Adders.Where(a => a.Session == answer.Entry.Session))
+                    adder.HasEnded = true;
             }
             foreach (var adder in _queue.Adders.Where(a => !a.HasEnded))
             {
                 byte[] key = TakerKey(adder.Session, adder.Number);
                 Assert.True(_partition.Leader.Store.TryGetRow(PrimitiveKind.WorkQueue, "mails"u8, key, out var row));
                 Assert.Equal(adder.Token, new ByteReader(row.Value).Int64());
-                if (adder.Token != 0) Saw("let in");
+                if (adder.Token != 0)
+                    Saw("let in");
             }
             foreach (var part in Enum.GetValues<QueuePart>())
             {
                 var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.Count, w =>
-                {
-                    default(FenceMark).Write(w);
-                    w.Byte((byte)part);
-                }));
+                    {
+                        default(FenceMark).Write(w);
+                        w.Byte((byte)part);
+                    }));
                 Assert.Equal((AnswerCode.Done, _queue.CountOf(part)), ((AnswerCode)r.Byte(), r.Int64()));
-                if (answer.Zxid % 8 == 0) CheckListing(part);
+                if (answer.Zxid % 8 == 0)
+                    CheckListing(part);
             }
             foreach (var taker in _queue.Takers.Where(t => !t.HasEnded))
             {
@@ -400,16 +531,20 @@ public sealed class WorkQueueModelTests
         {
             Assert.Equal((taker.Token, taker.Item?.Id ?? 0, taker.Attempt), (taken.Token, taken.Id, taken.Attempt));
             Assert.Equal(taker.Terms, taken.Terms);
-            if (taker.Item is null) return;
+            if (taker.Item is null)
+                return;
             Assert.Equal(taker.Item.Value.Length <= 4096, taken.HasValue);
-            if (taken.HasValue) Assert.Equal(taker.Item.Value, taken.Value.ToArray());
-            if (!_given.Contains((taken.Id, taken.Token))) _given.Add((taken.Id, taken.Token));
+            if (taken.HasValue)
+                Assert.Equal(taker.Item.Value, taken.Value.ToArray());
+            if (!_given.Contains((taken.Id, taken.Token)))
+                _given.Add((taken.Id, taken.Token));
         }
 
         /// <summary>Nothing is lost: whoever worked is gone, and all items can be taken and completed, however often they failed.</summary>
         private void Drain()
         {
-            foreach (long session in _sessions) _partition.End(session);
+            foreach (long session in _sessions)
+                _partition.End(session);
             _sessions.Clear();
             _sessions.Add(_nextSession++);
             while (_queue.Items.Count > 0)
@@ -428,8 +563,12 @@ public sealed class WorkQueueModelTests
                     });
                     _partition.Apply(int.MaxValue);
                     var (id, token) = (taker.Item!.Id, taker.Token);
-                    Send(taker.Session, QueueOperation.Complete, w => Name(w, id, token), answer =>
-                        Expect(_queue.Complete(id, token, answer.Zxid), answer, "completed"));
+                    Send(
+                        taker.Session,
+                        QueueOperation.Complete,
+                        w => Name(w, id, token),
+                        answer => Expect(_queue.Complete(id, token, answer.Zxid), answer, "completed")
+                    );
                     _partition.Apply(int.MaxValue);
                 }
             }

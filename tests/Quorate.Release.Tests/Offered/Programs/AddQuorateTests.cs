@@ -10,7 +10,12 @@ public class AddQuorateTests
     public async Task Every_using_adds_the_same_member()
     {
         Func<IServiceCollection, IServiceCollection>[] programs =
-            [OldUsing.Add, UsualUsing.Add, BothUsings.Add, _ => BothUsings.AddToNew()];
+        [
+            OldUsing.Add,
+            UsualUsing.Add,
+            BothUsings.Add,
+            _ => BothUsings.AddToNew(),
+        ];
         foreach (var services in programs.Select(add => add(new ServiceCollection())))
         {
             await using var provider = services.AddLogging().BuildServiceProvider();

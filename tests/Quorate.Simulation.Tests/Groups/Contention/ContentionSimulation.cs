@@ -14,7 +14,8 @@ namespace Quorate.Simulation.Tests.Groups;
 internal sealed class ContentionSimulation
 {
     private const int Faults = 3;
-    private const long SlowMicros = 150_000, ExpiryMicros = Primitives.Transactions.Reservations.TtlMillis * 1_000;
+    private const long SlowMicros = 150_000,
+        ExpiryMicros = Primitives.Transactions.Reservations.TtlMillis * 1_000;
     private readonly NeighborWorld _cluster;
     private readonly Ledger _ledger;
     private readonly List<Contender> _contenders = [];
@@ -26,9 +27,16 @@ internal sealed class ContentionSimulation
         _cluster = new NeighborWorld(3, seed, line);
         _cluster.Fabric.Usual = new Delay(1_000, 2_000); // fewer transactions per simulated second
         _cluster.Form(2, protocol);
-        foreach (var client in _cluster.Clients) client.Close();
+        foreach (var client in _cluster.Clients)
+            client.Close();
         var (first, second) = (_cluster.Clients[0].Partition, _cluster.Clients[1].Partition);
-        int[][] layouts = [[first], [first, second], [first, 0], [0, first, second]];
+        int[][] layouts =
+        [
+            [first],
+            [first, second],
+            [first, 0],
+            [0, first, second],
+        ];
         _ledger = new Ledger(layouts[seed % 4], accounts: (int)_prng.Between(3, 6));
         for (int i = (int)_prng.Between(3, 7); i > 0; i--)
             _contenders.Add(new Contender(_cluster.NewCaller("contender" + i), _ledger, i == 1 ? SlowMicros : 0, _prng.Next()));
@@ -50,10 +58,12 @@ internal sealed class ContentionSimulation
             _cluster.Run(_prng.Between(100_000, 2_500_000));
             repair();
         }
-        foreach (var contender in _contenders) contender.Forgets = 0;
+        foreach (var contender in _contenders)
+            contender.Forgets = 0;
         var before = _contenders.ConvertAll(static contender => contender.Commits);
         _cluster.Until(() => !_contenders.Where((contender, i) => contender.Commits < before[i] + 3).Any(), "every client commits");
-        foreach (var contender in _contenders) contender.IsStopping = true;
+        foreach (var contender in _contenders)
+            contender.IsStopping = true;
         _cluster.Until(() => _contenders.TrueForAll(static contender => contender.Caller.IsDone), "all clients have stopped");
         CheckExpiry(_contenders[0], _contenders[1]);
         _ledger.Check();
@@ -71,13 +81,15 @@ internal sealed class ContentionSimulation
                 member.Kill();
                 return member.Start;
             case 1:
-                foreach (var each in _cluster.Members) each.LosePower();
+                foreach (var each in _cluster.Members)
+                    each.LosePower();
                 return () => others.Append(member).ToList().ForEach(static each => each.Start());
             case 2:
                 member.PausedUntil = now + _prng.Below(2_000_000);
                 break;
             case 3:
-                foreach (var other in others) fabric.Block(other.Network.Number, member.Network.Number);
+                foreach (var other in others)
+                    fabric.Block(other.Network.Number, member.Network.Number);
                 break;
             case 4:
                 member.Clock.WallOffsetMillis += _prng.Between(-3_600_000, 3_600_000); // tickets come from a leader's clock
@@ -96,7 +108,7 @@ internal sealed class ContentionSimulation
     {
         forgetful.Caller.Run(forgetful.Reserve());
         _cluster.Until(() => forgetful.Caller.IsDone, "the rows are reserved");
-        for (long terms = -1; terms != SumOfTerms();) // a new leader counts the time to live from its start
+        for (long terms = -1; terms != SumOfTerms(); ) // a new leader counts the time to live from its start
         {
             terms = SumOfTerms();
             _cluster.Run(ExpiryMicros + ExpiryMicros / 4);

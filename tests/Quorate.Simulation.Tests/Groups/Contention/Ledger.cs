@@ -8,7 +8,8 @@ internal readonly record struct Account(long Version, long Balance, long Transfe
 {
     public static Account From(CallResult read)
     {
-        if (!read.IsDone) return default;
+        if (!read.IsDone)
+            return default;
         var r = new ByteReader(read.Rest);
         long version = r.Int64();
         var value = new ByteReader(r.Sized());
@@ -37,30 +38,47 @@ internal sealed class Ledger(IReadOnlyList<int> partitions, int accounts)
     public int PartitionOf(int account) => partitions[account % partitions.Count];
 
     /// <summary>Creates the changes that move one unit from an account to the next one, provided that no account has changed.</summary>
-    public static List<(int Account, MapChange Change)> Transfer(Account[] seen, int from) => [.. seen.Select((account, i) =>
-    {
-        var value = new ByteWriter();
-        value.Int64(account.Balance + (i == from ? -1 : i == (from + 1) % seen.Length ? 1 : 0));
-        value.Int64(account.Transfers + 1);
-        var condition = account.Version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion;
-        return (i, new MapChange(DataAction.Set, MapChange.KeyOf(i), value.Written.ToArray(), condition, account.Version));
-    })];
+    public static List<(int Account, MapChange Change)> Transfer(Account[] seen, int from) =>
+        [
+            .. seen.Select(
+                (account, i) =>
+                {
+                    var value = new ByteWriter();
+                    value.Int64(
+                        account.Balance
+                            + (
+                                i == from ? -1
+                                : i == (from + 1) % seen.Length ? 1
+                                : 0
+                            )
+                    );
+                    value.Int64(account.Transfers + 1);
+                    var condition = account.Version == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion;
+                    return (i, new MapChange(DataAction.Set, MapChange.KeyOf(i), value.Written.ToArray(), condition, account.Version));
+                }
+            ),
+        ];
 
     public void RecordUnknown() => _unknown++;
 
     public void RecordCommit(Account[] seen)
     {
         if (seen.Sum(static a => a.Balance) != 0 || Array.Exists(seen, a => a.Transfers != seen[0].Transfers))
-            throw new BreachException("Serializable",
-                $"a transfer was committed after reading inconsistent accounts: {string.Join(", ", seen)}");
-        if (!_counts.Add(seen[0].Transfers)) throw new BreachException("ExactlyOnce", $"two transfers have number {seen[0].Transfers}");
+            throw new BreachException(
+                "Serializable",
+                $"a transfer was committed after reading inconsistent accounts: {string.Join(", ", seen)}"
+            );
+        if (!_counts.Add(seen[0].Transfers))
+            throw new BreachException("ExactlyOnce", $"two transfers have number {seen[0].Transfers}");
     }
 
     /// <summary>Checks the counts after the last transfer was committed.</summary>
     public void Check()
     {
         if (_counts.Max + 1 > _counts.Count + _unknown)
-            throw new BreachException("ExactlyOnce",
-                $"{_counts.Max + 1} transfers took effect, but only {_counts.Count} succeeded and {_unknown} have an unknown outcome");
+            throw new BreachException(
+                "ExactlyOnce",
+                $"{_counts.Max + 1} transfers took effect, but only {_counts.Count} succeeded and {_unknown} have an unknown outcome"
+            );
     }
 }

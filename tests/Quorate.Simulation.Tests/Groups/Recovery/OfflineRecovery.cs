@@ -22,11 +22,19 @@ internal sealed class OfflineRecovery : IDisposable
     {
         (_cluster, _member) = (cluster, member);
         var storage = member.Storage;
-        var options = Survivor.Find(member.Disk, storage.DataDirectory, null)
-            with { SegmentBytes = storage.SegmentBytes, MaxEntryBytes = storage.MaxEntryBytes };
+        var options = Survivor.Find(member.Disk, storage.DataDirectory, null) with
+        {
+            SegmentBytes = storage.SegmentBytes,
+            MaxEntryBytes = storage.MaxEntryBytes,
+        };
         _held = MemberStore.Hold(member.Disk, options);
-        _survivor = Survivor.Read(member.Disk, options, new PartitionStateMachine(views: CatalogedViews.Instance), member,
-            new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine()));
+        _survivor = Survivor.Read(
+            member.Disk,
+            options,
+            new PartitionStateMachine(views: CatalogedViews.Instance),
+            member,
+            new GroupReader(static root => new CatalogView(((PartitionStateMachine)root).Store), static () => new PartitionStateMachine())
+        );
         _partition = _survivor.Groups!.All.Single(p => p.Row.Number == partition);
     }
 
@@ -46,7 +54,8 @@ internal sealed class OfflineRecovery : IDisposable
         using var recovery = new RecoveredPartitions(_survivor, [_partition], 0, _member.Disk, new SimSeed(seed), _member);
         for (int step = 0; !recovery.Poll(_member.Now); step++)
         {
-            if (step == maxSteps) return false;
+            if (step == maxSteps)
+                return false;
             _cluster.Run(StepMicros);
             _member.Disk.RunDue(_cluster.Schedule.NowMicros);
         }

@@ -19,14 +19,20 @@ internal sealed class PartitionRecoverySimulation
 {
     private readonly NeighborWorld _cluster;
     private readonly int _partition;
-    private readonly List<SimMember> _lost, _survivors;
+    private readonly List<SimMember> _lost,
+        _survivors;
     private readonly RecoveryWitness _witness;
     private Prng _prng;
 
     public PartitionRecoverySimulation(string protocol, ulong seed, Action<string>? line = null)
     {
         _prng = new Prng(seed);
-        var (members, replicas, losses) = (seed % 3) switch { 0 => (3, 2, 1), 1 => (5, 3, 2), _ => (5, 4, 2) };
+        var (members, replicas, losses) = (seed % 3) switch
+        {
+            0 => (3, 2, 1),
+            1 => (5, 3, 2),
+            _ => (5, 4, 2),
+        };
         _cluster = new NeighborWorld(members, seed, line) { SnapshotBytes = 8 * 1024, TrailingBytes = 2 * 1024 };
         _cluster.Form(1, protocol, replicas);
         _cluster.Clients[0].Close();
@@ -47,16 +53,20 @@ internal sealed class PartitionRecoverySimulation
     public void Run()
     {
         LoseQuorum();
-        if (ChecksRefusal) CheckRefusal();
+        if (ChecksRefusal)
+            CheckRefusal();
         bool areRemoved = _prng.Chance(0.3);
         foreach (var member in _lost)
         {
-            if (areRemoved) Remove(member);
-            else Replace(member);
+            if (areRemoved)
+                Remove(member);
+            else
+                Replace(member);
         }
         var root = _cluster.NewCaller("root");
         root.Run(WriteOnce(root));
-        if (!_survivors.Exists(Recover)) ExpectRegainedQuorum();
+        if (!_survivors.Exists(Recover))
+            ExpectRegainedQuorum();
         _cluster.Until(() => root.IsDone && _witness.HasResumed, "the partition serves again");
         _cluster.Until(HaveAllCaughtUp, "all replicas have caught up");
         _witness.Check();
@@ -68,10 +78,12 @@ internal sealed class PartitionRecoverySimulation
         if (_prng.Chance(0.7))
         {
             int lagging = _survivors.Min(static m => m.Network.Number);
-            foreach (var other in _cluster.Members) _cluster.Fabric.Block(other.Network.Number, lagging);
+            foreach (var other in _cluster.Members)
+                _cluster.Fabric.Block(other.Network.Number, lagging);
             _cluster.Run(_prng.Between(100_000, 2_000_000));
         }
-        foreach (var member in _lost) member.LosePower();
+        foreach (var member in _lost)
+            member.LosePower();
         _survivors.ForEach(_witness.RememberCopy);
         _cluster.Fabric.Heal();
     }
@@ -81,7 +93,8 @@ internal sealed class PartitionRecoverySimulation
         var member = _survivors.MinBy(static m => m.Number)!;
         member.Kill();
         using (var offline = new OfflineRecovery(_cluster, member, _partition))
-            if (offline.IsAllowed) throw new BreachException("RecoveryNeedsLoss", $"n{member.Number} may recover, but no voter is lost");
+            if (offline.IsAllowed)
+                throw new BreachException("RecoveryNeedsLoss", $"n{member.Number} may recover, but no voter is lost");
         member.Start();
     }
 
@@ -101,26 +114,37 @@ internal sealed class PartitionRecoverySimulation
     {
         member.Disk = new SimDisk(_prng.Next());
         member.Start();
-        _cluster.Until(() => _survivors.TrueForAll(m => m.Member.Sessions.Configuration.IsVoter(IdOf(member), member.Directory)),
-            $"n{member.Number} votes in the root with its new directory");
+        _cluster.Until(
+            () => _survivors.TrueForAll(m => m.Member.Sessions.Configuration.IsVoter(IdOf(member), member.Directory)),
+            $"n{member.Number} votes in the root with its new directory"
+        );
     }
 
-    private void Remove(SimMember member) => _cluster.Until(() =>
-    {
-        if (_survivors.TrueForAll(survivor => survivor.Member.Serving && survivor.Member.Sessions.Configuration.Find(IdOf(member)) is null))
-            return true;
-        var leader = _cluster.Members.FirstOrDefault(static m => m is { Alive: true, Member.Sessions.Leading: true });
-        leader?.Member.Membership.Change(MembershipChange.Remove, IdOf(member), "", static _ => { });
-        leader?.WakeAfter(1);
-        return false;
-    }, $"n{member.Number} is removed");
+    private void Remove(SimMember member) =>
+        _cluster.Until(
+            () =>
+            {
+                if (
+                    _survivors.TrueForAll(survivor =>
+                        survivor.Member.Serving && survivor.Member.Sessions.Configuration.Find(IdOf(member)) is null
+                    )
+                )
+                    return true;
+                var leader = _cluster.Members.FirstOrDefault(static m => m is { Alive: true, Member.Sessions.Leading: true });
+                leader?.Member.Membership.Change(MembershipChange.Remove, IdOf(member), "", static _ => { });
+                leader?.WakeAfter(1);
+                return false;
+            },
+            $"n{member.Number} is removed"
+        );
 
     /// <summary>Stops a member, recovers its copy if that is allowed, and starts it again.</summary>
     private bool Recover(SimMember member)
     {
         member.Retire();
         _cluster.Until(() => !member.Alive, $"n{member.Number} has stopped");
-        bool isAllowed, wasInterrupted = false;
+        bool isAllowed,
+            wasInterrupted = false;
         using (var offline = new OfflineRecovery(_cluster, member, _partition))
         {
             isAllowed = offline.IsAllowed;
@@ -135,19 +159,23 @@ internal sealed class PartitionRecoverySimulation
         {
             member.Disk.Crash();
             using var again = new OfflineRecovery(_cluster, member, _partition);
-            if (again.IsAllowed) again.Run(_prng.Next(), int.MaxValue);
+            if (again.IsAllowed)
+                again.Run(_prng.Next(), int.MaxValue);
         }
         member.Start();
         return isAllowed;
     }
 
-    private bool HaveAllCaughtUp() => _cluster.Group!.Partitions[0].Present.Members.Where(m => _cluster.Members[m.Id.Value - 1].Alive)
-        .Select(m => _cluster.Members[m.Id.Value - 1].Member.Groups!.Find(_partition)?.Sessions)
-        .All(static sessions => sessions is { Serving: true } && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory));
+    private bool HaveAllCaughtUp() =>
+        _cluster
+            .Group!.Partitions[0]
+            .Present.Members.Where(m => _cluster.Members[m.Id.Value - 1].Alive)
+            .Select(m => _cluster.Members[m.Id.Value - 1].Member.Groups!.Find(_partition)?.Sessions)
+            .All(static sessions => sessions is { Serving: true } && sessions.Configuration.IsVoter(sessions.Self, sessions.Directory));
 
     private static IEnumerable<Step> WriteOnce(ScriptedCaller caller)
     {
-        for (CallResult? result = null; result is not { IsDone: true };)
+        for (CallResult? result = null; result is not { IsDone: true }; )
             yield return (result = caller.Change(0, "root"u8.ToArray(), new MapChange(DataAction.Set, [], []))).IsOver;
     }
 

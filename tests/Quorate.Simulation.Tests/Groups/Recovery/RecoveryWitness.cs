@@ -15,14 +15,17 @@ namespace Quorate.Simulation.Tests.Groups;
 /// </summary>
 internal sealed class RecoveryWitness
 {
-    private static readonly byte[] s_map = "orders"u8.ToArray(), s_lock = "night"u8.ToArray();
+    private static readonly byte[] s_map = "orders"u8.ToArray(),
+        s_lock = "night"u8.ToArray();
     private readonly NeighborWorld _cluster;
     private readonly int _partition;
     private readonly List<long> _acknowledged = [];
     private readonly Dictionary<SimMember, int> _applied = [];
     private Func<bool>? _isHeld;
     private long _lastToken;
-    private int _grants, _resumedAtGrants = int.MaxValue, _resumedAtWrites;
+    private int _grants,
+        _resumedAtGrants = int.MaxValue,
+        _resumedAtWrites;
 
     public RecoveryWitness(NeighborWorld cluster, int partition)
     {
@@ -62,7 +65,8 @@ internal sealed class RecoveryWitness
         _cluster.Run(500_000);
         foreach (var member in _cluster.Members.Where(static m => m.Alive))
         {
-            if (member.Member.Groups!.Find(_partition)?.Sessions is not { Serving: true, Machine: PartitionStateMachine machine }) continue;
+            if (member.Member.Groups!.Find(_partition)?.Sessions is not { Serving: true, Machine: PartitionStateMachine machine })
+                continue;
             if (Array.Find(expected, key => !Has(machine.Store, key)) is > 0 and var missing)
                 throw new BreachException("RecoveryKeepsCopy", $"n{member.Number} lacks write {missing}");
         }
@@ -76,7 +80,8 @@ internal sealed class RecoveryWitness
         {
             var result = caller.Change(_partition, s_map, new MapChange(DataAction.Set, MapChange.KeyOf(key), new byte[200]));
             yield return result.IsOver;
-            if (result.IsDone) _acknowledged.Add(key);
+            if (result.IsDone)
+                _acknowledged.Add(key);
             yield return caller.Pause(20_000);
         }
     }
@@ -94,7 +99,8 @@ internal sealed class RecoveryWitness
                 OnGranted(new ByteReader(grant.Rest).Int64());
                 _isHeld = () => core.SessionId == session && core.LostAt != Instant.Never && caller.Now.Micros < core.LostAt;
                 yield return caller.Pause(100_000);
-                if (core.SessionId != session) continue;
+                if (core.SessionId != session)
+                    continue;
                 _isHeld = null;
                 yield return caller.Unlock(_partition, s_lock, grant).IsOver;
             }
@@ -104,8 +110,10 @@ internal sealed class RecoveryWitness
 
     private void OnGranted(long token)
     {
-        if (token <= _lastToken) throw new BreachException("FencingGrows", $"token 0x{token:x} is issued after 0x{_lastToken:x}");
-        if (_isHeld?.Invoke() == true) throw new BreachException("LockExclusion", $"0x{token:x} is granted while 0x{_lastToken:x} is held");
+        if (token <= _lastToken)
+            throw new BreachException("FencingGrows", $"token 0x{token:x} is issued after 0x{_lastToken:x}");
+        if (_isHeld?.Invoke() == true)
+            throw new BreachException("LockExclusion", $"0x{token:x} is granted while 0x{_lastToken:x} is held");
         _lastToken = token;
         _grants++;
     }
