@@ -9,11 +9,11 @@ internal static class Builds
     public static Task<string> CurrentAsync(string repository, string? given, CancellationToken cancelled) =>
         Shell.OutputAsync(["realpath", "-m", Path.GetFullPath(given ?? Path.Combine(repository, ".build/current/Quorate.Cli"))], cancelled);
 
-    /// <summary>Returns the command of commit a2f511f, built like the measured command. Builds it unless it is given or cached.</summary>
+    /// <summary>Returns the command of release 0.1.1, built like the measured command. Builds it unless it is given or cached.</summary>
     public static async Task<string> BaselineAsync(string repository, string? given, string measured, CancellationToken cancelled)
     {
         if (given is null)
-            Console.Error.WriteLine("building commit a2f511f, unless it is cached");
+            Console.Error.WriteLine("building release 0.1.1, unless it is cached");
         string script = Path.GetFullPath("tests/build-release", repository),
             kind = IsReadyToRun(measured) ? "--ready-to-run" : "--client";
         string baseline = Path.GetFullPath(given ?? await Shell.OutputAsync([script, "a2f511f", kind], cancelled) + "/Quorate.Cli");

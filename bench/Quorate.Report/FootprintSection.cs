@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Quorate.Report;
 
-/// <summary>Compares memory, disk space, restart time, stalls and idle CPU use with those of commit a2f511f.</summary>
+/// <summary>Compares memory, disk space, restart time, stalls and idle CPU use with those of release 0.1.1.</summary>
 internal sealed class FootprintSection(Run run, Cluster[] clusters)
 {
     private int Nodes => run.Size(1_000_000, 5000);
@@ -25,7 +25,7 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
             acknowledges a write. Idle CPU use is measured after {section.SettleSeconds} s, because a new process also compiles code.
             """
         );
-        run.Page.Table("measurement", "this build", "a2f511f", "ratio");
+        run.Page.Table("measurement", "this build", "0.1.1", "ratio");
         await section.IdleAsync();
         await section.FilledAsync();
         await new Stalls(run, current).MeasureAsync();

@@ -16,7 +16,7 @@ var output = Flag.Optional<string?>(
     "The page to write; default: docs/benchmarks.md, or artifacts/benchmarks.md with --only or --smoke"
 );
 var program = Flag.Optional<string?>("--command", "PATH", "The built Quorate.Cli to measure; default: the build that ./quorate runs");
-var baseline = Flag.Optional<string?>("--baseline", "PATH", "The built Quorate.Cli of commit a2f511f; default: built from the Git history");
+var baseline = Flag.Optional<string?>("--baseline", "PATH", "The built Quorate.Cli of release 0.1.1; default: built from the Git history");
 var smoke = Flag.Switch("--smoke", "Use tiny sizes, to test the benchmark itself");
 var rounds = Flag.WithDefault("--rounds", "N", DefaultRounds, "Rounds of each comparison; a run with fewer than the default is partial");
 var seconds = Flag.Seconds("--seconds", 1.5, "Duration of one measurement in a round");

@@ -13,7 +13,7 @@ internal sealed class Run
     public required string Repository { get; init; }
     public required string Command { get; init; }
 
-    /// <summary>Gets the command of commit a2f511f, or null if no selected section needs it.</summary>
+    /// <summary>Gets the command of release 0.1.1, or null if no selected section needs it.</summary>
     public required string? Baseline { get; init; }
     public required string[] Selected { get; init; }
     public required bool IsSmoke { get; init; }

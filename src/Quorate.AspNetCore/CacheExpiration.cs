@@ -5,7 +5,7 @@ namespace Quorate.AspNetCore;
 /// <summary>
 /// The expiration of a cache entry, which is stored before its value: a 0 if there is none, or otherwise a 1, the sliding time in
 /// milliseconds (0: none), and the absolute end as Unix time in milliseconds (0: none). Members remove the entry by its time to live, which
-/// does not run while they are down, so readers check the absolute end themselves. Releases up to a2f511f read the same layout.
+/// does not run while they are down, so readers check the absolute end themselves. Releases up to 0.1.1 read the same layout.
 /// </summary>
 internal readonly record struct CacheExpiration
 {

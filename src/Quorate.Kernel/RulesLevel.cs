@@ -6,7 +6,7 @@ namespace Quorate.Kernel;
 /// </summary>
 internal enum RulesLevel : byte
 {
-    /// <summary>The rules of the releases up to commit a2f511f.</summary>
+    /// <summary>The rules of the releases up to 0.1.1.</summary>
     Initial = 0,
 
     /// <summary>Confirmed fences, reservations, replica counts and the other rules that commit c446329 introduced.</summary>

@@ -16,7 +16,7 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
         await cache.SetAsync("code", [7], new() { AbsoluteExpiration = end });
         byte[] stored = (await map.GetAsync("code"))!.Value;
 
-        // The layout that a2f511f reads: a 1, no sliding time, the absolute end, and the value.
+        // The layout that 0.1.1 reads: a 1, no sliding time, the absolute end, and the value.
         Assert.Equal([1, .. new byte[8], .. BitConverter.GetBytes(end.ToUnixTimeMilliseconds()), 7], stored);
         await map.SetAsync("code", stored, TimeSpan.FromHours(1)); // as if the members' time had stood still
         while (DateTimeOffset.UtcNow <= end)

@@ -129,5 +129,5 @@ public class CommandLineTests
     }
 
     [Fact]
-    public void The_version_is_one_line() => Assert.Equal((0, "quorate 0.2.0\n", ""), Command.Run("--version"));
+    public void The_version_is_one_line() => Assert.Equal((0, "quorate 0.3.0\n", ""), Command.Run("--version"));
 }

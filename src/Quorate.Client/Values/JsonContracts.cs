@@ -26,7 +26,7 @@ internal sealed class JsonContracts
         _strict = new(() => Derive(includesFields: true, new WellFormedStrings(), new WellFormedChars()));
     }
 
-    /// <summary>Gets the application's options, under which releases up to a2f511f stored values.</summary>
+    /// <summary>Gets the application's options, under which releases up to 0.1.1 stored values.</summary>
     public JsonSerializerOptions Plain { get; }
 
     /// <summary>Gets options that also cover public fields and members without a public setter, and report what they write.</summary>

@@ -30,7 +30,7 @@ internal sealed class Stage : IEventLog
     public ClientCore Core { get; }
     public List<string> Notes { get; } = [];
 
-    /// <summary>Gets or sets the cluster id that the member reports. Members of a2f511f report none.</summary>
+    /// <summary>Gets or sets the cluster id that the member reports. Members of 0.1.1 report none.</summary>
     public ulong Cluster { get; set; }
 
     /// <summary>Gets or sets the version in the member's welcome.</summary>
