@@ -19,7 +19,7 @@ public class ReleaseAssembliesTests
         Assert.Contains(ours, f => Path.GetFileName(f) == "Quorate.Cli.dll");
         Assert.True(ours.Length >= 9, string.Join(", ", ours.Select(Path.GetFileName)));
         Assert.All(ours, file => Assert.DoesNotContain(UsedIn(file), IsPlanted));
-        Assert.Equal([nameof(Mutants.Swap)], typeof(Mutants).GetMembers(Declared).Select(m => m.Name)); // and that one is empty
+        Assert.Equal([nameof(Mutants.Swap), nameof(Mutants.Run)], typeof(Mutants).GetMembers(Declared).Select(m => m.Name));
     }
 
     /// <summary>The names that give a planted bug away are seen where they are: in this test's own assembly.</summary>
