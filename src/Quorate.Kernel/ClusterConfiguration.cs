@@ -90,7 +90,7 @@ internal sealed class ClusterConfiguration
 
     public EnsembleVersion Version { get; init; }
 
-    /// <summary>Gets whether server lines are stored. Only the root has them, and they need <see cref="RulesLevel.V8"/>.</summary>
+    /// <summary>Gets whether server lines are stored. Only the root has them, and they need <see cref="Since.Reconfig"/>.</summary>
     public bool HasServerLines => Version.Changes > 0;
 
     public int VoterCount => Members.Count(m => m.Voter);

@@ -2,7 +2,8 @@ namespace Quorate.Kernel;
 
 /// <summary>
 /// Identifies the replicated rules that a partition follows (primitives.md §12). A partition's level only rises, and only after every
-/// member has announced the new level. The numbers are stored in logs and snapshots.
+/// member has announced the new level. The numbers are stored in logs and snapshots. Code names a level by its feature, through
+/// <see cref="Since"/>.
 /// </summary>
 internal enum RulesLevel : byte
 {

@@ -101,7 +101,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         if (_wasFormed && stored is not null && RequestLimit.Validate(stored, _options) is { } limit)
             throw new StorageRefusal(limit);
         if (_options.LargeRequests)
-            _store.UseRules(RulesLevel.V8); // older releases cannot read its bootstrap record
+            _store.UseRules(Since.LargeRequests); // older releases cannot read its bootstrap record
         var recorded = _wasFormed ? _kind.Recorded(_store, stored) : null;
         var place = LocalEndpoint.Of(_options.Storage, _options.ListedAddress, _options.PeerAddress, recorded);
         ulong cluster = _wasFormed ? identity.ClusterId : _kind.UnformedCluster;

@@ -54,10 +54,12 @@ internal enum FrameKind : byte
     /// <summary>Questions and answers about the floor of a lock, for fences in other partitions. Older releases ignore it.</summary>
     Fences = 24,
 
-    /// <summary>Starts, acknowledges or releases a backup's hold. It is sent only to members that announced rules level V7.</summary>
+    /// <summary>
+    /// Starts, acknowledges or releases a backup's hold. It is sent only to members that announced <see cref="Since.Backups"/>.
+    /// </summary>
     DecisionHold = 27,
 
-    /// <summary>A reconfig request for the leader, or its answer. It is sent only at rules level V8.</summary>
+    /// <summary>A reconfig request for the leader, or its answer. It is sent only from <see cref="Since.Reconfig"/> on.</summary>
     Reconfig = 29,
 }
 

@@ -180,7 +180,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
             var call = _unsent.First().Value;
             if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout)
                 RequestClock(); // clocks drift apart
-            else if (call.Kind > GossipFrame.Watch && _memberLevel < RulesLevel.V7)
+            else if (call.Kind > GossipFrame.Watch && _memberLevel < Since.AdministrativeDeletes)
                 RefuseAsUnsupported(call);
             else
                 Send(call);

@@ -26,7 +26,7 @@ internal sealed class ItemRemoval<T>(DataRows rows, HeldItem<T> claim)
         }
         catch (InvalidOperationException)
         {
-            // Members below rules level V6 reject the command without any effect. They can only remove the claimed item.
+            // Members below Since.OrderedDequeue reject the command without any effect. They can only remove the claimed item.
             await claim.CompleteAsync().ConfigureAwait(false);
             return claimed;
         }

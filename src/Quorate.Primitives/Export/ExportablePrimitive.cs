@@ -4,12 +4,12 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Export;
 
-/// <summary>Adds <see cref="ExportOperation"/> to a primitive. Below V7, the primitive refuses a Load as older members do.</summary>
+/// <summary>Adds <see cref="ExportOperation"/> to a primitive, which refuses a Load below <see cref="Since.Loads"/>.</summary>
 internal sealed class ExportablePrimitive(IPrimitive inner) : IPrimitive
 {
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if ((ExportOperation)operation != ExportOperation.Load || rows.Level < RulesLevel.V7)
+        if ((ExportOperation)operation != ExportOperation.Load || rows.Level < Since.Loads)
             return inner.Command(operation, ref arguments, rows, answer);
         var family = KeyFamily.From(arguments.Int64());
         int count = arguments.Count(ExportEntry.FixedBytes);

@@ -112,7 +112,7 @@ internal sealed class FenceMarks(Rows own, RowLocks locks)
         else if (own.TryGetFrom([Age], out var oldest) && own.TryGet(oldest.Value, out var row))
         {
             // A row lock outlives its row, so a locked mark may be evicted. Under the initial rules its transaction still needs it.
-            bool isInitial = asker.Level < RulesLevel.V1;
+            bool isInitial = asker.Level < Since.ConfirmedFences;
             if (isInitial)
                 ThrowIfLocked(asker, oldest.Value);
             evicted = new EvictedMarks(Math.Max(evicted.HighestToken, Decode(row).Token), isInitial ? 0 : row.Version);

@@ -25,7 +25,7 @@ internal sealed class CatalogReports(Rows rows)
             if (r.Failed)
                 return AnswerCode.Invalid; // the caller reports it
             isAccepted &= isOver ? Over(partition, member, directory, epoch) : Ready(partition, member, directory);
-        } while (!r.AtEnd && rows.Level >= RulesLevel.V6);
+        } while (!r.AtEnd && rows.Level >= Since.LargeGroups);
         Store();
         return isAccepted ? AnswerCode.Done : AnswerCode.No;
     }

@@ -20,7 +20,7 @@ internal sealed partial class GroupCatalog
         if (CatalogRows.FindListed(rows, partition) is not { } group || group.Version != version)
             return AnswerCode.No;
         var at = CatalogRows.PartitionOf(group, partition);
-        bool mayResize = rows.Level >= RulesLevel.V1;
+        bool mayResize = rows.Level >= Since.ReplicaCounts;
         if (coming.Members is [var newcomer])
         {
             if (ValidateMove(at, newcomer, going, mayResize) is { } reason)
@@ -140,7 +140,7 @@ internal sealed partial class GroupCatalog
             return AnswerCode.Invalid; // the caller reports it
         var group = CatalogRows.Find(rows, name);
         string? reason =
-            rows.Level < RulesLevel.V1 ? "not every member is known to run release 0.2.0: upgrade and start all members"
+            rows.Level < Since.ReplicaCounts ? "not every member is known to run release 0.2.0: upgrade and start all members"
             : group is null ? "there is no such group; \"quorate groups\" lists them"
             : group.Name != name ? $"the group is named \"{group.Name}\": use that spelling" // permissions apply to names as written
             : group.Protocol == GroupRow.Gossip ? "every member holds all of a gossip group"

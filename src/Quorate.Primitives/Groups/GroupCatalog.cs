@@ -71,7 +71,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
         if (wanted.IsByKey && protocol == GroupRow.Gossip)
             throw new FunctionException("a gossip group has no partitions, so it cannot be partitioned by key");
-        if (wanted.IsByKey && rows.Level < RulesLevel.V4)
+        if (wanted.IsByKey && rows.Level < Since.GroupsByKey)
             throw new FunctionException("partitioning by key needs release 0.2.0 at every member: upgrade all members, and start them");
         if (CatalogRows.Find(rows, name) is { } other)
             throw new FunctionException(NameInUse(other));
@@ -240,7 +240,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
         uint recorded = CatalogRows.HighestEpoch(rows, group.Name),
             reserved = group.Partitions.Max(group.LastEpochOf);
-        if (rows.Level < RulesLevel.V6 || recorded < reserved + UnknownEpochs) // one jump covers all partitions of the group
+        if (rows.Level < Since.SingleEpochJump || recorded < reserved + UnknownEpochs) // one jump covers all partitions of the group
             CatalogRows.PutEpoch(rows, group.Name, Math.Min(Math.Max(recorded, reserved) + UnknownEpochs, MaxEpoch));
         Change(rows, group, CatalogRows.PartitionOf(group, partition).Abandoned);
         return AnswerCode.Done;

@@ -12,7 +12,7 @@ internal sealed class ListPrimitive : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if (rows.Level < RulesLevel.V4)
+        if (rows.Level < Since.Lists)
             return answer.Refuse(RowStore.UnknownKind);
         var mark = FenceMark.Read(ref arguments);
         if ((ListOperation)operation == ListOperation.Mark && mark.Kind != default)

@@ -8,7 +8,7 @@ namespace Quorate.Primitives.Locks;
 /// </summary>
 internal sealed partial class WaitQueue
 {
-    private bool CanDisplace(Rows rows) => kind == PrimitiveKind.Election && rows.Level >= RulesLevel.V4;
+    private bool CanDisplace(Rows rows) => kind == PrimitiveKind.Election && rows.Level >= Since.ElectionTransfers;
 
     private static AnswerCode Candidates(Rows rows, ByteWriter answer)
     {

@@ -24,7 +24,7 @@ internal sealed class IdFloor(RowTable applied)
         if ((PrimitiveKind)rows.Scope[0] != PrimitiveKind.IdGenerator)
             return long.MinValue;
         // A leader replicates the sum. Without a leader each member computes it, so all must know this rule.
-        if (!rows.HasLeader && rows.Level < RulesLevel.V1)
+        if (!rows.HasLeader && rows.Level < Since.IdFloors)
             return long.MinValue;
         uint epoch = Math.Max(FirstEpoch > GroupRow.MinEpochsAhead ? FirstEpoch : 0, RecordedEpoch);
         return epoch == 0 ? long.MinValue : (long)epoch << 32;

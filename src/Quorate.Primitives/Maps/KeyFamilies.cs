@@ -24,7 +24,7 @@ internal sealed class KeyFamilies(Rows own)
     public string? Admit(Rows map, KeyFamily family)
     {
         var recorded = RecordOf(map);
-        if (recorded == family || map.Level < RulesLevel.V3)
+        if (recorded == family || map.Level < Since.KeyFamilies)
             return null;
         if (TryGetFirstKey(map, map.Name, out _))
         {

@@ -25,7 +25,7 @@ internal sealed partial class KeyedData : IPrimitive
         return (DataOperation)operation switch
         {
             DataOperation.Change => Change(ref arguments, rows, answer),
-            DataOperation.SetBounded when rows.Level >= RulesLevel.V7 && rows.Kind == PrimitiveKind.Map => SetBounded(
+            DataOperation.SetBounded when rows.Level >= Since.BoundedMaps && rows.Kind == PrimitiveKind.Map => SetBounded(
                 ref arguments,
                 rows,
                 answer

@@ -71,7 +71,7 @@ internal sealed class BarrierPrimitive : IPrimitive
         RowKeys.Tagged(key, Arrival, rows.Session, number);
         if (!rows.TryGet(key, out var row))
             return AnswerCode.NotHeld;
-        if (rows.Level >= RulesLevel.V6)
+        if (rows.Level >= Since.BarrierPhases)
             answer.Int64(PhaseOf(row));
         rows.Delete(key);
         if (PhaseOf(row) == 0)

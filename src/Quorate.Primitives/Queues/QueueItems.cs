@@ -11,7 +11,7 @@ internal static class QueueItems
         long id = rows.Version;
         Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
         QueueKeys.WriteValue(key, id);
-        if (rows.Level >= RulesLevel.V4 && rows.LastItemId is var last && (last >= id || rows.TryGet(key, out _)))
+        if (rows.Level >= Since.QueueBatches && rows.LastItemId is var last && (last >= id || rows.TryGet(key, out _)))
         {
             rows.LastItemId = id = Math.Max(last, id) + 1;
             QueueKeys.WriteValue(key, id);
@@ -82,7 +82,7 @@ internal static class QueueItems
         QueueKeys.WriteValue(key, id);
         rows.Delete(key);
         QueueKeys.WriteError(key, id);
-        if (rows.Level >= RulesLevel.V4 && rows.TryGet(key, out _))
+        if (rows.Level >= Since.QueueManagement && rows.TryGet(key, out _))
             rows.Delete(key);
     }
 

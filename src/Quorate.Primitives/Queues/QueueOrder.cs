@@ -8,7 +8,7 @@ internal static class QueueOrder
     public const long None = long.MaxValue;
 
     /// <summary>Checks whether these are the rows of a queue whose rules include <see cref="QueueOperation.Dequeue"/>.</summary>
-    public static bool IsKept(Rows rows) => rows.Kind == PrimitiveKind.Queue && rows.Level >= RulesLevel.V6;
+    public static bool IsKept(Rows rows) => rows.Kind == PrimitiveKind.Queue && rows.Level >= Since.OrderedDequeue;
 
     /// <summary>Finds the oldest item that is ready or claimed. The row budget bounds the number of delayed items that it skips.</summary>
     /// <param name="claim">The caller's claim, whose item may be gone.</param>

@@ -5,7 +5,7 @@ namespace Quorate.Primitives.Queues;
 
 /// <summary>
 /// Implements bounded queues. A producer that finds the queue full waits in a separate wait queue, with its value in its row. Each
-/// transaction admits one producer, because the rules before V4 give one id to all items of a version.
+/// transaction admits one producer, because the rules before <see cref="Since.QueueBatches"/> give one id to all items of a version.
 /// </summary>
 internal sealed partial class WorkQueue
 {

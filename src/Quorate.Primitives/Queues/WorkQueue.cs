@@ -41,10 +41,14 @@ internal sealed partial class WorkQueue : IPrimitive
             QueueOperation.Retry => Retry(ref arguments, rows, answer),
             QueueOperation.Extend => Extend(arguments.Int64(), arguments.Int64(), rows),
             QueueOperation.Clear => Clear((QueuePart)arguments.Byte(), rows, answer),
-            QueueOperation.AddMany when rows.Level >= RulesLevel.V4 => AddMany(ref arguments, rows, answer),
-            QueueOperation.Report when rows.Level >= RulesLevel.V4 => Report(ref arguments, rows, answer),
-            QueueOperation.Remove when rows.Level >= RulesLevel.V4 => RemoveById((QueuePart)arguments.Byte(), arguments.Int64(), rows),
-            QueueOperation.Requeue when rows.Level >= RulesLevel.V4 => RequeueDeadLetter(arguments.Int64(), rows),
+            QueueOperation.AddMany when rows.Level >= Since.QueueBatches => AddMany(ref arguments, rows, answer),
+            QueueOperation.Report when rows.Level >= Since.QueueManagement => Report(ref arguments, rows, answer),
+            QueueOperation.Remove when rows.Level >= Since.QueueManagement => RemoveById(
+                (QueuePart)arguments.Byte(),
+                arguments.Int64(),
+                rows
+            ),
+            QueueOperation.Requeue when rows.Level >= Since.QueueManagement => RequeueDeadLetter(arguments.Int64(), rows),
             QueueOperation.Dequeue when QueueOrder.IsKept(rows) => Dequeue(arguments.Int64(), arguments.Int64(), rows, answer),
             _ => answer.Refuse("a work queue has no such command"),
         };
@@ -145,7 +149,7 @@ internal sealed partial class WorkQueue : IPrimitive
         rows.Put(key, _taken.Written, rows.Session, tellsEnd: true);
         _taken.Clear();
         _taken.Bytes(key);
-        if (fence.Kind != default && rows.Level >= RulesLevel.V2)
+        if (fence.Kind != default && rows.Level >= Since.FencedWaiters)
             fence.Write(_taken);
         rows.Put(place, _taken.Written);
     }
@@ -158,7 +162,7 @@ internal sealed partial class WorkQueue : IPrimitive
             return AnswerCode.NotHeld;
         rows.Delete(key);
         var taken = Decode(row.Value);
-        if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2)
+        if (taken.Terms.Part == QueuePart.Room && rows.Level >= Since.FencedWaiters)
             answer.Bool(taken.Token != 0);
         if (taken.Token == 0)
             StopWaiting(taken.Terms.Part, row.Created, rows);
@@ -172,7 +176,11 @@ internal sealed partial class WorkQueue : IPrimitive
     private void EndTaker(in Row row, Rows rows)
     {
         var taken = Decode(row.Value);
-        if (taken.Terms.Part == QueuePart.Items && rows.Level >= RulesLevel.V4 && TryFind(taken.Id, taken.Token, rows, out _, out _))
+        if (
+            taken.Terms.Part == QueuePart.Items
+            && rows.Level >= Since.QueueManagement
+            && TryFind(taken.Id, taken.Token, rows, out _, out _)
+        )
             SetError(taken.Id, "The worker's session ended, or it held the item for longer than MaxDuration."u8, rows);
         if (taken.Token == 0)
             StopWaiting(taken.Terms.Part, row.Created, rows);

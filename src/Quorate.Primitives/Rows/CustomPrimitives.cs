@@ -16,10 +16,10 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
-        if ((CustomOperation)operation == CustomOperation.Clear && rows.Level >= RulesLevel.V7)
+        if ((CustomOperation)operation == CustomOperation.Clear && rows.Level >= Since.AdministrativeDeletes)
             return Clear(mark, rows, answer);
         byte[] request = arguments.Sized().ToArray();
-        var growth = operation == CustomLog.AskWithoutGrowth && rows.Level >= RulesLevel.V6 ? new RowGrowth() : null;
+        var growth = operation == CustomLog.AskWithoutGrowth && rows.Level >= Since.CustomGrowthChecks ? new RowGrowth() : null;
         if (growth is null && (CustomOperation)operation != CustomOperation.Ask)
             throw new FunctionException("it can only be asked");
         var (isDiskFull, refusal) = growth is null ? (false, "") : (arguments.Bool(), arguments.Text());
@@ -40,7 +40,7 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
         }
 
         // A small request can write megabytes, so the requests that were admitted together with this one may have filled the memory.
-        if (growth is null && rows.Level >= RulesLevel.V6 && rows.MemoryRefusal?.Invoke() is { } full)
+        if (growth is null && rows.Level >= Since.CustomGrowthChecks && rows.MemoryRefusal?.Invoke() is { } full)
             (growth, refusal) = (new(), full);
         byte[] response = Run(kind, function, request, rows, growth);
         rows.Spend(0); // the function may have caught the exception for exceeding its budget

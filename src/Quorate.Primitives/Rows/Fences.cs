@@ -57,7 +57,7 @@ internal sealed class Fences
     /// <exception cref="UnconfirmedFenceException">The token must be confirmed first.</exception>
     public bool Refuses(in FenceMark fence, Rows asker)
     {
-        if (asker.Level < RulesLevel.V1 && !(asker.Reads && AnnouncedLevel() >= RulesLevel.V1))
+        if (asker.Level < Since.ConfirmedFences && !(asker.Reads && AnnouncedLevel() >= Since.ConfirmedFences))
             return _initial.Refuses(fence, asker);
         ThrowIfMalformed(fence);
         return CheckToken(fence, asker) is { } code ? code == AnswerCode.Fenced : throw Unconfirmed(fence, asker, isMark: false);
@@ -73,7 +73,7 @@ internal sealed class Fences
     /// <exception cref="UnconfirmedFenceException">The lock is in another partition, which must confirm the token.</exception>
     public AnswerCode Mark(in FenceMark fence, Rows asker)
     {
-        if (asker.Level < RulesLevel.V1)
+        if (asker.Level < Since.ConfirmedFences)
             return _initial.Mark(fence, asker);
         ThrowIfMalformed(fence);
         bool isLocal = IsLocal(fence.Name);
@@ -116,7 +116,7 @@ internal sealed class Fences
 
     /// <summary>Makes later holders wait with their marks until the transaction is finished.</summary>
     public void Lock(in FenceMark fence, Rows asker, in TransactionId id) =>
-        _marks.Lock(asker, asker.Level < RulesLevel.V1 ? _initial.KeyOf(fence) : KeyOf(fence), id);
+        _marks.Lock(asker, asker.Level < Since.ConfirmedFences ? _initial.KeyOf(fence) : KeyOf(fence), id);
 
     /// <summary>Releases the mark under both keys, because the transaction may have been prepared under the initial rules.</summary>
     public void Unlock(in FenceMark fence, Rows asker, in TransactionId id)

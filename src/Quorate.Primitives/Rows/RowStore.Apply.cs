@@ -238,7 +238,7 @@ internal sealed partial class RowStore
     }
 
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
-    private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
+    private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < Since.LargeAnswers;
 
     private void RecordAnswer(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
     {

@@ -119,7 +119,7 @@ internal sealed partial class RowStore
     /// <summary>Creates or raises a fence's mark at the request of a member (primitives.md §4).</summary>
     private void Confirm(in PrepareContext context, in FenceConfirmation confirmation)
     {
-        RaiseLevel(RulesLevel.V1, context.Zxid);
+        RaiseLevel(Since.ConfirmedFences, context.Zxid);
         try
         {
             _answer.Byte((byte)Fences.Confirm(confirmation, _view));

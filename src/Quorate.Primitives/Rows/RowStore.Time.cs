@@ -186,7 +186,7 @@ internal sealed partial class RowStore
     /// </summary>
     private void ForgetOutcome(in PrepareContext context, int row)
     {
-        bool isEnabled = _hasLeader || _view.Level >= RulesLevel.V1;
+        bool isEnabled = _hasLeader || _view.Level >= Since.CheckedDecisions;
         Mutants.Swap(Mutant.OutcomeForgottenLate, ref isEnabled, false);
         if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key))
             return;

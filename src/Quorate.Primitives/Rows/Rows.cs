@@ -436,7 +436,7 @@ internal sealed class Rows
 
     /// <summary>A lock's key includes the name of the primitive. An older leader could never release one that exceeds a key.</summary>
     private bool IsLegalLock(ReadOnlySpan<byte> key) =>
-        RowKeys.IsLock(Scope) && key.Length <= RowKeys.MaxLockKeyBytes && Level >= RulesLevel.V1;
+        RowKeys.IsLock(Scope) && key.Length <= RowKeys.MaxLockKeyBytes && Level >= Since.BoundedTransactions;
 
     private void SpendChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

@@ -26,7 +26,7 @@ internal sealed class Revocations : IPrimitive
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
-        if (rows.Level < RulesLevel.V7)
+        if (rows.Level < Since.Revocations)
             return answer.Refuse(RowStore.UnknownKind);
         if (operation == (byte)SessionOperation.Break)
             return Break(ref arguments, rows, answer);

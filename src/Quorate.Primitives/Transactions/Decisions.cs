@@ -54,7 +54,7 @@ internal sealed class Decisions(TransactionParts parts)
         _value.Clear();
         _value.Byte((byte)(isAsked ? StoredOutcome.CommittedAndQueried : StoredOutcome.Committed));
         var partitions = r.Bytes(r.Count(sizeof(int)) * sizeof(int));
-        bool checks = rows.HasLeader || rows.Level >= RulesLevel.V1;
+        bool checks = rows.HasLeader || rows.Level >= Since.CheckedDecisions;
         Mutants.Swap(Mutant.DecisionNamesAnyPartition, ref checks, false);
         bool isGone = checks && !partitions.IsEmpty && IsAnyGone(partitions, rows);
         _value.Bytes(partitions);
@@ -195,7 +195,7 @@ internal sealed class Decisions(TransactionParts parts)
     {
         if (isForgotten)
             return [(byte)StoredOutcome.Forgotten];
-        if (lastForgotten is not { } version || level < RulesLevel.V1)
+        if (lastForgotten is not { } version || level < Since.CheckedDecisions)
             return [(byte)StoredOutcome.Aborted];
         return [(byte)StoredOutcome.Aborted, .. BitConverter.GetBytes(version)];
     }
@@ -210,7 +210,7 @@ internal sealed class Decisions(TransactionParts parts)
         {
             WriteKey(key, id);
             rows.Put(key, record, session);
-            if (rows.Level < RulesLevel.V1)
+            if (rows.Level < Since.BoundedTransactions)
                 return;
             var more = new ByteWriter(aborts.Length + sizeof(long));
             more.Bytes(aborts);
@@ -262,7 +262,7 @@ internal sealed class Decisions(TransactionParts parts)
     /// </summary>
     private static HashSet<int>? ExistingUnlessListed(int partition, Rows rows)
     {
-        if (!rows.HasLeader && rows.Level < RulesLevel.V1)
+        if (!rows.HasLeader && rows.Level < Since.CheckedDecisions)
             return null;
         rows.SwitchTo(PrimitiveKind.Groups, GroupRow.CatalogKey);
         HashSet<int>? existing = CatalogRows.Find(rows, partition) is not null

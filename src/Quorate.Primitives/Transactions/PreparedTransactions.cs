@@ -17,7 +17,7 @@ internal sealed class PreparedTransactions(TransactionParts parts)
             throw new FunctionException("a cluster without a leader has no transactions that span partitions");
         var id = TransactionId.Read(ref r);
         bool waits = r.Bool(),
-            locksQueues = rows.Level >= RulesLevel.V1; // an older leader would never release such a lock
+            locksQueues = rows.Level >= Since.BoundedTransactions; // an older leader would never release such a lock
         var rest = r;
         var bytes = rest.Bytes(rest.Remaining);
         if (bytes.Length > MaxBytes)
@@ -51,7 +51,8 @@ internal sealed class PreparedTransactions(TransactionParts parts)
         if (!may)
             return AnswerCode.No;
         var progress = rows.Locks.ProgressOf(rows, id) ?? new FinishProgress(happens, 0);
-        var steps = new Steps(progress.Steps, maySplit: rows.Level >= RulesLevel.V1); // an older leader would repeat the first steps
+        // An older leader would repeat the first steps.
+        var steps = new Steps(progress.Steps, maySplit: rows.Level >= Since.BoundedTransactions);
         rows.BeginFinish();
         if (progress.IsCommitted)
             WriteAll(bytes, rows, ref steps);

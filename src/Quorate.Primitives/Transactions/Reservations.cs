@@ -121,7 +121,7 @@ internal sealed class Reservations(Rows own, RowLocks locks)
     /// <summary>Reads the rows of a request into <see cref="_rows"/> and returns its ticket.</summary>
     private long ReadRequest(ref ByteReader r, Rows rows)
     {
-        if (!rows.HasLeader || rows.Level < RulesLevel.V1)
+        if (!rows.HasLeader || rows.Level < Since.Reservations)
             throw new FunctionException("cannot reserve rows: this needs a protocol with a leader and release 0.2.0 on all members");
         _rows.Clear();
         for (int left = r.Int32(); left > 0 && r.Ok; left--)

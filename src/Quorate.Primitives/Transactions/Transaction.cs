@@ -25,7 +25,7 @@ internal sealed class Transaction : IPrimitive
     {
         var what = (TransactionOperation)(operation & ~TransactionLog.ByReader);
         bool byReader = (byte)what != operation;
-        if (byReader && rows.Level < RulesLevel.V1)
+        if (byReader && rows.Level < Since.BoundedTransactions)
             throw new FunctionException(Unknown);
         ByteReader first = arguments,
             rest = arguments;

@@ -99,7 +99,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         if (!RowKeys.IsName(part.Name))
             throw Refusal(part, "this is no name");
         rows.SwitchTo(part.Kind, part.Name);
-        if (isItem && rows.Level < RulesLevel.V4)
+        if (isItem && rows.Level < Since.QueueBatches)
             ThrowIfSecond(part, rows);
         _answer.Clear();
         var r = new ByteReader(part.Arguments);

@@ -48,7 +48,7 @@ internal sealed record TreeOptions
 
     /// <summary>
     /// Gets the optional schemes that are enabled. They are encoded only if there are any, so members without them agree with older
-    /// releases, and a group adopts them only when every member implements <see cref="RulesLevel.V8"/> (access.md §6).
+    /// releases, and a group adopts them only when every member implements <see cref="Since.AclSchemes"/> (access.md §6).
     /// </summary>
     public AclSchemes Schemes { get; init; }
 

@@ -121,7 +121,7 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
 
     private void Begin(BootstrapRecord formed, ImportedState chosen)
     {
-        store.UseRules(RulesLevel.V8);
+        store.UseRules(Since.ZooKeeperImports);
         if (store.Journal.Partition(0).Map.Last > 0)
             return;
         if (formed.Configuration.IsVoter(options.Self, store.Identity.Directory))

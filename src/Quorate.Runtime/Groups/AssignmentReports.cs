@@ -16,7 +16,7 @@ internal sealed class AssignmentReports(Member member, InternalClient client)
     {
         if (client.IsPending(_commands.GetValueOrDefault(partition)))
             return;
-        if (operation != _operation || operation == GroupOperation.Stray || member.Rules.InUse < RulesLevel.V6)
+        if (operation != _operation || operation == GroupOperation.Stray || member.Rules.InUse < Since.LargeGroups)
             Flush();
         _operation = operation;
         _batch.Add((partition, directory, epoch));

@@ -105,7 +105,7 @@ internal sealed class DecisionHold(Member member)
     private IEnumerable<ReplicaId> Peers() =>
         member
             .Sessions.Configuration.Members.Select(static m => m.Id)
-            .Where(id => id != Self && member.Rules.HasAnnounced(id, RulesLevel.V7));
+            .Where(id => id != Self && member.Rules.HasAnnounced(id, Since.Backups));
 
     private bool TrySend(ReplicaId to, long id, int millis)
     {

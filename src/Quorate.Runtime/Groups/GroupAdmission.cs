@@ -73,7 +73,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
             return null;
         if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase)))
             return null;
-        if (wanted.IsByKey && member.Rules.Validate(RulesLevel.V4) is { } outdated)
+        if (wanted.IsByKey && member.Rules.Validate(Since.GroupsByKey) is { } outdated)
             return $"cannot partition group \"{wanted.Name}\" by key: {outdated}";
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
@@ -126,7 +126,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
 
     private string? ValidateResize(string name, int replicas, IReadOnlyList<GroupRow> groups)
     {
-        string? reason = member.Rules.Validate(RulesLevel.V1);
+        string? reason = member.Rules.Validate(Since.ReplicaCounts);
         if (
             reason is null
             && replicas is > 0 and <= GroupRow.MaxReplicas

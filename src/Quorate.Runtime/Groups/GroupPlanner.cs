@@ -349,7 +349,7 @@ internal sealed class GroupPlanner(
             return false;
         var members = Undrained(group);
         bool mayStartSmall =
-            member.Rules.Level >= RulesLevel.V1 && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
+            member.Rules.Level >= Since.ReplicaCounts && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = reason is not null
             ? new PlacementPlan([], reason)
             : Placement.Of(
@@ -475,8 +475,8 @@ internal sealed class GroupPlanner(
     private string? ValidateSupport(ConfiguredGroup group) =>
         ValidateMembersReady()
         ?? (group.Labels.Count > 0 ? ValidateLabelSupport() : null)
-        ?? (group.Partitions > GroupRow.MaxPartitionsAt(RulesLevel.V5) ? member.Rules.Validate(RulesLevel.V6) : null)
-        ?? (group.IsByKey == true ? member.Rules.Validate(RulesLevel.V4) : null);
+        ?? (group.Partitions > GroupRow.MaxPartitionsAt(RulesLevel.Initial) ? member.Rules.Validate(Since.LargeGroups) : null)
+        ?? (group.IsByKey == true ? member.Rules.Validate(Since.GroupsByKey) : null);
 
     /// <summary>
     /// Returns why groups cannot be created yet, or <see langword="null"/>. The first group needs all members, because each must raise its

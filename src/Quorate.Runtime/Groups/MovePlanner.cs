@@ -21,7 +21,7 @@ internal readonly record struct MemberAvailability(ClusterConfiguration Root, Fu
     /// <summary>Gets the members' locations, or <see langword="null"/> if no member has labels.</summary>
     public Sites? Sites { get; init; }
 
-    /// <summary>Gets the rules in force. From V1 on, partitions grow and shrink, and members take partitions back.</summary>
+    /// <summary>Gets the rules in force. Resizing a partition and moving it back need <see cref="Since.ReplicaCounts"/>.</summary>
     public RulesLevel Level { get; init; }
 
     public ClusterConfiguration Of(GroupRow group) => For?.Invoke(group) ?? Root;
@@ -194,7 +194,7 @@ internal sealed class MovePlanner
             group.Replicas > 0
                 ? group.Replicas
                 : Math.Min(GroupRow.DefaultReplicas, Eligible(group).Count(static m => m.Voter || m.Returning));
-        return _members.Level >= RulesLevel.V1 && p.Present.Members.Length < wanted;
+        return _members.Level >= Since.ReplicaCounts && p.Present.Members.Length < wanted;
     }
 
     /// <summary>
@@ -204,7 +204,7 @@ internal sealed class MovePlanner
     private ConfiguredMember? Surplus(GroupRow group, GroupPartition p)
     {
         var present = p.Present.Members;
-        if (_members.Level < RulesLevel.V1 || present.Length == 1)
+        if (_members.Level < Since.ReplicaCounts || present.Length == 1)
             return null;
         if (present.Length > (group.Replicas > 0 ? group.Replicas : GroupRow.DefaultReplicas))
         {
@@ -290,7 +290,7 @@ internal sealed class MovePlanner
             Directory = p.DirectoryOf(m.Id, m.Directory),
         };
 
-    private bool IsBarred(GroupPartition p, ConfiguredMember m) => _members.Level < RulesLevel.V1 && p.HasLeft(m.Id, m.Directory);
+    private bool IsBarred(GroupPartition p, ConfiguredMember m) => _members.Level < Since.ReplicaCounts && p.HasLeft(m.Id, m.Directory);
 
     private bool CanHold(GroupRow group, ConfiguredMember m) =>
         m.Directory != 0
@@ -329,7 +329,7 @@ internal sealed class MovePlanner
         if (free.Count == 0)
         {
             string lower =
-                others.Count == 0 || _members.Level < RulesLevel.V1
+                others.Count == 0 || _members.Level < Since.ReplicaCounts
                     ? ""
                     : $", or run: quorate groups set {group.Name} --replicas {others.Count}";
             return head

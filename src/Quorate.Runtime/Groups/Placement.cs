@@ -18,7 +18,7 @@ internal sealed class Placement
     public const int MaxReplicas = 256;
 
     /// <summary>Gets the maximum number of replicas at one member under a level of rules.</summary>
-    public static int MaxReplicasAt(RulesLevel level) => level >= RulesLevel.V6 ? MaxReplicas : 64;
+    public static int MaxReplicasAt(RulesLevel level) => level >= Since.LargeGroups ? MaxReplicas : 64;
 
     private int Capacity { get; init; }
 

@@ -74,7 +74,8 @@ internal sealed class ClusterSurvey(Member member)
     /// <summary>Gets a member's report, or <see langword="null"/> if it is unreachable or its release sends none.</summary>
     public MemberReport? ReportOf(ReplicaId id) =>
         id == Self ? member.Health.Report
-        : IsReachable(id) && member.Facts.Has(id, MemberFeatures.Of(RulesLevel.V1)) ? member.Facts.Of(id)?.Report ?? MemberReport.Empty
+        : IsReachable(id) && member.Facts.Has(id, MemberFeatures.Of(Since.HealthReports))
+            ? member.Facts.Of(id)?.Report ?? MemberReport.Empty
         : null;
 
     private static IEnumerable<ConfiguredMember> DueVotes(ClusterConfiguration configuration) =>

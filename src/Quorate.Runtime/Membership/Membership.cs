@@ -224,7 +224,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
                 + "members leave no space for more in the identity file";
 
         // A release without shrinking windows refuses to start from this size on.
-        return capacity.FitsFullWindows(members - 1) && !capacity.FitsFullWindows(members) ? Levels?.Validate(RulesLevel.V6) : null;
+        return capacity.FitsFullWindows(members - 1) && !capacity.FitsFullWindows(members) ? Levels?.Validate(Since.LargeClusters) : null;
     }
 
     /// <summary>Returns the error for adding a member when this one has no peer address.</summary>

@@ -26,7 +26,7 @@ internal sealed class Reconfigurer(Member member)
     public ulong Send(ReconfigRequest request, Action<ReconfigResult> answer)
     {
         var (leader, number) = (member.Status.Leader, unchecked(++_lastNumber));
-        if (member.Rules.Validate(RulesLevel.V8) is { } older)
+        if (member.Rules.Validate(Since.Reconfig) is { } older)
             answer(new(ReconfigOutcome.Unsupported, older));
         else if (leader == member.Options.Self)
             Execute(request, answer);
@@ -107,7 +107,7 @@ internal sealed class Reconfigurer(Member member)
 
     private ReconfigResult? Validate(ReconfigPlan plan)
     {
-        if (member.Rules.Validate(RulesLevel.V8) is { } older)
+        if (member.Rules.Validate(Since.Reconfig) is { } older)
             return new(ReconfigOutcome.Unsupported, older);
         var (before, after) = (member.Sessions.Configuration.Find(plan.Changed), plan.Next.Find(plan.Changed));
         if (before is null && after is not null && member.Membership.Validate(MembershipChange.Add, after.Id, after.Address) is { } error)

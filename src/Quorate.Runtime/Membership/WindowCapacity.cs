@@ -19,7 +19,9 @@ internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryByte
     /// <summary>Returns the minimum segment size at which this many members have full windows.</summary>
     public long MinSegmentBytes(int members) => 2L * WindowBytes * members;
 
-    /// <summary>Determines whether this many members have full windows, as releases before <see cref="RulesLevel.V6"/> require.</summary>
+    /// <summary>
+    /// Determines whether this many members have full windows, as releases before <see cref="Since.LargeClusters"/> require.
+    /// </summary>
     public bool FitsFullWindows(int members) => MinSegmentBytes(members) <= SegmentBytes;
 
     /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>

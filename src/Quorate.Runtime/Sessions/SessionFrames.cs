@@ -18,7 +18,7 @@ internal enum SessionFrame : byte
     /// <summary>The receiver's key to a session whose password a client presented, so that it can vouch (pbft.md §17 H4).</summary>
     Key = 5,
 
-    /// <summary>Requests descriptions of clients from a member that has announced V7. UInt64 run; Int64 id; Sized sessions.</summary>
+    /// <summary>Requests descriptions of clients (<see cref="Since.Revocations"/>). UInt64 run; Int64 id; Sized sessions.</summary>
     Describe = 6,
 
     /// <summary>The response: the run and id of the request; Sized descriptions.</summary>

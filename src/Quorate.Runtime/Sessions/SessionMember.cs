@@ -312,7 +312,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
             return;
 
         // No older release can read this configuration, so an absent observer need not confirm the level.
-        _member.Rules.OnApplied(RulesLevel.V8);
+        _member.Rules.OnApplied(Since.Reconfig);
         if (Options.ListedAddress.Length == 0 && configuration.Find(Options.Self) is { } own)
             mesh.Identity = mesh.Identity with { Address = own.Address };
     }

@@ -33,7 +33,10 @@ internal sealed class FenceCluster : IMemberWorld
         Keys?.Give(_members);
         foreach (var member in _members)
             member.Start();
-        RunUntil(() => _members.TrueForAll(static m => m.Member.Serving && m.Member.Rules.Level >= RulesLevel.V1), "all members serve");
+        RunUntil(
+            () => _members.TrueForAll(static m => m.Member.Serving && m.Member.Rules.Level >= Since.ConfirmedFences),
+            "all members serve"
+        );
     }
 
     public Schedule Schedule { get; } = new();

@@ -55,7 +55,7 @@ internal sealed class KeyedGroups(ServedWorld world, IReadOnlyList<SimMember> me
     public void Form(Func<SimClock> newClock)
     {
         (_operator, _outageClock) = (new GroupOperator(world.Fabric, world.ClientAddresses, newClock()), newClock());
-        Await("GroupsForm", () => Running.Any(static m => m.Member.Rules.Level >= RulesLevel.V4));
+        Await("GroupsForm", () => Running.Any(static m => m.Member.Rules.Level >= Since.GroupsByKey));
         var durable = Create(Durable, _protocol, (int)new Prng(seed ^ 0x4E75).Between(2, 5));
         Rows = new KeyedRows([.. durable.Partitions.Select(static partition => partition.Number)]);
         History = new KeyHistory(world, Rows, Stats);

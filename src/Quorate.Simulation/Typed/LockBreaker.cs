@@ -23,7 +23,7 @@ internal sealed class LockBreaker(ServedWorld world, TypedClient client, ulong s
         if (now.Micros < ActsAt)
             return;
         ActsAt = now.Micros + 1 + _prng.Below(300_000);
-        if (!world.Loaded || !client.Core.IsServed || world.Leader() is not { Machine.Store.Level: >= RulesLevel.V7 } leader)
+        if (!world.Loaded || !client.Core.IsServed || world.Leader() is not { Machine.Store.Level: >= Since.Revocations } leader)
             return;
         int line = (int)_prng.Below(ServedPlan.Locks);
         var sessions = leader.Member.Sessions.Table.Sessions;

@@ -88,7 +88,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         client.Access.AuditAccepted(asked);
         if (releases || client.Access.WritesUnreadNames)
             TrackIfWriteOnly(number, asked);
-        if (command.Level >= RulesLevel.V1 && client.Access.HoldsAsReader(asked))
+        if (command.Level >= Since.BoundedTransactions && client.Access.HoldsAsReader(asked))
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         KeyPlacement.DivideSizeLimit(client.Frontend.Cluster.Keys, command, request);
         _responses.Add(number, cost);
@@ -128,7 +128,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Leaves the refusal of a custom primitive's request to the leader, which learns whether it adds data.</summary>
     private bool TryForbidGrowth(in PrimitiveRequest command, ByteWriter request, string reason)
     {
-        if (command is not { Kind: PrimitiveKind.Own, Operation: (byte)CustomOperation.Ask, Level: >= RulesLevel.V6 })
+        if (command is not { Kind: PrimitiveKind.Own, Operation: (byte)CustomOperation.Ask, Level: >= Since.CustomGrowthChecks })
             return false;
         request.Array[request.Length - command.Arguments.Length - 1] = CustomLog.AskWithoutGrowth;
         request.Bool(!client.Sessions.HasDiskSpace);

@@ -52,7 +52,7 @@ internal sealed class MemberGossipHost(Member member, ICatalog catalog) : IGossi
                 : member.Sessions.Configuration;
         foreach (var m in configuration.Members)
             if (m.Id != Self && member.Mesh.IsUp(m.Id))
-                into.Add(new GossipPeer(m.Id.Value, IsLegacy: !member.Facts.Has(m.Id, MemberFeatures.Of(RulesLevel.V1))));
+                into.Add(new GossipPeer(m.Id.Value, IsLegacy: !member.Facts.Has(m.Id, MemberFeatures.Of(Since.GossipPullRounds))));
     }
 
     public bool IsBusy(byte peer) => member.Mesh.IsBusy(new ReplicaId(peer));

@@ -8,7 +8,7 @@ internal static class SessionRequests
 {
     /// <summary>Explains why a command must not enter this partition's log, or returns <see langword="null"/>.</summary>
     public static string? Validate(FramedConnection client, in PrimitiveRequest command) =>
-        client.Frontend.Cluster.Rules.Validate(RulesLevel.V7)
+        client.Frontend.Cluster.Rules.Validate(Since.Revocations)
         ?? (
             command.Operation == (byte)SessionOperation.End && LocalSession(client, command.Name) is null
                 ? "The session does not belong to this partition. Its group may have been created again."
@@ -81,7 +81,7 @@ internal static class SessionRequests
         var sessions = r.Bytes(count * sizeof(long));
         if (r.Failed || !r.AtEnd || count > SessionLimits.SessionsPerPage)
             return false;
-        if (member == client.Sessions.Self || client.Frontend.Cluster.Rules.HasAnnounced(member, RulesLevel.V7))
+        if (member == client.Sessions.Self || client.Frontend.Cluster.Rules.HasAnnounced(member, Since.Revocations))
             client.Sessions.Inspector!.Describe(member, sessions, Reply);
         else
             Reply([]);

@@ -39,7 +39,7 @@ internal interface IFencingMachine
 /// The request with which a member creates or raises a mark on behalf of a client (primitives.md §4). It travels in the client's session.
 /// The answer is Done, Fenced if the mark is above the token, Invalid with a reason, or Busy if the request must be repeated.
 /// <code>
-/// Int32 marker of RulesLevel.V1; Int64 Number; FenceMark; FenceFloor; Int64 AskedAt; optionally Text Group
+/// Int32 marker of Since.ConfirmedFences; Int64 Number; FenceMark; FenceFloor; Int64 AskedAt; optionally Text Group
 /// </code>
 /// </summary>
 internal readonly ref struct FenceConfirmation
@@ -60,7 +60,7 @@ internal readonly ref struct FenceConfirmation
 
     public void Write(ByteWriter into)
     {
-        into.Int32(PrimitiveRequest.MarkerOf(RulesLevel.V1));
+        into.Int32(PrimitiveRequest.MarkerOf(Since.ConfirmedFences));
         into.Int64(Number);
         Fence.Write(into);
         Floor.Write(into);
@@ -73,7 +73,7 @@ internal readonly ref struct FenceConfirmation
     {
         var r = new ByteReader(request);
         read = default;
-        if (r.Int32() != PrimitiveRequest.MarkerOf(RulesLevel.V1) || r.Int64() != Number)
+        if (r.Int32() != PrimitiveRequest.MarkerOf(Since.ConfirmedFences) || r.Int64() != Number)
             return false;
         read = new FenceConfirmation
         {

@@ -47,7 +47,7 @@ internal enum GossipFrame : byte
 
     /// <summary>
     /// Lists the group's primitives like <see cref="InventoryOperation.List"/>; the key is empty. A member that has not announced
-    /// <see cref="RulesLevel.V7"/> in its answer to Hello would close the connection.
+    /// <see cref="Since.AdministrativeDeletes"/> in its answer to Hello would close the connection.
     /// </summary>
     Inventory = 10,
 }

@@ -7,8 +7,8 @@ internal enum CustomOperation : byte
     Ask = 1,
 
     /// <summary>
-    /// Removes rows without calling the function, from <see cref="RulesLevel.V7"/> on. <see cref="FenceMark"/>. Answer: Done, Int64 number
-    /// removed. The client repeats it until that is 0.
+    /// Removes rows without calling the function, from <see cref="Since.AdministrativeDeletes"/> on. <see cref="FenceMark"/>. Answer: Done,
+    /// Int64 number removed. The client repeats it until that is 0.
     /// </summary>
     Clear = 2,
 }
@@ -17,8 +17,8 @@ internal enum CustomOperation : byte
 internal static class CustomLog
 {
     /// <summary>
-    /// Replaces <see cref="CustomOperation.Ask"/> from <see cref="RulesLevel.V6"/> on. Its arguments are followed by Bool whether the disks
-    /// are full, and Text the reason of the NoRoom answer that the request gets if it adds data.
+    /// Replaces <see cref="CustomOperation.Ask"/> from <see cref="Since.CustomGrowthChecks"/> on. Its arguments are followed by Bool
+    /// whether the disks are full, and Text the reason of the NoRoom answer that the request gets if it adds data.
     /// </summary>
     public const byte AskWithoutGrowth = 129;
 

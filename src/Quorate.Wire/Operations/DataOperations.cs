@@ -44,9 +44,9 @@ internal enum DataOperation : byte
     Family = 6,
 
     /// <summary>
-    /// Sets an entry of a map and evicts others to stay within a size limit, from <see cref="RulesLevel.V7"/> on (primitives.md §17). Int32
-    /// 1; a <see cref="DataChange"/> that sets without a condition; Int64 the limit in bytes. Answer: Done; or No if it has only evicted
-    /// entries, and must be repeated.
+    /// Sets an entry of a map and evicts others to stay within a size limit, from <see cref="Since.BoundedMaps"/> on (primitives.md §17).
+    /// Int32 1; a <see cref="DataChange"/> that sets without a condition; Int64 the limit in bytes. Answer: Done; or No if it has only
+    /// evicted entries, and must be repeated.
     /// </summary>
     SetBounded = 50,
 

@@ -10,7 +10,7 @@ internal enum ExportOperation : byte
     Export = 48,
 
     /// <summary>
-    /// Writes entries atomically, from <see cref="RulesLevel.V7"/> on. Lists and queues append them. An id generator and a log's last
+    /// Writes entries atomically, from <see cref="Since.Loads"/> on. Lists and queues append them. An id generator and a log's last
     /// position never decrease. Int64 the code of the key family; Int32 count; each <see cref="ExportEntry"/>. Answer: Done.
     /// </summary>
     Load = 49,

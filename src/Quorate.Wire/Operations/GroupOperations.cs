@@ -37,7 +37,7 @@ internal enum GroupOperation : byte
     /// <summary>
     /// From a member: it has durably recorded its assignment. Int32 partition; Byte member; UInt64 directory. The group is listed once all
     /// members of all its partitions are ready. Answer: Done, or No if the offer was replaced, the group was deleted, or the configuration
-    /// does not list this member and directory. From <see cref="RulesLevel.V6"/> on, the fields may be repeated for further partitions,
+    /// does not list this member and directory. From <see cref="Since.LargeGroups"/> on, the fields may be repeated for further partitions,
     /// and the answer is No if it is No for any of them.
     /// </summary>
     Ready = 5,
@@ -62,9 +62,9 @@ internal enum GroupOperation : byte
 
     /// <summary>
     /// From the root's leader: moves a replica. Int32 partition; Int64 version as for Offer; Sized configuration with the incoming member;
-    /// Byte outgoing member. An empty configuration cancels a move, and removes the incoming member again. From <see cref="RulesLevel.V1"/>
-    /// on, outgoing member 0 adds a replica, and an empty configuration with a current member removes one. Answer: Done, or No if the row
-    /// has changed or is gone.
+    /// Byte outgoing member. An empty configuration cancels a move, and removes the incoming member again. From
+    /// <see cref="Since.ReplicaCounts"/> on, outgoing member 0 adds a replica, and an empty configuration with a current member removes
+    /// one. Answer: Done, or No if the row has changed or is gone.
     /// </summary>
     Move = 9,
 
@@ -136,7 +136,7 @@ internal enum GroupOperation : byte
     Abandon = 20,
 
     /// <summary>
-    /// Sets <see cref="GroupRow.Replicas"/>; the root's leader then adds or removes replicas. It needs <see cref="RulesLevel.V1"/>.
+    /// Sets <see cref="GroupRow.Replicas"/>; the root's leader then adds or removes replicas. It needs <see cref="Since.ReplicaCounts"/>.
     /// Text group; Int32 replicas (0: the default). Answer: Done.
     /// </summary>
     SetReplicas = 21,
@@ -417,7 +417,7 @@ internal sealed record GroupRow
         Slots = 1024;
 
     /// <summary>Gets the maximum number of partitions per group under a level of rules.</summary>
-    public static int MaxPartitionsAt(RulesLevel level) => level >= RulesLevel.V6 ? MaxPartitions : 64;
+    public static int MaxPartitionsAt(RulesLevel level) => level >= Since.LargeGroups ? MaxPartitions : 64;
 
     public const int MaxNameBytes = 64;
 

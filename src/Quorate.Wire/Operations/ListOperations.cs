@@ -1,7 +1,7 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Operations on lists, from <see cref="RulesLevel.V4"/> on. The arguments of each start with a <see cref="FenceMark"/>. Indexes count from
+/// Operations on lists, from <see cref="Since.Lists"/> on. The arguments of each start with a <see cref="FenceMark"/>. Indexes count from
 /// 0. A command with an index that is out of range changes nothing, and is answered with No.
 /// </summary>
 internal enum ListOperation : byte

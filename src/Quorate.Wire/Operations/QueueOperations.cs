@@ -15,7 +15,7 @@ internal enum QueueOperation : byte
 
     /// <summary>
     /// Stops waiting, or returns an item. Int64 number of the Take; Bool whether the work failed (otherwise the attempt is not counted).
-    /// Answer: Done, or NotHeld. From <see cref="RulesLevel.V2"/> on, Done for a Put is followed by a Bool: whether its item had been
+    /// Answer: Done, or NotHeld. From <see cref="Since.FencedWaiters"/> on, Done for a Put is followed by a Bool: whether its item had been
     /// added.
     /// </summary>
     Leave = WaitQueueOperation.Leave,
@@ -53,7 +53,7 @@ internal enum QueueOperation : byte
     /// </summary>
     Put = 11,
 
-    // The following commands are those of work queues from RulesLevel.V4 on.
+    // The following commands are those of work queues. They need Since.QueueBatches and Since.QueueManagement.
 
     /// <summary>
     /// Adds several items atomically. Int32 count, at most <see cref="QueueLimits.MaxAdded"/>; a Sized value for each. Answer: Done.
@@ -76,10 +76,10 @@ internal enum QueueOperation : byte
     Requeue = 15,
 
     /// <summary>
-    /// Removes the oldest item of a queue that is not delayed, even if another taker holds it (from <see cref="RulesLevel.V6"/> on). Int64
-    /// number of a granted Take of this session; Int64 its token. Answer: No if there is no such Take or item; Done alone if it removed the
-    /// item of that Take, which ends the Take; otherwise Done, Int64 id, and the Sized value if it is small. In the last case, Get returns
-    /// the value until the taker leaves, and a Leave that reports a failure restores the item with a delay.
+    /// Removes the oldest item of a queue that is not delayed, even if another taker holds it (from <see cref="Since.OrderedDequeue"/> on).
+    /// Int64 number of a granted Take of this session; Int64 its token. Answer: No if there is no such Take or item; Done alone if it
+    /// removed the item of that Take, which ends the Take; otherwise Done, Int64 id, and the Sized value if it is small. In the last case,
+    /// Get returns the value until the taker leaves, and a Leave that reports a failure restores the item with a delay.
     /// </summary>
     Dequeue = 16,
 
@@ -244,7 +244,7 @@ internal enum BarrierOperation : byte
 
     /// <summary>
     /// Withdraws a participant, which then no longer counts. Int64 number of the Arrive. Answer: Done, or NotHeld. From
-    /// <see cref="RulesLevel.V6"/> on, Done is followed by an Int64: the phase in which it was already released, or 0.
+    /// <see cref="Since.BarrierPhases"/> on, Done is followed by an Int64: the phase in which it was already released, or 0.
     /// </summary>
     Leave = WaitQueueOperation.Leave,
 

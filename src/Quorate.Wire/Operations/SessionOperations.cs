@@ -4,7 +4,7 @@ namespace Quorate.Wire;
 
 /// <summary>
 /// An administrator's operations on the sessions of one partition (sessions.md §9). Unless stated otherwise, the request's name is a
-/// <see cref="SessionId"/>. The commands require <see cref="RulesLevel.V7"/>.
+/// <see cref="SessionId"/>. The commands require <see cref="Since.Revocations"/>.
 /// </summary>
 internal enum SessionOperation : byte
 {

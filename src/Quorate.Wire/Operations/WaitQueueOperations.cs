@@ -41,13 +41,13 @@ internal enum WaitQueueOperation : byte
 
     /// <summary>
     /// Makes the first candidate with a name the next leader, and marks the leader as <see cref="EntryFlags.Displaced"/>. It requires
-    /// <see cref="RulesLevel.V4"/>. Text name. Answer: Done, or No if there is no such candidate.
+    /// <see cref="Since.ElectionTransfers"/>. Text name. Answer: Done, or No if there is no such candidate.
     /// </summary>
     Transfer = 9,
 
     /// <summary>
     /// Removes the first candidate with a name, or marks it as <see cref="EntryFlags.Displaced"/> if it leads. It requires
-    /// <see cref="RulesLevel.V4"/>. Text name. Answer as for Transfer.
+    /// <see cref="Since.ElectionTransfers"/>. Text name. Answer as for Transfer.
     /// </summary>
     Evict = 10,
 

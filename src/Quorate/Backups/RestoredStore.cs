@@ -99,7 +99,7 @@ internal sealed class RestoredStore : IEventLog, IDisposable
         if (!Store.Fresh)
             throw new StorageRefusal($"a member was started in {_restore.Target.Data} during the restore");
         Store.UsesGroups = true;
-        Store.UseRules(RulesLevel.V7); // older releases would ignore the seeds
+        Store.UseRules(Since.Backups); // older releases would ignore the seeds
         var members = settings.ParseMembers();
         var listed = QuorumChoice
             .Parse(settings.Quorums, EnsembleSettings.VotersOf(settings), out _)!

@@ -17,7 +17,7 @@ public sealed class FormationTests
         string expected = string.Join('\n', ListOf(-1)) + "\nversion=300000001";
         Assert.Equal(expected, TestEnsemble.Read(await e.ConnectAsync(509)));
         Assert.Contains("serverId=509\n", e.Ask(509, "conf"), StringComparison.Ordinal);
-        Assert.Null(await e[509].QueryAsync(m => m.Rules.Validate(RulesLevel.V8)));
+        Assert.Null(await e[509].QueryAsync(m => m.Rules.Validate(Since.Reconfig)));
         Assert.StartsWith("localhost:", await e[509].QueryAsync(m => m.Mesh.Identity.Address), StringComparison.Ordinal);
 
         e.Start(1, ListOf(1));

@@ -98,7 +98,7 @@ public sealed class BoundedMapTests
     [Fact]
     public void Older_rules_refuse_it_and_a_load_like_an_unknown_operation()
     {
-        _partition.Level = RulesLevel.V6;
+        _partition.Level = Since.BoundedMaps - 1;
         Assert.Equal(AnswerCode.Invalid, Set("a", 0, Small));
         foreach (var kind in ExportEntry.Kinds)
         {

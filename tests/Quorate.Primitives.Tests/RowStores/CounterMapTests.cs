@@ -12,7 +12,7 @@ public sealed class CounterMapTests
     [Fact]
     public void Below_V4_commands_get_the_answers_of_an_older_member_and_reads_find_nothing()
     {
-        _partition.Level = RulesLevel.V3;
+        _partition.Level = Since.CounterMaps - 1;
         Assert.Equal("the leader's release does not know this kind of primitive", Add(PrimitiveKind.CounterMap, "a", s_integer).Reason);
         Assert.Equal("21 \"a\": it cannot take part", AddInTransaction().Reason);
         var fenced = Send(PrimitiveKind.Map, "a", (byte)DataOperation.Mark, w => new FenceMark
@@ -27,7 +27,7 @@ public sealed class CounterMapTests
                 default(FenceMark).Write(w);
                 w.Sized("k"u8);
             }));
-        _partition.Level = RulesLevel.V4;
+        _partition.Level = Since.CounterMaps;
         Assert.Equal(AnswerCode.Done, AddInTransaction().Code);
         Assert.Equal(2, Add(PrimitiveKind.CounterMap, "a", s_integer).Fields.Int64());
     }

@@ -228,7 +228,7 @@ public sealed class DataModelTests
             Assert.Equal(expected, read.Select(r => r.Key));
             Assert.All(read, r => Assert.Equal((_data.Rows[r.Key].Version, _data.Rows[r.Key].Value), (r.Version, r.Value), Same));
             var mark = AnyMark();
-            _partition.Leader.Store.Fences.AnnouncedLevel = static () => RulesLevel.V1;
+            _partition.Leader.Store.Fences.AnnouncedLevel = static () => Since.ConfirmedFences;
             var present = _data.Rows.ContainsKey(first) ? AnswerCode.Done : AnswerCode.No;
             Assert.Equal(_data.Refusal(mark) ?? present, Get(first, mark));
             var counted = new ByteReader(DataTests.Ask(_partition, PrimitiveKind.Map, Name, DataOperation.Count, w =>

@@ -153,7 +153,7 @@ public sealed class FenceTests
         _partition.Level = RulesLevel.Initial;
         Assert.Equal(AnswerCode.Done, Mark("East@night", 20));
         Assert.Equal(AnswerCode.Done, Prepare(id, "East@night", 20));
-        _partition.Level = RulesLevel.V1;
+        _partition.Level = Since.ConfirmedFences;
         Assert.Equal(AnswerCode.Busy, Confirm("east@night", 30, Held(30)));
         Assert.Equal(AnswerCode.Done, SpreadTransactionTests.Finish(_partition, 1, id, happens: true));
         Assert.Equal(AnswerCode.Done, Confirm("east@night", 30, Held(30)));
@@ -216,7 +216,7 @@ public sealed class FenceTests
         Assert.Equal(AnswerCode.Fenced, Set("night", 699));
         Assert.Equal(AnswerCode.Done, Set("night", 700));
 
-        _partition.Level = RulesLevel.V1;
+        _partition.Level = Since.ConfirmedFences;
         Assert.Equal(AnswerCode.Fenced, Mark("night", 700)); // it may have been the mark that was evicted
         Assert.Equal(AnswerCode.Done, Mark("night", Acquire("night")));
     }
@@ -323,7 +323,7 @@ public sealed class FenceTests
         _partition.Level = RulesLevel.Initial;
         foreach (var (name, token) in marks)
             Assert.Equal(AnswerCode.Done, Mark(name, token));
-        _partition.Level = RulesLevel.V1;
+        _partition.Level = Since.ConfirmedFences;
     }
 
     private long Acquire(string name, PrimitiveKind kind = PrimitiveKind.Lock) =>

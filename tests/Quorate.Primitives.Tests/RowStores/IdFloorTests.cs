@@ -44,7 +44,7 @@ public sealed class IdFloorTests
     [InlineData(true, true, Floor)]
     public void Without_a_leader_the_floor_waits_until_all_members_know_it(bool judgesAtApply, bool isV1, long floor)
     {
-        var partition = new Partition { JudgesAtApply = judgesAtApply, Level = isV1 ? RulesLevel.V1 : RulesLevel.Initial };
+        var partition = new Partition { JudgesAtApply = judgesAtApply, Level = isV1 ? Since.IdFloors : RulesLevel.Initial };
         Recover(partition, Recovered);
         Assert.Equal(floor + 16, Add(partition, PrimitiveKind.IdGenerator, "ids"));
     }

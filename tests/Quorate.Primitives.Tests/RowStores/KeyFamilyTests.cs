@@ -12,9 +12,9 @@ public sealed class KeyFamilyTests
     [Fact]
     public void A_map_that_was_begun_under_an_earlier_level_has_no_record()
     {
-        _partition.Level = RulesLevel.V2;
+        _partition.Level = Since.KeyFamilies - 1;
         Assert.Equal([AnswerCode.Done, AnswerCode.Done], [Set("old", s_integer), Set("old", KeyFamily.String)]);
-        _partition.Level = RulesLevel.V3;
+        _partition.Level = Since.KeyFamilies;
         Assert.Equal([AnswerCode.Done, AnswerCode.Done], [Set("old", s_integer), Set("old", KeyFamily.String)]);
         Assert.Equal([AnswerCode.Done, AnswerCode.Invalid], [Set("new", s_integer), Set("new", KeyFamily.String)]);
     }

@@ -5,7 +5,7 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Below level V4, commands get the answers that an older member gives, which runs the same entry under Totem and PBFT.</summary>
 public sealed class ListQueueElectionLevelTests
 {
-    private readonly Partition _partition = new() { Level = RulesLevel.V3, JudgesAtApply = true };
+    private readonly Partition _partition = new() { Level = Since.Lists - 1, JudgesAtApply = true };
 
     [Theory]
     [InlineData(PrimitiveKind.Election, (byte)WaitQueueOperation.Transfer, "a line has no such command")]
@@ -22,7 +22,7 @@ public sealed class ListQueueElectionLevelTests
     public void A_transaction_adds_two_items_to_a_queue_only_from_V4_on()
     {
         Assert.Contains("a queue takes one item a transaction", AddTwo().Reason, StringComparison.Ordinal);
-        _partition.Level = RulesLevel.V4;
+        _partition.Level = Since.QueueBatches;
         Assert.Equal(AnswerCode.Done, AddTwo().Code);
         Assert.Equal(2, RowsOf("03"));
 
@@ -42,8 +42,8 @@ public sealed class ListQueueElectionLevelTests
     }
 
     [Theory]
-    [InlineData(RulesLevel.V3, 0)]
-    [InlineData(RulesLevel.V4, 1)]
+    [InlineData(Since.QueueManagement - 1, 0)]
+    [InlineData(Since.QueueManagement, 1)]
     public void The_end_of_a_worker_is_recorded_as_an_error_only_from_V4_on(object level, int errors)
     {
         _partition.Level = (RulesLevel)level;

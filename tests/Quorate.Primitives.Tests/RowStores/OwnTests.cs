@@ -42,7 +42,7 @@ public sealed class OwnTests
             rows.SetValue([1], request);
             return [];
         };
-        var partition = new Partition(With("shop", store), With("shop", store)) { Level = RulesLevel.V6 };
+        var partition = new Partition(With("shop", store), With("shop", store)) { Level = Since.CustomGrowthChecks };
         Ask(partition, "shop/a", static a => Assert.Equal(AnswerCode.Done, a.Code), new byte[5_000]);
         partition.Send(
             1,

@@ -35,7 +35,7 @@ public sealed class TransactionLimitTests
     {
         string name = new('n', PrimitiveRequest.MaxNameBytes);
         var set = Set(new string('k', keyBytes), 1);
-        var partition = new Partition { Level = isUpgraded ? RulesLevel.V1 : RulesLevel.Initial };
+        var partition = new Partition { Level = isUpgraded ? Since.BoundedTransactions : RulesLevel.Initial };
         Assert.Equal(fits ? AnswerCode.Done : AnswerCode.Invalid, Ask(partition, Ada, TransactionOperation.Prepare, w =>
             {
                 s_id.Write(w);
@@ -86,7 +86,7 @@ public sealed class TransactionLimitTests
             }).Code);
         if (happens)
             Assert.Equal(AnswerCode.Invalid, Finish(partition, Ada, s_id, happens));
-        partition.Level = RulesLevel.V1;
+        partition.Level = Since.BoundedTransactions;
         Assert.Equal(AnswerCode.No, Finish(partition, Ada, s_id, happens));
         do
         {
@@ -233,7 +233,7 @@ public sealed class TransactionLimitTests
         new UnfinishedDecisions(root.Leader.Store).Collect(long.MaxValue, found);
         Assert.Equal(found.Distinct(), found);
 
-        root.Level = RulesLevel.V1;
+        root.Level = Since.CheckedDecisions;
         ReportFinished(root, 0);
         found.Clear();
         new UnfinishedDecisions(root.Leader.Store).Collect(long.MaxValue, found);

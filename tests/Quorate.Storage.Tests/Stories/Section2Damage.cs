@@ -288,7 +288,7 @@ public class Section2Damage
         var g = Filled(entries: 3);
         g.Sim!.FailOnce(SimDiskOp.Write, 0, DiskFailure.Broken, "identity");
         if (change == "rules")
-            g.Store.UseRules(RulesLevel.V1);
+            g.Store.UseRules(Since.ConfirmedFences);
         else if (change == "groups")
             g.Store.UsesGroups = true;
         else

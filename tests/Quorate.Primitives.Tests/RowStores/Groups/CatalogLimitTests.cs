@@ -2,7 +2,7 @@ using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores.Groups;
 
-/// <summary>The rules of the catalog that change with <see cref="RulesLevel.V6"/>.</summary>
+/// <summary>The rules of the catalog that change with <see cref="Since.LargeGroups"/>.</summary>
 public class CatalogLimitTests
 {
     private readonly CatalogueGround _ground = new();
@@ -38,7 +38,7 @@ public class CatalogLimitTests
     [Fact]
     public void Older_rules_refuse_a_batch()
     {
-        _ground.Root.Level = RulesLevel.V5;
+        _ground.Root.Level = Since.LargeGroups - 1;
         _ground.Create("wide", partitions: 2);
         _ground.Offer("wide", 2);
         Assert.Equal(AnswerCode.Invalid, Report(GroupOperation.Ready, 1, [1, 2]));

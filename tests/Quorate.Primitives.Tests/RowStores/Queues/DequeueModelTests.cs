@@ -56,7 +56,7 @@ public sealed class DequeueModelTests
     [Fact]
     public void The_earlier_level_refuses_it_as_older_members_do()
     {
-        _partition.Level = RulesLevel.V5;
+        _partition.Level = Since.OrderedDequeue - 1;
         SendDequeue(Take(), answer => Assert.Equal("a work queue has no such command", answer.Reason));
         _partition.Settle();
     }
@@ -64,7 +64,7 @@ public sealed class DequeueModelTests
     [Theory, InlineData(999, true, 1_000), InlineData(1_000, true, 1_000), InlineData(5, false, 1)]
     public void One_clear_releases_many_producers(int waiting, bool isLatest, long removed)
     {
-        _partition.Level = isLatest ? RulesLevel.Latest : RulesLevel.V5;
+        _partition.Level = isLatest ? RulesLevel.Latest : Since.OrderedDequeue - 1;
         for (int i = 0; i <= waiting; i++)
             Put(capacity: 1);
         Send(Producer, QueueOperation.Clear, w => w.Byte(0), answer => Assert.Equal(removed, answer.Fields.Int64()));

@@ -52,7 +52,7 @@ public sealed class FencedWaiterTests
     [Fact]
     public void Entries_of_the_earlier_level_replay_under_its_rules()
     {
-        _partition.Level = RulesLevel.V1;
+        _partition.Level = Since.FencedWaiters - 1;
         Mark(Earlier);
         Take(Earlier);
         Mark(Later);
