@@ -1,5 +1,5 @@
 using System.Net;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using static Quorate.Browser.Tests.Coordination.CoordinationCluster;
 
 namespace Quorate.Browser.Tests.Coordination;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Browser.Tests.Overview;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Quorate.Http.Znodes;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using static Quorate.Browser.Tests.Znodes.ZnodeClient;
 
 namespace Quorate.Browser.Tests.Znodes;

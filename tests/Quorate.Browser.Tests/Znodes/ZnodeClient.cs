@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using Quorate.Http.Znodes;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Browser.Tests.Znodes;
 

@@ -1,7 +1,7 @@
 using Quorate.Commands;
 using Quorate.Http;
 using Quorate.Http.Znodes;
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using static Quorate.Browser.Tests.Znodes.ZnodeClient;
 
 namespace Quorate.Browser.Tests.Znodes;

@@ -1,4 +1,4 @@
-using Quorate.Interop.Tests.Wire;
+using Quorate.TestKit.Jute;
 using static Quorate.Cli.Tests.Ensembles.TestEnsemble;
 using static Quorate.ZooKeeper.ErrorCode;
 

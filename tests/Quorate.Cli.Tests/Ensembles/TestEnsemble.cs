@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Quorate.Commands;
-using Quorate.Interop.Tests.Wire;
 using Quorate.Shell;
+using Quorate.TestKit.Jute;
 
 namespace Quorate.Cli.Tests.Ensembles;
 

@@ -1,5 +1,4 @@
 using Quorate.Runtime.Groups;
-using Quorate.Tests;
 using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;

@@ -2,13 +2,13 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Quorate.Tests;
+namespace Quorate.TestKit;
 
-/// <summary>An authority for tests, with the certificates that it gives out, as files of a directory of its own.</summary>
-internal sealed class Authority : IDisposable
+/// <summary>A certificate authority that writes the certificates it issues to a temporary directory.</summary>
+public sealed class Authority : IDisposable
 {
     private readonly X509Certificate2 _root;
-    private int _given;
+    private int _lastSerial;
 
     /// <summary>Creates a root, or with <paramref name="issuer"/> an intermediate authority.</summary>
     public Authority(string name = "Test authority", Authority? issuer = null)
@@ -21,17 +21,18 @@ internal sealed class Authority : IDisposable
         var (from, until) = (DateTimeOffset.UtcNow.AddDays(-400), DateTimeOffset.UtcNow.AddDays(400));
         using var issued = issuer is null
             ? null
-            : request.Create(issuer._root, from.AddDays(1), until.AddDays(-1), BitConverter.GetBytes(++issuer._given));
+            : request.Create(issuer._root, from.AddDays(1), until.AddDays(-1), BitConverter.GetBytes(++issuer._lastSerial));
         _root = issued?.CopyWithPrivateKey(key) ?? request.CreateSelfSigned(from, until);
         File = Write("authority.pem", _root.ExportCertificatePem());
     }
 
     public string Directory { get; }
 
-    /// <summary>Its own certificate, PEM.</summary>
+    /// <summary>Gets the path of the authority's own certificate, in PEM format.</summary>
     public string File { get; }
 
-    /// <summary>A certificate and its key in one PEM file. <paramref name="days"/>: until it ends; below zero: it has ended.</summary>
+    /// <summary>Issues a certificate, and returns the path of a PEM file that contains it and its key.</summary>
+    /// <param name="days">The remaining validity. A negative value creates an expired certificate.</param>
     public string Give(string subject, string host = "127.0.0.1", int days = 30, string? file = null, string? usage = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -44,12 +45,12 @@ internal sealed class Authority : IDisposable
         request.CertificateExtensions.Add(names.Build());
         if (usage is not null)
             request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], false));
-        byte[] serial = BitConverter.GetBytes(++_given);
-        using var given = request.Create(_root, DateTimeOffset.UtcNow.AddDays(-390), DateTimeOffset.UtcNow.AddDays(days), serial);
-        return Write(file ?? subject + ".pem", given.ExportCertificatePem() + "\n" + key.ExportPkcs8PrivateKeyPem() + "\n");
+        byte[] serial = BitConverter.GetBytes(++_lastSerial);
+        using var issued = request.Create(_root, DateTimeOffset.UtcNow.AddDays(-390), DateTimeOffset.UtcNow.AddDays(days), serial);
+        return Write(file ?? subject + ".pem", issued.ExportCertificatePem() + "\n" + key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
-    /// <summary>The same certificate as PKCS12.</summary>
+    /// <summary>Converts a PEM file with a certificate and its key to PKCS #12, and returns the new path.</summary>
     public string AsPkcs12(string pem, string password)
     {
         using var both = X509Certificate2.CreateFromPemFile(pem, pem);
@@ -58,6 +59,7 @@ internal sealed class Authority : IDisposable
         return file;
     }
 
+    /// <summary>Writes a file to <see cref="Directory"/>, and returns its path.</summary>
     public string Write(string name, string text)
     {
         string file = Path.Join(Directory, name);

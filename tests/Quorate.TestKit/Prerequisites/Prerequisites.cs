@@ -1,0 +1,76 @@
+namespace Quorate.TestKit;
+
+/// <summary>Locates the third-party programs that tests use, and reports those that are missing.</summary>
+public static class Prerequisites
+{
+    public const string CliMt = "/usr/lib/zookeeper/bin/cli_mt";
+    public const string ZkCli = "/usr/share/zookeeper/bin/zkCli.sh";
+    public const string Promtool = "/usr/bin/promtool";
+    public const string Python = "/usr/bin/python3";
+
+    private const string PythonPackages = "/usr/lib/python3/dist-packages";
+
+    private static readonly (Needs Need, Func<bool> IsPresent, string Description)[] s_checks =
+    [
+        (Needs.ZooKeeper, () => File.Exists(Java.Program), "java (Debian package default-jre-headless)"),
+        (Needs.ZooKeeper, () => File.Exists("/usr/share/java/zookeeper.jar"), "ZooKeeper 3.8.0 (Debian package zookeeper)"),
+        (Needs.Kazoo, () => Directory.Exists($"{PythonPackages}/kazoo"), "kazoo (Debian package python3-kazoo)"),
+        (Needs.KazooSasl, () => Directory.Exists($"{PythonPackages}/puresasl"), "pure-sasl (Debian package python3-pure-sasl)"),
+        (Needs.CommandLineC, () => File.Exists(CliMt), "cli_mt (Debian package zookeeper-bin)"),
+        (Needs.CommandLineJava, () => File.Exists(Java.Program), "java (Debian package default-jre-headless)"),
+        (Needs.CommandLineJava, () => File.Exists(ZkCli), "zkCli.sh (Debian package zookeeper)"),
+        (Needs.Promtool, () => File.Exists(Promtool), "promtool (Debian package prometheus)"),
+        (Needs.FakeTime, () => FakeTime is not null, "libfaketime (Debian package faketime)"),
+        (Needs.Strace, () => File.Exists("/usr/bin/strace"), "strace (Debian package strace)"),
+        (Needs.ManyFiles, () => HardFileLimit() >= 15_000, "a hard limit of 15,000 open files (ulimit -Hn)"),
+        (Needs.Before, () => File.Exists(OldReleases.Before), "a build of the last release without groups (./test --all creates it)"),
+        (Needs.Release, () => Directory.Exists(OldReleases.Release), "a build of a2f511f (./test --all creates it)"),
+        (Needs.SparkAndFlink, () => Directory.Exists(Java.SparkHome), "Spark (tests/find-spark-and-flink)"),
+        (Needs.SparkAndFlink, () => Directory.Exists(Java.FlinkHome), "Flink (tests/find-spark-and-flink)"),
+        (Needs.Root, () => Environment.IsPrivilegedProcess, "root"),
+        (Needs.Helm, () => IsOnPath("helm"), "helm on the PATH"),
+        (Needs.Compose, () => IsOnPath("docker-compose"), "docker-compose on the PATH"),
+        (Needs.Systemd, () => IsOnPath("systemd-analyze"), "systemd-analyze on the PATH"),
+        (Needs.Namespaces, () => IsOnPath("ip"), "ip on the PATH"),
+        (Needs.Namespaces, () => IsOnPath("curl"), "curl on the PATH"),
+    ];
+
+    /// <summary>Gets the path of libfaketime, or null if it is not installed.</summary>
+    public static string? FakeTime { get; } =
+        Directory.Exists("/usr/lib")
+            ? Directory
+                .EnumerateDirectories("/usr/lib", "*-linux-gnu*")
+                .Select(static directory => $"{directory}/faketime/libfaketimeMT.so.1")
+                .FirstOrDefault(File.Exists)
+            : null;
+
+    /// <summary>Describes the first missing prerequisite, or returns null if all are present.</summary>
+    public static string? FindMissing(Needs needs) =>
+        s_checks
+            .Where(check => needs.HasFlag(check.Need) && !check.IsPresent())
+            .Select(static check => $"needs {check.Description}")
+            .FirstOrDefault();
+
+    /// <summary>Fails the test if a prerequisite is missing.</summary>
+    public static void Require(Needs needs)
+    {
+        if (FindMissing(needs) is { } missing)
+            throw new InvalidOperationException($"This test {missing}.");
+    }
+
+    /// <summary>Returns why a test is skipped, or null. CI skips only for old releases, which a shallow clone cannot build.</summary>
+    internal static string? SkipReason(Needs needs)
+    {
+        bool mustRun = Environment.GetEnvironmentVariable("CI") == "true" && (needs & (Needs.Before | Needs.Release)) == 0;
+        return mustRun ? null : FindMissing(needs);
+    }
+
+    private static bool IsOnPath(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Join(directory, program)));
+
+    private static long HardFileLimit()
+    {
+        string line = File.ReadLines("/proc/self/limits").First(static line => line.StartsWith("Max open files"));
+        return long.TryParse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[4], out long limit) ? limit : long.MaxValue;
+    }
+}
