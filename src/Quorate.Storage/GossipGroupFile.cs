@@ -49,7 +49,9 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
     /// <summary>Replaces the list. It is written in the background.</summary>
     public void Save(long catalogVersion, IReadOnlyList<(string Name, uint Epoch)> groups)
     {
-        (CatalogVersion, Groups, _isUnsaved) = (catalogVersion, groups, true);
+        CatalogVersion = catalogVersion;
+        Groups = groups;
+        _isUnsaved = true;
         if (_saving is null)
             Submit();
     }
@@ -68,7 +70,8 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
         _saving = null;
         if (work.Failure is not { } failure)
             return true;
-        (_isUnsaved, _retryAt) = (true, now.Micros + RetryMicros);
+        _isUnsaved = true;
+        _retryAt = now.Micros + RetryMicros;
         eventLog.Log(LogEvent.DiskFailed, 2, $"{FilePath} could not be written: {failure.Message}; retrying");
         return true;
     }
@@ -86,7 +89,8 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
             w.UInt32(epoch);
         }
         w.PatchUInt32(0, Crc32C.Of(w.Written[sizeof(uint)..]));
-        (_saving, _isUnsaved) = (new ReplaceFileWork(folder, FilePath, w.Written.ToArray()), false);
+        _saving = new ReplaceFileWork(folder, FilePath, w.Written.ToArray());
+        _isUnsaved = false;
         disk.Submit(DiskQueue.Reads, _saving);
     }
 
@@ -100,8 +104,10 @@ internal sealed class GossipGroupFile(IDisk disk, string folder, IEventLog event
         var groups = new List<(string, uint)>();
         for (int left = r.Count(2 * sizeof(int)); left > 0; left--)
             groups.Add((r.Text(), r.UInt32()));
-        if (r.Ok)
-            (CatalogVersion, Groups) = (version, groups);
-        return r.Ok;
+        if (!r.Ok)
+            return false;
+        CatalogVersion = version;
+        Groups = groups;
+        return true;
     }
 }

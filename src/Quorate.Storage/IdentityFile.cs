@@ -15,8 +15,8 @@ internal sealed class IdentityFile : IDisposable
     private const int OtherFieldsBytes = 344 + RecentStarts.MaxCount * RecentStarts.BytesEach;
 
     /// <summary>
-    /// All formats have the same layout. Format 2 says that there may be <see cref="ReplicaAssignments"/>; each later format also says that logs and
-    /// snapshots may follow one more <see cref="RulesLevel"/>.
+    /// All formats have the same layout. Format 2 says that there may be <see cref="ReplicaAssignments"/>; each later format also says that
+    /// logs and snapshots may follow one more <see cref="RulesLevel"/>.
     /// </summary>
     private const ushort FirstFormat = 1,
         GroupsFormat = 2,
@@ -193,7 +193,9 @@ internal sealed class IdentityFile : IDisposable
     /// </summary>
     internal void RewindRun(ulong run, string bootId)
     {
-        (Run, BootId, LatestStarts) = (run, bootId, []);
+        Run = run;
+        BootId = bootId;
+        LatestStarts = [];
         SaveBoth();
     }
 

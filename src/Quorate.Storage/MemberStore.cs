@@ -97,7 +97,8 @@ internal sealed partial class MemberStore : IDisposable
         long min = Journal.MinSegmentBytes(options.MaxEntryBytes, 1);
         if (options.SegmentBytes < min || options.SegmentBytes % Limits.BlockBytes != 0)
             throw new StorageRefusal(
-                $"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes it must be at least {min}, and a multiple of {Limits.BlockBytes}"
+                $"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes "
+                    + $"it must be at least {min}, and a multiple of {Limits.BlockBytes}"
             );
         var given = disk;
         disk = AtLevel(disk, options.Level);
@@ -374,8 +375,8 @@ internal sealed partial class MemberStore : IDisposable
         var snapshots = new SnapshotStore(disk, options, eventLog, folder, journal);
         snapshots.OpenAndSync();
         recovery.MakeDurable();
-        journal.Load(recovery);
-        snapshots.Choose(recovery.Damage, assignments);
+        var opening = journal.Load(recovery);
+        snapshots.Choose(recovery.Damage, assignments, opening);
         if (options.HasUnreplicatedRecords && recovery.Damage.Count > 0)
         {
             journal.Dispose();
@@ -393,7 +394,7 @@ internal sealed partial class MemberStore : IDisposable
         }
         foreach (var d in recovery.Damage)
             eventLog.Log(LogEvent.Damage, 3, d.ToString());
-        journal.WriteOpening(recovery);
+        journal.WriteOpening(opening);
         identity.MarkBegun();
         journal.Partition(0);
         return new MemberStore(disk, root, held, identity, journal, snapshots, fresh, eventLog)

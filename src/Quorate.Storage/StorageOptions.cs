@@ -23,6 +23,9 @@ internal sealed record StorageOptions
     /// <summary>Bytes of a segment; at least four times the largest entry's batch and an opening (storage.md §1.1).</summary>
     public int SegmentBytes { get; init; } = Limits.SegmentBytes;
 
+    /// <summary>Gets the maximum size of a batch (§1.2).</summary>
+    public int MaxBatchBytes => SegmentBytes / 4;
+
     /// <summary>Bytes of log since the last snapshot that make the next one due, unless the state is larger (§3.2).</summary>
     public long SnapshotDueBytes { get; init; } = Limits.SnapshotDueBytes;
 
@@ -109,7 +112,9 @@ internal sealed record StorageDamage(string File, long Offset, int Partition, lo
     public override string ToString() => $"{Description} (file {File}, offset {Offset})";
 }
 
-/// <summary>Describes a damaged journal for <see cref="StorageOptions.MayResetDirectory"/> and <see cref="StorageOptions.IsSoleVoter"/>.</summary>
+/// <summary>
+/// Describes a damaged journal for <see cref="StorageOptions.MayResetDirectory"/> and <see cref="StorageOptions.IsSoleVoter"/>.
+/// </summary>
 /// <param name="Damage">The damage, by file and offset.</param>
 /// <param name="Configurations">The last readable configuration of each partition.</param>
 /// <param name="Identity">The identity, which holds the bootstrap state.</param>

@@ -95,9 +95,9 @@ public class FootprintTests
         g.Settle();
         Append(1);
         Assert.InRange(journal.Segments.Ring, 1, 2);
-        Assert.Equal(Journal.MinSpares, journal.Segments.Spare);
+        Assert.Equal(SegmentRing.MinSpares, journal.Segments.Spare);
         Append(10);
-        Assert.False(journal.ReleasesSurplus);
+        Assert.False(journal.Ring.ReleasesSurplus);
 
         bool IsDue(long micros, long applied) => timing.IsDue(g.Log, journal, new Instant(micros, 0), 2_000_000, applied, applied);
 
@@ -120,7 +120,7 @@ public class FootprintTests
         var timing = new SnapshotTiming();
         for (int second = 0; second < 2; second++)
             Assert.False(timing.IsDue(g.Log, g.Store.Journal, new Instant(second * 1_000_000, 0), int.MaxValue, applied, applied));
-        Assert.Equal(releases, g.Store.Journal.ReleasesSurplus);
+        Assert.Equal(releases, g.Store.Journal.Ring.ReleasesSurplus);
     }
 
     [Fact]
@@ -153,11 +153,11 @@ public class FootprintTests
             g.Append(++last, 1, new string('b', 7_000));
             g.Settle();
         }
-        journal.ReleasesSurplus = true;
+        journal.Ring.ReleasesSurplus = true;
         g.LogBegin(last, 1, g.Snapshot(last, 1, "s").Identity);
         for (int i = 0; i < 20; i++)
             g.Pump(100_000);
-        Assert.Equal((1, Journal.MinSpares), journal.Segments);
+        Assert.Equal((1, SegmentRing.MinSpares), journal.Segments);
         Assert.Equal(EntryRead.Here, journal.Partition(1).Read(1, out var moved));
         Assert.Equal("idle"u8, moved.Payload);
 

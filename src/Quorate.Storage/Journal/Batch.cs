@@ -21,7 +21,7 @@ internal sealed class Batch
     public ulong Needed { get; private set; }
     public Chunk Chunk { get; set; } = null!;
 
-    /// <summary>Gets or sets the offset of the front header in the chunk. The region starts <see cref="FrontHeaderBytes"/> bytes later.</summary>
+    /// <summary>Gets or sets the offset in the chunk of the front header, which the region follows.</summary>
     public int Start { get; set; }
     public int FrontHeaderBytes { get; set; }
 

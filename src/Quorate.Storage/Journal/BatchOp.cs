@@ -52,6 +52,40 @@ internal struct BatchOp
             Configuration = at.Configuration,
         };
 
+    public static BatchOp Cut(long first, bool staged = false) =>
+        new()
+        {
+            Kind = OpKind.Cut,
+            Flag = staged,
+            First = first,
+        };
+
+    public static BatchOp Stamp(long first, long last, ulong term) =>
+        new()
+        {
+            Kind = OpKind.Stamp,
+            First = first,
+            Last = last,
+            Term = term,
+        };
+
+    public static BatchOp Switch(in SnapshotIdentity snapshot, bool keepTail) =>
+        new()
+        {
+            Kind = OpKind.Switch,
+            Flag = keepTail,
+            Snapshot = snapshot,
+        };
+
+    public static BatchOp LogBegin(long index, ulong term, in SnapshotIdentity snapshot) =>
+        new()
+        {
+            Kind = OpKind.LogBegin,
+            First = index,
+            Term = term,
+            Snapshot = snapshot,
+        };
+
     public readonly void Write(ByteWriter w)
     {
         w.Int32(Partition);

@@ -39,11 +39,21 @@ internal sealed class BatchTable
     /// <summary>Gets or sets the number of entries that logs have scanned to find their oldest batch.</summary>
     public long ScannedEntries { get; set; }
 
-    public void Reset(ulong first)
+    /// <summary>Fills a new table with the batches that recovery kept, and returns their total size.</summary>
+    public long Load(JournalRecovery recovery)
     {
-        Array.Clear(_locations);
-        _head = _count = 0;
-        First = first;
+        First = recovery.Needed;
+        long bytes = 0;
+        foreach (var batch in recovery.Live)
+        {
+            ref var place = ref Add(batch.Header.Number);
+            place.Segment = batch.Segment;
+            place.RegionAt = batch.Header.Offset + batch.Header.RegionOffset;
+            place.RegionLength = batch.Header.RegionLength;
+            bytes += batch.Header.Length;
+            place.Upto = bytes;
+        }
+        return bytes;
     }
 
     public bool Has(ulong number) => number >= First && number < End;
@@ -52,6 +62,22 @@ internal sealed class BatchTable
 
     /// <summary>Expands the low 32 bits of a batch number, given that fewer than 2^32 batches are live.</summary>
     public ulong NumberOf(uint low) => First + (uint)(low - (uint)First);
+
+    public ref BatchLocation LocationOf(Position position) => ref this[NumberOf(position.Batch)];
+
+    /// <summary>Counts a log's reference to an entry, which keeps its batch needed. A damaged entry needs no batch.</summary>
+    public void Retain(Position position)
+    {
+        if (!position.IsDamaged)
+            LocationOf(position).Live++;
+    }
+
+    /// <summary>Ends a reference that <see cref="Retain"/> counted.</summary>
+    public void Release(Position position)
+    {
+        if (!position.IsDamaged)
+            LocationOf(position).Live--;
+    }
 
     /// <summary>Adds numbers up to and including this one.</summary>
     public ref BatchLocation Add(ulong number)

@@ -3,67 +3,36 @@ namespace Quorate.Storage;
 /// <summary>
 /// The write-ahead log that all partitions of a member share (storage.md §1): batches in a ring of segments. One batch is written and
 /// synced while the next is gathered, so the number of syncs does not grow with the number of partitions. It is polled, and never blocks.
+/// This class keeps the list of partitions, and passes polls and finished disk work to the parts that README.md describes.
 /// </summary>
-internal sealed partial class Journal
+internal sealed class Journal
 {
-    /// <summary>The delay between the last batch and the empty one that follows it (§1.6).</summary>
-    private const long EmptyBatchMicros = 100_000;
-    private const int FrontHeaderBytes = 512;
-    private const int ChunkBytes = 1024 * 1024 + 64 * 1024,
-        MinChunkBytes = 20 * 1024;
-
-    private readonly IDisk _disk;
-    private readonly StorageOptions _options;
     private readonly IEventLog _eventLog;
-    private readonly string _folder;
-    private readonly byte[] _key;
-    private readonly JournalWrite _write;
-    private readonly RecentBytes _recent;
+    private readonly BatchCache _cache;
+    private readonly BatchWriter _writer;
     private readonly LogLimit _limit;
     private readonly List<PartitionLog> _partitions = []; // by number
-    private readonly Queue<Batch> _closed = new();
-    private readonly Stack<Batch> _freeBatches = new();
-    private readonly ByteWriter _header = new(4096);
-    private readonly List<Segment> _ring = []; // oldest first; the last one is being written
-    private readonly List<Segment> _spares = [];
-    private readonly int _batchLimit;
-    private Batch? _gathering,
-        _writing;
-    private ulong _nextNumber = 1,
-        _lastNumber,
-        _durableNumber,
-        _durableNeeded = 1,
-        _durableOpening;
-    private uint _lastChecksum;
-    private long _emptyAt = Instant.Never;
-    private bool _lastIsEmpty,
-        _closing;
-    private long _now;
-    private bool _held; // the next batch waits for disk space
-    private long _written; // bytes of journal in this run
+    private DiskException? _failed;
+    private ulong _droppedUpTo; // the last batch whose opening may name a log that was dropped
 
     internal Journal(IDisk disk, StorageOptions options, IEventLog eventLog, string folder, ReadOnlySpan<byte> key)
     {
-        _disk = disk;
-        _options = options;
         _eventLog = eventLog;
-        _folder = folder;
-        _key = key.ToArray();
-        _write = new JournalWrite(options.Level == StorageLevel.Disk);
-        _batchLimit = options.SegmentBytes / 4;
+        Options = options;
+        _cache = new BatchCache(options, Table);
+        Batches = new BatchQueue(options, Table, _cache);
+        Ring = new SegmentRing(disk, options, eventLog, folder);
+        Reads = new JournalReads(disk, eventLog, Ring, _cache);
+        _writer = new BatchWriter(disk, options, Table, Batches, _cache, Ring, new BatchSealer(options, key.ToArray(), _cache));
         _limit = new LogLimit(this);
         Mover = new LogMover(this);
-        _recent = new RecentBytes(
-            options,
-            (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, MinChunkBytes))
-        );
     }
 
     /// <summary>Gets the damaged entries that recovery found and that are still needed. The marks are derived from them (§2.4).</summary>
-    public IReadOnlyList<StorageDamage> Damage { get; internal set; } = [];
+    public IReadOnlyList<StorageDamage> Damage { get; private set; } = [];
 
     /// <summary>Gets the failure of a write or sync. It is never retried, and the member must stop (§2.5).</summary>
-    public DiskException? Failed { get; private set; }
+    public DiskException? Failed => _failed;
 
     /// <summary>
     /// Gets whether a core's write is only partly in the current batch. If the core fails at that point, the batch, which also holds the
@@ -75,28 +44,34 @@ internal sealed partial class Journal
     public IEnumerable<int> PartitionNumbers => _partitions.Where(p => !p.HoldsRecords).Select(p => p.Number);
 
     /// <summary>Gets the number of batches made durable in this run.</summary>
-    public long BatchesWritten { get; private set; }
+    public long BatchesWritten => _writer.BatchesWritten;
 
     /// <summary>Gets the bytes submitted to the disk in this run.</summary>
-    public long BytesWritten => _written;
+    public long BytesWritten => Ring.BytesWritten;
 
     /// <summary>Gets whether no batch is being gathered, queued or written.</summary>
-    public bool IsQuiet => _writing is null && _closed.Count == 0 && _gathering is null;
+    public bool IsQuiet => _writer.IsQuiet;
+
+    /// <summary>Gets whether new writes must be refused for lack of disk space (§3.1, §3.3).</summary>
+    public bool LowSpace => Ring.LowSpace;
+
+    /// <summary>Gets the numbers of used and spare segments.</summary>
+    public (int Ring, int Spare) Segments => (Ring.UsedCount, Ring.SpareCount);
 
     /// <summary>Gets the heap bytes that the logs take beyond twice their limit, which count against the memory budget (§3.4).</summary>
-    public long ExcessBytes => IsInMemory ? Math.Max(0, _recent.Bytes - 2 * _limit.Bytes) : 0;
+    public long ExcessBytes => IsInMemory ? Math.Max(0, _cache.Bytes - 2 * _limit.Bytes) : 0;
 
-    /// <summary>At level memory the recent bytes are the only copy of the log. Nothing is written, and nothing is ever recovered.</summary>
-    internal bool IsInMemory => _options.Level == StorageLevel.Memory;
+    /// <summary>Gets whether the cache is the only copy of the log (level memory). Nothing is then written or recovered.</summary>
+    internal bool IsInMemory => Options.Level == StorageLevel.Memory;
 
+    internal StorageOptions Options { get; }
     internal BatchTable Table { get; } = new();
+    internal BatchQueue Batches { get; }
+    internal SegmentRing Ring { get; }
+    internal JournalReads Reads { get; }
     internal LogMover Mover { get; }
+    internal IReadOnlyList<PartitionLog> Partitions => _partitions;
 
-    /// <summary>Returns the bytes of journal that were written after a batch; 0 if the batch itself has not been written.</summary>
-    internal long BytesSince(ulong batch) => Table.Has(batch) && Table[batch].Segment is not null ? _written - Table[batch].Upto : 0;
-
-    /// <summary>Gets the batch that is being gathered, if any.</summary>
-    internal Batch? Current => _gathering;
     internal ulong Directory { get; init; }
     internal ulong Run { get; init; }
     internal ReplicaAssignments Assignments { get; init; } = new();
@@ -104,12 +79,21 @@ internal sealed partial class Journal
     /// <summary>Gets or sets the snapshot store. It is set before anything is gathered.</summary>
     internal SnapshotStore? Snapshots { get; set; }
 
-    internal ConfigurationAt? InstalledConfiguration(int partition, in BodyHandle body) => Snapshots?.ConfigurationOf(partition, body);
+    /// <summary>Gets the number of the highest synced batch.</summary>
+    internal ulong DurableNumber => _writer.DurableNumber;
 
-    internal void Switched(int partition, in BodyHandle body) => Snapshots?.Switched(partition, body);
+    /// <summary>Gets the time at which the journal must next be polled.</summary>
+    internal long NextWake => _failed is null ? _writer.NextWake : Instant.Never;
 
-    internal StorageOptions Options => _options;
-    internal IReadOnlyList<PartitionLog> Partitions => _partitions;
+    internal bool IsClosed => (_failed is not null || _writer.IsClosed) && Reads.IsIdle;
+
+    /// <summary>Gets the minimum segment size: four batches of the largest entry, plus an opening with both headers (§1.1).</summary>
+    internal static long MinSegmentBytes(int maxEntryBytes, int partitions)
+    {
+        long opening = 2L * BatchHeader.RoundUp(BatchHeader.FixedBytes + 1024 * partitions);
+        long entry = BatchHeader.RoundUp(BatchCache.FrontHeaderBytes + EntryRecord.BytesOf(maxEntryBytes)) + Limits.BlockBytes;
+        return 4 * entry + opening;
+    }
 
     /// <summary>Gets a partition's log, and creates an empty one if necessary.</summary>
     /// <exception cref="StorageRefusal">The opening would no longer fit in a segment (§1.1).</exception>
@@ -120,10 +104,10 @@ internal sealed partial class Journal
             at++;
         if (at < _partitions.Count && _partitions[at].Number == number)
             return _partitions[at];
-        if (MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1) > _options.SegmentBytes)
+        if (MinSegmentBytes(Options.MaxEntryBytes, _partitions.Count + 1) > Options.SegmentBytes)
             throw new StorageRefusal(
                 $"partition {number} cannot be added: "
-                    + $"segmentBytes ({_options.SegmentBytes}) is too small for more partitions; "
+                    + $"segmentBytes ({Options.SegmentBytes}) is too small for more partitions; "
                     + "increase it by 1 MiB, and restart the member"
             );
         var log = new PartitionLog(this, number);
@@ -135,248 +119,93 @@ internal sealed partial class Journal
 
     internal ulong DirectoryOf(int partition) => Directory + (Assignments.Find(partition)?.Incarnation ?? 0);
 
-    /// <summary>Gets the number of the newest batch that was begun.</summary>
-    internal ulong NewestNumber => _nextNumber - 1;
-
-    private ulong _droppedUpTo; // the last batch whose opening may name a log that was dropped
-
     /// <summary>Removes the log of a forgotten partition.</summary>
     /// <returns><see langword="true"/> when no batch above <see cref="DurableNumber"/> can hold a record of it.</returns>
     internal bool TryDrop(int partition)
     {
         if (Find(partition) is { } log)
         {
-            if (log.ForgottenIn > _durableNumber)
+            if (log.ForgottenIn > DurableNumber)
                 return false;
             _partitions.Remove(log);
             Mover.Cancel(log);
-            _droppedUpTo = _lastNumber;
+            _droppedUpTo = _writer.SubmittedNumber;
         }
-        return _durableNumber >= _droppedUpTo;
+        return DurableNumber >= _droppedUpTo;
     }
 
-    /// <summary>Gets the minimum segment size: four batches of the largest entry, plus an opening with both headers (§1.1).</summary>
-    internal static long MinSegmentBytes(int maxEntryBytes, int partitions)
+    /// <summary>Returns the bytes of journal that were written after a batch; 0 if the batch itself has not been written.</summary>
+    internal long BytesSince(ulong batch) => Table.Has(batch) && Table[batch].Segment is not null ? BytesWritten - Table[batch].Upto : 0;
+
+    /// <summary>Loads the recovered batches, partitions and segments.</summary>
+    /// <returns>The opening that <see cref="WriteOpening"/> must write before any core starts (§2.3).</returns>
+    internal RecoveryOpening Load(JournalRecovery recovery)
     {
-        long opening = 2L * BatchHeader.RoundUp(BatchHeader.FixedBytes + 1024 * partitions);
-        long entry = BatchHeader.RoundUp(FrontHeaderBytes + EntryRecord.BytesOf(maxEntryBytes)) + Limits.BlockBytes;
-        return 4 * entry + opening;
+        var opening = new RecoveryOpening(recovery);
+        long liveBytes = Table.Load(recovery);
+        foreach (var p in recovery.Partitions.Values)
+            Partition(p.Facts.Partition).Load(p, opening);
+        Ring.Load(recovery, liveBytes);
+        Damage = recovery.Damage;
+        _writer.Load(recovery);
+        return opening;
     }
 
-    /// <summary>How long deferrable entries may wait in order to share a sync with later ones.</summary>
-    private const long LingerMicros = 20_000;
-
-    private bool _isDeferrable;
-    private long _lingerUntil;
-
-    /// <summary>Gets or sets whether the current batch holds only writes that nothing waits for. The next write resets it.</summary>
-    internal bool IsDeferrable
+    /// <summary>Ends recovery by writing and syncing its opening, with blocking calls.</summary>
+    internal void WriteOpening(RecoveryOpening opening)
     {
-        get => _gathering is null || _isDeferrable;
-        set
-        {
-            if (value && !_isDeferrable)
-                _lingerUntil = _now + LingerMicros;
-            _isDeferrable = value;
-        }
+        opening.Encode(_partitions);
+        _writer.WriteOpening(opening);
+        foreach (var p in _partitions)
+            p.Written.CopyFrom(p.Facts);
     }
-
-    private bool MayLinger => _isDeferrable && _closed.Count == 0 && !_closing && _now < _lingerUntil;
 
     internal void Poll(Instant now)
     {
-        if (Failed is not null)
+        if (_failed is not null)
             return;
-        _now = now.Micros;
         Mover.Poll();
         _limit.Poll(now);
-        if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet)
-            BeginEmptyBatch();
-        SubmitNext();
-        PollSpares(now);
-    }
-
-    /// <summary>Gets the time at which the journal must next be polled.</summary>
-    internal long NextWake
-    {
-        get
+        if (_writer.Poll(now, _partitions) is { } submitted)
         {
-            if (Failed is not null)
-                return Instant.Never;
-            if (_writing is null && !_held && (_gathering is not null || _closed.Count > 0))
-                return MayLinger ? _lingerUntil : _now;
-            if (_closing && IsQuiet && !_lastIsEmpty)
-                return _now;
-            return Math.Min(IsQuiet ? _emptyAt : Instant.Never, SpareRetryAt);
+            Mover.CountWritten(submitted.Length);
+            if (submitted.Opening)
+                Mover.VacateOldest();
         }
+        Ring.Poll(now);
     }
-
-    /// <summary>Starts a clean shutdown: all batches are written without delay, followed by the empty batch (§1.6).</summary>
-    internal void BeginClose()
-    {
-        _closing = true;
-        if (IsQuiet && !_lastIsEmpty)
-            _emptyAt = 0;
-    }
-
-    /// <summary>Gets the number of the highest synced batch.</summary>
-    internal ulong DurableNumber => _durableNumber;
-
-    internal bool IsClosed => (Failed is not null || (_closing && IsQuiet && _lastIsEmpty)) && _readsUnderWay == 0;
 
     /// <summary>Completes finished disk work, or returns false if it is not the journal's.</summary>
     internal bool Complete(DiskWork work)
     {
-        if (CompleteSegmentWork(work))
+        if (Ring.Complete(work))
+        {
+            Mutants.Swap(Mutant.FullDiskStops, ref _failed, work.Failure, when: work is CreateSegmentWork { Created: null });
             return true;
+        }
         if (work is ReadEntriesWork read)
         {
-            CompleteRead(read);
+            Reads.Complete(read);
             return true;
         }
-        if (work != _write)
+        if (!_writer.Complete(work))
             return false;
-        var batch = _writing!;
-        _writing = null;
         if (work.Failure is { } failure)
         {
-            Failed = failure;
+            _failed = failure;
             _eventLog.Log(LogEvent.DiskFailed, 3, $"the journal could not be written: {failure.Message}; this member stops");
-            return true;
         }
-        _durableNumber = batch.Number;
-        _durableNeeded = batch.SealedNeeded;
-        Rules.Reached(Rule.SegmentOpened, batch.Opening);
-        if (batch.Opening)
-            _durableOpening = batch.Number;
-        _lastIsEmpty = batch.IsEmptyBatch;
-        Rules.Reached(Rule.EmptyBatchWritten, _lastIsEmpty);
-        _emptyAt = _lastIsEmpty ? Instant.Never : _now + EmptyBatchMicros;
-        Mutants.Swap(Mutant.EmptyBatchLeftOut, ref _emptyAt, Instant.Never);
-        BatchesWritten++;
-#if MUTANTS
-        if (!Mutants.On(Mutant.AcknowledgeBeforeSync))
-#endif
-            Report(batch);
-        FreeSegments();
-        EvictOldChunks();
-        _freeBatches.Push(batch);
         return true;
-    }
-
-    internal void Dispose()
-    {
-        foreach (var s in _ring)
-            s.File.Dispose();
-        foreach (var s in _spares)
-            s.File.Dispose();
-    }
-
-    private static void Report(Batch batch)
-    {
-        foreach (ref readonly var t in batch.Touched)
-            if (t.Ticket > t.Log.Durable)
-                t.Log.Durable = t.Ticket;
-    }
-
-    /// <summary>Gets the current batch, and starts a new one if there is none or the bytes and records do not fit.</summary>
-    internal Batch Gathering(int regionBytes, int records, int variableBytes = 0)
-    {
-        _isDeferrable = false;
-        if (_gathering is { } open)
-        {
-            if (open.OpCount == 0 || open.LengthWith(regionBytes, Batch.OpBytes * records + variableBytes) <= _batchLimit)
-                return open;
-            Close(open);
-        }
-        var batch = _freeBatches.Count > 0 ? _freeBatches.Pop() : new Batch();
-        ulong number = _nextNumber++;
-        batch.Begin(number, Table.Trim(number));
-        batch.Chunk = _recent.Begin(number, 16 * 1024);
-        batch.Start = batch.Chunk.Used;
-        batch.FrontHeaderBytes = FrontHeaderBytes;
-        ref var place = ref Table.Add(number);
-        place.Chunk = batch.Chunk;
-        place.ChunkAt = batch.RegionStart;
-        return _gathering = batch;
-    }
-
-    /// <summary>Appends space for one entry to the batch's region.</summary>
-    internal Span<byte> TakeRegion(Batch batch, int bytes)
-    {
-        int at = batch.RegionStart + batch.RegionLength;
-        if (at + bytes > batch.Chunk.Bytes.Length)
-        {
-            MoveToLarger(batch, batch.FrontHeaderBytes, batch.FrontHeaderBytes + batch.RegionLength + bytes);
-            at = batch.RegionStart + batch.RegionLength;
-        }
-        batch.RegionLength += bytes;
-        batch.Chunk.Used = batch.RegionStart + batch.RegionLength;
-        return batch.Chunk.Bytes.AsSpan(at, bytes);
-    }
-
-    /// <summary>Queues a full batch for writing, and reserves space after it for its headers.</summary>
-    private void Close(Batch batch)
-    {
-        batch.Limit = Math.Min(batch.Chunk.Bytes.Length, batch.Start + batch.LengthBound);
-        batch.Chunk.Used = batch.Limit;
-        _closed.Enqueue(batch);
-        _gathering = null;
-    }
-
-    /// <summary>Moves a batch to its own chunk of twice its size, so that it rarely has to move again.</summary>
-    private void MoveToLarger(Batch batch, int frontRoom, int bytes)
-    {
-        var region = batch.Chunk.Bytes.AsSpan(batch.RegionStart, batch.RegionLength);
-        var chunk = _recent.Larger(batch.Number, Math.Max(bytes, Math.Min(bytes * 2, _batchLimit)) + 4 * Limits.BlockBytes);
-        region.CopyTo(chunk.Bytes.AsSpan(frontRoom));
-        if (batch.Chunk.LastBatch == batch.Number)
-            batch.Chunk.Used = batch.Start;
-        batch.Chunk = chunk;
-        batch.Start = batch.Limit = 0;
-        batch.FrontHeaderBytes = frontRoom;
-        chunk.Used = frontRoom + batch.RegionLength;
-        ref var place = ref Table[batch.Number];
-        place.Chunk = chunk;
-        place.ChunkAt = batch.RegionStart;
-    }
-
-    private void BeginEmptyBatch()
-    {
-        _emptyAt = Instant.Never;
-        Gathering(0, 0).IsEmptyBatch = true;
     }
 
     /// <summary>
     /// Evicts durable batches until at most <paramref name="max"/> bytes stay cached, for a caller that is about to copy the member's
     /// memory.
     /// </summary>
-    public void TrimCache(long max)
-    {
-        while (!IsInMemory && _recent.TakeOld(_durableNumber, max) is { } chunk)
-        {
-            DetachChunk(chunk);
-            _recent.ReuseEmptied(chunk);
-        }
-    }
+    public void TrimCache(long max) => _cache.Trim(DurableNumber, max);
 
-    private void EvictOldChunks()
-    {
-        ulong dispensable = IsInMemory ? Table.Trim(_durableNumber + 1) - 1 : _durableNumber;
-        while (_recent.TakeOld(dispensable, IsInMemory ? 0 : _recent.Limit) is { } chunk)
-        {
-            DetachChunk(chunk);
-            _recent.Reuse(chunk);
-        }
-    }
+    /// <summary>Starts a clean shutdown: all batches are written without delay, followed by the empty batch (§1.6).</summary>
+    internal void BeginClose() => _writer.BeginClose();
 
-    private void DetachChunk(Chunk chunk)
-    {
-        for (ulong n = Math.Max(chunk.FirstBatch, Table.First); n <= chunk.LastBatch && n < Table.End; n++)
-        {
-            ref var place = ref Table[n];
-            if (place.Chunk == chunk)
-                place.Chunk = null;
-        }
-    }
+    internal void Dispose() => Ring.CloseFiles();
 }

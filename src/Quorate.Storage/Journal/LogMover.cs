@@ -22,7 +22,7 @@ internal sealed class LogMover(Journal journal)
             if (_waiting[i].ContinueMove())
                 _waiting.RemoveAt(i);
         // The next segment resets ReleasesSurplus, so these moves cannot keep causing each other.
-        if (journal.ReleasesSurplus && !journal.LowSpace && journal.EndOfOldest > _vacatedUpTo)
+        if (journal.Ring.ReleasesSurplus && !journal.LowSpace && journal.Ring.EndOfOldest > _vacatedUpTo)
             VacateOldest();
     }
 
@@ -50,16 +50,16 @@ internal sealed class LogMover(Journal journal)
     /// <summary>Moves the small and the stuck logs out of the oldest segment, if at least two segments follow it.</summary>
     public void VacateOldest()
     {
-        if (journal.Segments.Ring < 3)
+        if (journal.Ring.UsedCount < 3)
             return;
-        _vacatedUpTo = journal.EndOfOldest;
+        _vacatedUpTo = journal.Ring.EndOfOldest;
         SelectSmallLogs();
         foreach (var log in _small)
             if (log.OldestBatch() <= _vacatedUpTo)
                 log.Move(_vacatedUpTo);
         foreach (var log in journal.Partitions)
         {
-            if (_small.Contains(log) || log.IsMoving || !journal.PinsOldest(log.OldestBatch()) || !log.IsStuck())
+            if (_small.Contains(log) || log.IsMoving || !journal.Ring.PinsOldest(log.OldestBatch()) || !log.IsStuck())
                 continue;
             bool moves = journal.Snapshots?.IsWriting(log.Number) != true; // a snapshot in progress frees more than a move would
             Mutants.Swap(Mutant.StuckLogStays, ref moves, false);

@@ -93,11 +93,7 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
                 file.Sync();
                 IsWriting = false;
             }
-            disk.Rename(part, path);
-#if MUTANTS
-            if (!Mutants.On(Mutant.SegmentUsedUnnamed))
-#endif
-                disk.SyncDirectory(folder);
+            RenameDurably(disk, part, path);
         }
         catch (DiskException)
         {
@@ -106,6 +102,16 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
             throw;
         }
         Created = new Segment(number, path, file, length);
+    }
+
+    private void RenameDurably(IDisk disk, string part, string path)
+    {
+        disk.Rename(part, path);
+#if MUTANTS
+        if (Mutants.On(Mutant.SegmentUsedUnnamed))
+            return;
+#endif
+        disk.SyncDirectory(folder);
     }
 
     private static void Remove(IDisk disk, string part)

@@ -12,10 +12,9 @@ internal sealed partial class JournalRecovery
 #if MUTANTS
         if (Mutants.On(Mutant.RecoveryTrustsCache))
             return;
-        if (!Mutants.On(Mutant.HighestNotWrittenAgain))
 #endif
-            if (Highest > 0 && _scan.Found.TryGetValue(Named, out var named) && named.Header.Checksum == NamedChecksum)
-                WriteAgain(named);
+        if (Highest > 0 && _scan.Found.TryGetValue(Named, out var named) && named.Header.Checksum == NamedChecksum)
+            WriteAgain(named);
         Rules.Reached(Rule.HighestMadeDurable, Highest > 0);
         foreach (var segment in _segments)
             segment.File.Sync();
@@ -24,6 +23,10 @@ internal sealed partial class JournalRecovery
 
     private void WriteAgain(FoundBatch batch)
     {
+#if MUTANTS
+        if (Mutants.On(Mutant.HighestNotWrittenAgain))
+            return;
+#endif
         if (!batch.IsVerified)
             _scan.Verify(batch);
         if (!batch.RegionIntact)

@@ -144,10 +144,8 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
                 number = found.Header.Previous;
                 expected = found.Header.PreviousChecksum;
                 checksumKnown = true;
-#if MUTANTS
-                if (Mutants.On(Mutant.CutReadAgain))
-                    (number, checksumKnown) = (found.Header.Number - 1, false);
-#endif
+                Mutants.Swap(Mutant.CutReadAgain, ref number, found.Header.Number - 1);
+                Mutants.Swap(Mutant.CutReadAgain, ref checksumKnown, false);
                 continue;
             }
             Rules.Reached(Rule.BatchWithoutHeader);
@@ -179,7 +177,9 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
             _scan.Verify(f);
             if (f.RegionIntact)
                 continue;
-            (TopIsTorn, Named, NamedChecksum) = (true, f.Header.Previous, f.Header.PreviousChecksum);
+            TopIsTorn = true;
+            Named = f.Header.Previous;
+            NamedChecksum = f.Header.PreviousChecksum;
             return;
         }
     }

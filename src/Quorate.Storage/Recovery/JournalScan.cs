@@ -121,7 +121,8 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
                 continue;
             if (again.Checksum != h.Checksum)
                 continue;
-            (h.Ops, batch.IsUnloaded) = (again.Ops, false);
+            h.Ops = again.Ops;
+            batch.IsUnloaded = false;
             return;
         }
         throw new StorageRefusal(

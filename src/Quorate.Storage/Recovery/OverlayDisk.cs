@@ -154,7 +154,8 @@ internal sealed class OverlayDisk(IDisk disk) : IDisk, IDisposable
                 _blocks.Remove(block);
             if (_blocks.TryGetValue(length / Limits.BlockBytes, out byte[]? cut))
                 cut.AsSpan((int)(length % Limits.BlockBytes)).Clear();
-            (Length, _belowLength) = (length, Math.Min(_belowLength, length));
+            Length = length;
+            _belowLength = Math.Min(_belowLength, length);
         }
 
         private void ReadBelow(long offset, Span<byte> into)

@@ -41,7 +41,9 @@ internal sealed class BodyStream
                 return Gone; // the store logs the damage
             if (_current is not null)
                 _store.EndRead(_current);
-            (_current, _next) = (block = next, null);
+            block = next;
+            _current = next;
+            _next = null;
             if (block.At + block.Length < _file.Bytes)
                 _next = _store.BeginRead(this, _file, block.At + block.Length, block.Number + 1);
         }

@@ -23,14 +23,7 @@ internal sealed partial class SnapshotStore
                 _reserveBytes = _reserve.Length;
             }
             else if (StorePaths.TrySnapshot(name, out int partition, out long index, out ulong term, out bool installed))
-            {
-                var file = _disk.Open(path, create: false);
-#if MUTANTS
-                if (!Mutants.On(Mutant.RecoveryTrustsCache))
-#endif
-                    file.Sync();
-                _candidates.Add(new Candidate(path, partition, index, term, installed, file));
-            }
+                _candidates.Add(new Candidate(path, partition, index, term, installed, OpenSynced(path)));
         }
         _candidates.Sort(static (a, b) => a.Partition != b.Partition ? a.Partition.CompareTo(b.Partition) : b.Index.CompareTo(a.Index));
     }
@@ -38,7 +31,7 @@ internal sealed partial class SnapshotStore
     /// <summary>
     /// Chooses each partition's newest intact file that is either local or named by a durable switch, and deletes the others.
     /// </summary>
-    internal void Choose(List<StorageDamage> damage, ReplicaAssignments assignments)
+    internal void Choose(List<StorageDamage> damage, ReplicaAssignments assignments, RecoveryOpening opening)
     {
         foreach (var c in _candidates)
             if (assignments.IsOver(c.Partition))
@@ -62,7 +55,7 @@ internal sealed partial class SnapshotStore
             if (chosen is not null && chosen.Identity.Index < log.Map.BeginIndex)
                 chosen = null;
             if (chosen is not null)
-                Use(chosen, log);
+                Use(chosen, log, opening);
             else if (log.Map.BeginIndex > 0)
             {
                 log.BaseLost = true;
@@ -84,6 +77,17 @@ internal sealed partial class SnapshotStore
             foreach (var c in rest)
                 Remove(c);
         }
+    }
+
+    private IDiskFile OpenSynced(string path)
+    {
+        var file = _disk.Open(path, create: false);
+#if MUTANTS
+        if (Mutants.On(Mutant.RecoveryTrustsCache))
+            return file;
+#endif
+        file.Sync();
+        return file;
     }
 
     private static SnapshotFile? Validate(Candidate c, PartitionLog log, ref StorageDamage? bad)
@@ -115,7 +119,7 @@ internal sealed partial class SnapshotStore
         return new SnapshotFile(0, c.Partition, identity, c.Path, c.Installed, c.File, check.Bytes) { Configuration = check.Configuration };
     }
 
-    private void Use(SnapshotFile chosen, PartitionLog log)
+    private void Use(SnapshotFile chosen, PartitionLog log, RecoveryOpening opening)
     {
         var file = new SnapshotFile(
             _nextToken++,
@@ -134,9 +138,9 @@ internal sealed partial class SnapshotStore
         // The snapshot's state is committed. If the log falls short of it or contradicts it, the member stopped during an install: the
         // snapshot covers the entries below it, and those above it come from no valid leader.
         if (!log.Map.Matches(at.Index, at.Term))
-            _journal.SwitchAtOpening(log.Number, at, file.Configuration);
+            opening.Switch(log, at, file.Configuration);
         else if (log.Facts.Mark.Count > 0 && log.Facts.Mark[0].Index <= at.Index)
-            _journal.BeginAtOpening(log.Number, at); // the snapshot covers the damaged entries below it
+            opening.BeginAt(log, at); // the snapshot covers the damaged entries below it
         log.SetNewestSnapshot(at, log.Map.IsEmpty ? log.WrittenMark : 0);
     }
 

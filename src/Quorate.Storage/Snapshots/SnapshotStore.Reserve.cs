@@ -35,16 +35,15 @@ internal sealed partial class SnapshotStore
 
     private long ReserveSlack => Math.Min(64L * 1024 * 1024, _options.SegmentBytes);
 
-#if MUTANTS
-    private long ReserveNeeded =>
-        Mutants.On(Mutant.ReserveAsLastSnapshot)
-            ? _files.Count == 0
-                ? ReserveSlack
-                : _files.Max(static f => f.Bytes)
-            : _largestState + ReserveSlack;
-#else
-    private long ReserveNeeded => _largestState + ReserveSlack;
-#endif
+    private long ReserveNeeded
+    {
+        get
+        {
+            long bytes = _largestState + ReserveSlack;
+            Mutants.Run(Mutant.ReserveAsLastSnapshot, () => bytes = _files.Count == 0 ? ReserveSlack : _files.Max(static f => f.Bytes));
+            return bytes;
+        }
+    }
 
     private bool TakeReserve(bool own)
     {
@@ -65,7 +64,7 @@ internal sealed partial class SnapshotStore
             inUse |= s.FromReserve;
         if (_reserve is not null && _reserveBytes >= ReserveNeeded && _becoming is null)
         {
-            _journal.ReserveShort = false;
+            _journal.Ring.ReserveShort = false;
             _reserveRetryAt = Instant.Never;
             return;
         }
@@ -90,22 +89,20 @@ internal sealed partial class SnapshotStore
         if (work.Failure is null)
         {
             _reserveBytes = work.Bytes;
-            _journal.ReserveShort = false;
+            _journal.Ring.ReserveShort = false;
             return;
         }
         _reserveBytes = work.Reached; // the previous size may be that of another file
         Rules.Reached(Rule.ReserveNotGrown);
-        if (!_journal.ReserveShort)
+        if (!_journal.Ring.ReserveShort)
             _eventLog.Log(
                 LogEvent.NoRoom,
                 2,
                 $"the disk space reserved for snapshots cannot be increased to {work.Bytes} bytes: {work.Failure.Message}"
             );
-        _journal.ReserveShort = _reserve is null || _reserveBytes < ReserveNeeded;
-#if MUTANTS
-        if (Mutants.On(Mutant.ReserveUngrown))
-            _journal.ReserveShort = false;
-#endif
+        bool isShort = _reserve is null || _reserveBytes < ReserveNeeded;
+        Mutants.Swap(Mutant.ReserveUngrown, ref isShort, false);
+        _journal.Ring.ReserveShort = isShort;
         _reserveRetryAt = _growAt + ReserveRetryMicros;
     }
 

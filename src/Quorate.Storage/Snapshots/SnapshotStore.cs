@@ -222,7 +222,8 @@ internal sealed partial class SnapshotStore
     public SnapshotCounts Totals { get; } = new();
 
     /// <summary>Records a gathered switch to this snapshot. The files that it replaces are retired once the switch is durable.</summary>
-    internal void Switched(int partition, in BodyHandle body) => _switching.Add((partition, body.Token, _journal.Current?.Number ?? 0));
+    internal void Switched(int partition, in BodyHandle body) =>
+        _switching.Add((partition, body.Token, _journal.Batches.Current?.Number ?? 0));
 
     internal void Poll(Instant now)
     {
@@ -230,11 +231,10 @@ internal sealed partial class SnapshotStore
             PollSinks(now);
         for (int i = _switching.Count - 1; i >= 0; i--)
         {
-#if MUTANTS
-            if (!Mutants.On(Mutant.SnapshotReplacedEarly))
-#endif
-                if (_switching[i].Batch > _journal.DurableNumber)
-                    continue;
+            bool isDurable = _switching[i].Batch <= _journal.DurableNumber;
+            Mutants.Swap(Mutant.SnapshotReplacedEarly, ref isDurable, true);
+            if (!isDurable)
+                continue;
             Rules.Reached(Rule.SnapshotReplacedBySwitch);
             if (FileOf(new BodyHandle(default, _switching[i].Token, 0)) is { } file)
                 Replace(file);

@@ -23,7 +23,7 @@ internal sealed class SnapshotTiming
         bool isQuiet = EndsQuietPeriod(now, applied) && committed - applied <= QuietEntries;
         if (isQuiet)
         {
-            journal.ReleasesSurplus |= applied - _appliedWhenQuiet > ShortReplay; // a burst has ended
+            journal.Ring.ReleasesSurplus |= applied - _appliedWhenQuiet > ShortReplay; // a burst has ended
             _appliedWhenQuiet = applied;
         }
         if (!log.SnapshotDue(stateBytes, isEarly: isQuiet && applied - snapshot > ShortReplay))
@@ -44,7 +44,8 @@ internal sealed class SnapshotTiming
         bool isQuiet = applied - _appliedAtStart <= QuietEntries;
         if (isQuiet && now.Micros - _periodStart < PeriodMicros)
             return false;
-        (_periodStart, _appliedAtStart) = (now.Micros, applied);
+        _periodStart = now.Micros;
+        _appliedAtStart = applied;
         return isQuiet;
     }
 }

@@ -61,11 +61,7 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
             throw new DiskException(DiskFailure.Broken, reason);
         Sink.File!.Truncate(bytes);
         Sink.File.Sync();
-        disk.Rename(part, Path);
-#if MUTANTS
-        if (!Mutants.On(Mutant.SnapshotUnnamed))
-#endif
-            disk.SyncDirectory(folder);
+        RenameDurably(disk);
 #if MUTANTS
         if (Mutants.On(Mutant.SnapshotUsedUnread) || Mutants.On(Mutant.SnapshotNotReadBack))
         {
@@ -87,6 +83,16 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
                 DiskFailure.Broken,
                 FormattableString.Invariant($"{Path}: the snapshot failed verification at offset {Check.BadOffset}")
             );
+    }
+
+    private void RenameDurably(IDisk disk)
+    {
+        disk.Rename(part, Path);
+#if MUTANTS
+        if (Mutants.On(Mutant.SnapshotUnnamed))
+            return;
+#endif
+        disk.SyncDirectory(folder);
     }
 }
 

@@ -39,13 +39,13 @@ internal sealed class SyncScheduler(Member member, MemberFrontends frontends, Fi
     private void UpdateThrottle()
     {
         var journal = member.Store.Journal;
-        if (journal.Segments.Spare >= Journal.MinSpares)
+        if (journal.Segments.Spare >= SegmentRing.MinSpares)
             _writtenWithSpares = journal.BytesWritten;
         bool isUrgent = journal.LowSpace || journal.BytesWritten - _writtenWithSpares > member.Options.Storage.SegmentBytes / 4 * 3;
         isUrgent |= journal.Segments.Spare == 0 || member.Store.Snapshots.IsAwaited;
         // The mapped store shares the background thread, and its journal does not set the pace.
         if (member.Store.Mapped is { } mapped)
-            isUrgent |= mapped.Snapshots.IsBusy || mapped.Journal.Segments.Spare < Journal.MinSpares;
+            isUrgent |= mapped.Snapshots.IsBusy || mapped.Journal.Segments.Spare < SegmentRing.MinSpares;
         var pace = frontends.Backups.HasClients ? BackgroundPace.Backup : BackgroundPace.Routine;
         disk.Background.Update(isUrgent ? BackgroundPace.Urgent : pace, journal.BytesWritten);
     }

@@ -3,17 +3,28 @@ using System.Globalization;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Reads entries from the cache at once, and others through an <see cref="EntryFetch"/>. Only recovery waits for the disk.
+/// Reads the entries of one log: cached ones at once, and others through an <see cref="EntryFetch"/>. Only recovery waits for the disk.
 /// </summary>
-internal sealed partial class PartitionLog
+internal sealed class EntryReader(
+    int partition,
+    int readAheadBytes,
+    BatchTable table,
+    JournalReads reads,
+    EntryIndex log,
+    StagedEntries stagedEntries
+)
 {
     private const int MaxLoggedDamage = 64;
+
     private readonly List<Position> _loggedDamage = []; // damaged records that were already logged
 
-    public EntryRead Read(long index, out EntryView entry)
+    public int ReadAheadBytes => readAheadBytes;
+
+    /// <summary>Reads an entry of the log, or a staged entry (storage.md §1.4), from the cache.</summary>
+    public EntryRead Read(long index, bool staged, out EntryView entry)
     {
         entry = default;
-        return TryLocate(index, staged: false, out var position, out ulong term) ? Read(position, index, term, out entry) : EntryRead.Gone;
+        return TryLocate(index, staged, out var position, out ulong term) ? Read(position, index, term, out entry) : EntryRead.Gone;
     }
 
     /// <summary>Determines whether the range can be read without the disk.</summary>
@@ -21,7 +32,7 @@ internal sealed partial class PartitionLog
     {
         for (long i = first; i <= last; i++)
         {
-            if (!TryLocate(i, staged: false, out var position, out _) || position.IsDamaged)
+            if (!log.TryLocate(i, out var position, out _) || position.IsDamaged)
                 continue;
             if (LocationOf(position) is { Chunk: null, Segment: not null })
                 return false;
@@ -29,15 +40,8 @@ internal sealed partial class PartitionLog
         return true;
     }
 
-    /// <summary>Reads a staged entry (storage.md §1.4).</summary>
-    public EntryRead ReadStaged(long index, out EntryView entry)
-    {
-        entry = default;
-        return TryLocate(index, staged: true, out var position, out ulong term) ? Read(position, index, term, out entry) : EntryRead.Gone;
-    }
-
     /// <summary>Reads an entry with a blocking call, for recovery and offline tools.</summary>
-    internal bool TryReadNow(long index, out EntryView entry, bool staged = false)
+    public bool TryReadNow(long index, bool staged, out EntryView entry)
     {
         entry = default;
         if (!TryLocate(index, staged, out var position, out ulong term))
@@ -46,47 +50,28 @@ internal sealed partial class PartitionLog
         if (read != EntryRead.Later)
             return read == EntryRead.Here;
         ref var place = ref LocationOf(position);
-        var record = new byte[EntryRecord.BytesOf(PayloadBytesOf(index, staged))];
+        var record = new byte[RecordBytesOf(index, staged)];
         return position.Offset + record.Length <= place.RegionLength
             && JournalScan.TryRead(place.Segment!.File, place.RegionAt + position.Offset, record)
-            && TryView(record, Number, index, term, out entry);
+            && TryView(record, index, term, out entry);
     }
-
-    internal ref BatchLocation LocationOf(Position position) => ref _journal.Table[_journal.Table.NumberOf(position.Batch)];
-
-    internal void Submit(ReadEntriesWork work) => _journal.Submit(work);
 
     /// <summary>Finds the position and term of an entry, or returns false if the log does not have it.</summary>
-    internal bool TryLocate(long index, bool staged, out Position position, out ulong term)
-    {
-        (position, term) = (default, 0);
-        if (!staged)
-        {
-            if (index <= Map.BeginIndex || !Map.TryTermOf(index, out term))
-                return false;
-            position = _positions[index];
-            return true;
-        }
-        if (StagedWith(index) is not { } run)
-            return false;
-        (position, term) = (run.Positions[(int)(index - run.First)], run.Term);
-        return true;
-    }
+    public bool TryLocate(long index, bool staged, out Position position, out ulong term) =>
+        staged ? stagedEntries.TryLocate(index, out position, out term) : log.TryLocate(index, out position, out term);
 
-    /// <summary>Gets the payload size of an entry that <see cref="TryLocate"/> finds.</summary>
-    internal int PayloadBytesOf(long index, bool staged) =>
-        staged && StagedWith(index) is { } run ? run.Lengths[(int)(index - run.First)] : (int)Map.BytesOf(index, index);
+    public ref BatchLocation LocationOf(Position position) => ref table.LocationOf(position);
 
-    private StagedRun? StagedWith(long index)
-    {
-        foreach (var run in _staged)
-            if (index >= run.First && index < run.First + run.Positions.Count)
-                return run;
-        return null;
-    }
+    /// <summary>Gets the stored size of an entry that <see cref="TryLocate"/> finds.</summary>
+    public int RecordBytesOf(long index, bool staged) =>
+        EntryRecord.BytesOf(
+            staged && stagedEntries.RunWith(index) is { } run ? run.Lengths[(int)(index - run.First)] : (int)log.Map.BytesOf(index, index)
+        );
+
+    public void Submit(ReadEntriesWork work) => reads.Submit(work);
 
     /// <summary>Parses and verifies a record. Returns false if it is damaged or belongs to another entry.</summary>
-    internal static bool TryView(ReadOnlySpan<byte> record, int partition, long index, ulong term, out EntryView entry)
+    public bool TryView(ReadOnlySpan<byte> record, long index, ulong term, out EntryView entry)
     {
         entry = default;
         if (
@@ -109,7 +94,7 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Logs the file and offset of a damaged record, once (storage.md §2.1).</summary>
-    internal void LogDamagedEntry(long index, Position position)
+    public void LogDamagedEntry(long index, Position position)
     {
         if (_loggedDamage.Contains(position))
             return;
@@ -117,11 +102,11 @@ internal sealed partial class PartitionLog
             _loggedDamage.RemoveAt(0);
         _loggedDamage.Add(position);
         ref var place = ref LocationOf(position);
-        _journal.LogDamage(
+        reads.LogDamage(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{NameOf(Number)}: entry {index} was damaged after it was written: "
-                    + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {_journal.Table.NumberOf(position.Batch)}"
+                $"{PartitionLog.NameOf(partition)}: entry {index} was damaged after it was written: "
+                    + $"file {place.Segment?.Path}, offset {place.RegionAt + position.Offset}, batch {table.NumberOf(position.Batch)}"
             )
         );
     }
@@ -135,7 +120,7 @@ internal sealed partial class PartitionLog
         if (place.Chunk is not { } chunk)
             return place.Segment is null ? EntryRead.Gone : EntryRead.Later;
         var record = chunk.Bytes.AsSpan(place.ChunkAt + (int)position.Offset);
-        if (!EntryRecord.TryReadHead(record, Number, index, out int length, out uint checksum, out var kind))
+        if (!EntryRecord.TryReadHead(record, partition, index, out int length, out uint checksum, out var kind))
             return EntryRead.Gone;
         entry = new EntryView
         {

@@ -7,7 +7,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class EntryFetch : IEntrySource
 {
-    private readonly PartitionLog _log;
+    private readonly EntryReader _reader;
     private ReadEntriesWork _work;
     private readonly bool _staged;
     private (Position Position, int At)[] _entries = [];
@@ -15,10 +15,13 @@ internal sealed class EntryFetch : IEntrySource
     private int _count;
 
     public EntryFetch(PartitionLog log, bool staged = false)
+        : this(log.Reader, staged) { }
+
+    public EntryFetch(EntryReader reader, bool staged)
     {
-        _log = log;
+        _reader = reader;
         _staged = staged;
-        _work = new ReadEntriesWork(this, log.ReadAheadBytes);
+        _work = new ReadEntriesWork(this, reader.ReadAheadBytes);
     }
 
     /// <summary>Gets whether a read is in progress. No other range can be started until it completes.</summary>
@@ -46,7 +49,7 @@ internal sealed class EntryFetch : IEntrySource
         if (_work.Pieces.Length == 0)
             return;
         IsReading = true;
-        _log.Submit(_work);
+        _reader.Submit(_work);
     }
 
     public EntryRead Read(long index, out EntryView entry)
@@ -54,7 +57,7 @@ internal sealed class EntryFetch : IEntrySource
         entry = default;
         if (
             Covers(index)
-            && _log.TryLocate(index, _staged, out var position, out ulong term)
+            && _reader.TryLocate(index, _staged, out var position, out ulong term)
             && _entries[index - _first] is var held
             && held.At >= 0
             && held.Position == position
@@ -62,20 +65,12 @@ internal sealed class EntryFetch : IEntrySource
         {
             if (IsReading)
                 return EntryRead.Later;
-            if (
-                PartitionLog.TryView(
-                    _work.Bytes.AsSpan(held.At, EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged))),
-                    _log.Number,
-                    index,
-                    term,
-                    out entry
-                )
-            )
+            if (_reader.TryView(_work.Bytes.AsSpan(held.At, _reader.RecordBytesOf(index, _staged)), index, term, out entry))
                 return EntryRead.Here;
-            _log.LogDamagedEntry(index, position);
+            _reader.LogDamagedEntry(index, position);
             return EntryRead.Gone;
         }
-        return _staged ? _log.ReadStaged(index, out entry) : _log.Read(index, out entry);
+        return _reader.Read(index, _staged, out entry);
     }
 
     /// <summary>Forgets the range if its buffer has grown beyond the specified size and is not being read into.</summary>
@@ -83,7 +78,9 @@ internal sealed class EntryFetch : IEntrySource
     {
         if (IsReading || _work.Bytes.Length <= max)
             return;
-        (_work, _entries, _count) = (new ReadEntriesWork(this, _log.ReadAheadBytes), [], 0);
+        _work = new ReadEntriesWork(this, _reader.ReadAheadBytes);
+        _entries = [];
+        _count = 0;
     }
 
     /// <summary>Completes the read. Each record's checksum later shows whether it succeeded.</summary>
@@ -96,10 +93,10 @@ internal sealed class EntryFetch : IEntrySource
 
     private (Position Position, int At) Locate(long index)
     {
-        if (!_log.TryLocate(index, _staged, out var position, out _) || position.IsDamaged)
+        if (!_reader.TryLocate(index, _staged, out var position, out _) || position.IsDamaged)
             return (Position.Damaged, -1);
-        int bytes = EntryRecord.BytesOf(_log.PayloadBytesOf(index, _staged));
-        ref var place = ref _log.LocationOf(position);
+        int bytes = _reader.RecordBytesOf(index, _staged);
+        ref var place = ref _reader.LocationOf(position);
         if (place.Chunk is { } chunk)
         {
             int at = _work.Take(bytes);

@@ -7,6 +7,15 @@ internal readonly record struct Position(uint Batch, uint Offset)
     public static Position Damaged { get; } = new(0, uint.MaxValue);
 
     public bool IsDamaged => Offset == uint.MaxValue;
+
+    /// <summary>Returns the position and payload size of an entry that recovery found.</summary>
+    public static (Position Position, int Length) In(in Extent extent, long index)
+    {
+        if (extent.Bytes is not { } bytes)
+            return (Damaged, 0);
+        int at = extent.Skip + (int)(index - extent.First);
+        return (new Position((uint)extent.Batch, bytes.Offsets[at]), bytes.Lengths[at]);
+    }
 }
 
 /// <summary>

@@ -4,35 +4,35 @@ namespace Quorate.Storage;
 /// Validates a core's write before any of it is gathered. An invalid write closes only its own partition (partitions.md §5), and leaves the
 /// shared batch untouched.
 /// </summary>
-internal sealed partial class PartitionLog
+internal static class WriteChecks
 {
-    private void Check(in OutboxAction persist, ReadOnlySpan<Entry> entries)
+    /// <summary>Throws <see cref="InvariantException"/> if the write is invalid.</summary>
+    /// <param name="map">The log that the write changes: the main log, or the record log.</param>
+    public static void Validate(in OutboxAction persist, ReadOnlySpan<Entry> entries, LogMap map, bool baseLost, int maxEntryBytes)
     {
         long first = persist.First;
         switch (persist.Persist)
         {
             case PersistKind.Append:
-                Invariant.That(first <= Map.Last + 1 && first > Map.BeginIndex, "AnAppendJoinsTheLog");
+                Invariant.That(first <= map.Last + 1 && first > map.BeginIndex, "AnAppendJoinsTheLog");
                 break;
             case PersistKind.Put:
-                Invariant.That(first <= Map.Last + 1 && first > Map.BeginIndex, "APutLeavesNoHole");
+                Invariant.That(first <= map.Last + 1 && first > map.BeginIndex, "APutLeavesNoHole");
                 break;
             case PersistKind.Stamp:
-                Invariant.That(first > Map.BeginIndex && persist.Last <= Map.Last && first <= persist.Last, "AStampNamesEntriesOfTheLog");
+                Invariant.That(first > map.BeginIndex && persist.Last <= map.Last && first <= persist.Last, "AStampNamesEntriesOfTheLog");
                 break;
             case PersistKind.Switch when !persist.Snapshot.IsNone:
                 // If the state is lost, any intact snapshot is better, but the log must then be emptied.
-                Invariant.That(persist.Snapshot.Index >= Map.BeginIndex || (BaseLost && !persist.KeepTail), "TheBeginOfALogNeverFalls");
+                Invariant.That(persist.Snapshot.Index >= map.BeginIndex || (baseLost && !persist.KeepTail), "TheBeginOfALogNeverFalls");
                 break;
             case PersistKind.LogBegin:
-                Invariant.That(first >= Map.BeginIndex, "TheBeginOfALogNeverFalls");
+                Invariant.That(first >= map.BeginIndex, "TheBeginOfALogNeverFalls");
                 break;
             case PersistKind.Record:
-                long last = _journal.Partition(Number | RecordsBit).Map.Last;
-                Invariant.That(first == last + 1, "RecordsHaveNoGap", $"{first} behind {last}");
+                Invariant.That(first == map.Last + 1, "RecordsHaveNoGap", $"{first} behind {map.Last}");
                 break;
             case PersistKind.RecordsFrom:
-                var map = _journal.Partition(Number | RecordsBit).Map;
                 Invariant.That(
                     first > map.BeginIndex && first <= map.Last + 1,
                     "RecordsGoInOrder",
@@ -48,6 +48,6 @@ internal sealed partial class PartitionLog
                 break;
         }
         foreach (ref readonly var entry in entries)
-            Invariant.That(entry.Payload.Length <= _journal.Options.MaxEntryBytes, "AnEntryIsWithinMaxEntryBytes");
+            Invariant.That(entry.Payload.Length <= maxEntryBytes, "AnEntryIsWithinMaxEntryBytes");
     }
 }
