@@ -7,7 +7,7 @@ namespace Samples.Tests;
 public class SampleTests
 {
     [Fact]
-    public async Task One_instance_leads_and_when_it_is_killed_the_other()
+    public async Task One_instance_leads_and_the_other_takes_over_when_it_is_killed()
     {
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
@@ -21,7 +21,7 @@ public class SampleTests
     }
 
     [Fact]
-    public async Task Instances_share_out_the_shards_when_one_comes_and_when_one_is_killed()
+    public async Task Instances_divide_the_shards_again_when_one_joins_or_is_killed()
     {
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
@@ -38,7 +38,7 @@ public class SampleTests
     }
 
     [Fact]
-    public async Task People_chat_and_see_who_is_there()
+    public async Task Chat_users_exchange_messages_and_see_each_other_online()
     {
         await using var cluster = QuorateInMemory.Start(out string address);
         var quorate = ("quorate", address + ";sessionTimeout=00:00:02");
@@ -84,7 +84,7 @@ public class SampleTests
     }
 
     [Fact]
-    public async Task Interest_is_paid_once_by_whoever_is_there_and_by_nobody_without_the_lock()
+    public async Task Interest_is_paid_once_and_only_by_the_holder_of_the_lock()
     {
         await using var cluster = QuorateInMemory.Start(out string address);
         string file = Path.Combine(Directory.CreateTempSubdirectory("quorate-samples-tests-").FullName, "bank.db");

@@ -23,7 +23,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
     }
 
     [Fact]
-    public async Task What_one_instance_stores_another_reads_and_removes()
+    public async Task An_entry_of_one_instance_is_read_and_removed_by_another()
     {
         IDistributedCache here = (await StartAsync()).GetRequiredService<IDistributedCache>();
         IDistributedCache there = (await StartAsync()).GetRequiredService<IDistributedCache>();
@@ -39,7 +39,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
     }
 
     [Fact]
-    public async Task An_entry_goes_at_its_time_and_a_read_one_stays()
+    public async Task An_entry_expires_by_each_kind_of_expiration()
     {
         var cache = (await StartAsync()).GetRequiredService<IDistributedCache>();
         var soon = TimeSpan.FromMilliseconds(100);
@@ -48,8 +48,8 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
         await cache.SetStringAsync("unread", "x", new Expiring { SlidingExpiration = soon });
         var atMost = new Expiring { SlidingExpiration = TimeSpan.FromHours(1), AbsoluteExpirationRelativeToNow = soon };
         await cache.SetStringAsync("read", "x", atMost);
-        var forEver = new Expiring { AbsoluteExpiration = DateTimeOffset.MaxValue, SlidingExpiration = TimeSpan.MaxValue };
-        await cache.SetStringAsync("kept", "x", forEver);
+        var forever = new Expiring { AbsoluteExpiration = DateTimeOffset.MaxValue, SlidingExpiration = TimeSpan.MaxValue };
+        await cache.SetStringAsync("kept", "x", forever);
         foreach (string name in new[] { "at a time", "after a time", "unread" })
             while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync(name) is not null)
                 await Task.Delay(10);
@@ -91,7 +91,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
     }
 
     [Fact]
-    public async Task Few_reads_are_writes()
+    public async Task Only_few_reads_renew_the_sliding_expiration()
     {
         int renewed = 0;
         using var listener = new ActivityListener
@@ -115,14 +115,14 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
     }
 
     [Fact]
-    public async Task HybridCache_asks_the_source_once_for_all_instances()
+    public async Task HybridCache_calls_the_factory_once_for_all_instances()
     {
         var here = (await StartAsync()).GetRequiredService<HybridCache>();
         var there = (await StartAsync()).GetRequiredService<HybridCache>();
         int asked = 0;
         ValueTask<string> Ask(CancellationToken cancellationToken) => new($"answer {++asked}");
         Assert.Equal("answer 1", await here.GetOrCreateAsync("rates", Ask));
-        // It answers first, and stores then.
+        // HybridCache returns the value before it stores it.
         while (await instances.Member.GetMap<string, byte[]>("cache").GetAsync("rates") is null)
             await Task.Delay(1);
         Assert.Equal("answer 1", await there.GetOrCreateAsync("rates", Ask));
@@ -148,7 +148,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
                 return visits;
             });
         });
-        using var browser = new HttpClient { BaseAddress = new Uri(app.Urls.First()) }; // which keeps its cookies
+        using var browser = new HttpClient { BaseAddress = new Uri(app.Urls.First()) }; // keeps its cookies
         using var other = new HttpClient { BaseAddress = browser.BaseAddress };
         Assert.Equal("1", await browser.GetStringAsync("/"));
         Assert.Equal("2", await browser.GetStringAsync("/"));
@@ -160,7 +160,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
     }
 
     [Fact]
-    public async Task Keys_may_be_of_any_length_and_stay_different()
+    public async Task Keys_of_any_length_stay_distinct()
     {
         var cache = (await StartAsync()).GetRequiredService<IDistributedCache>();
         string key = new('é', 3000);
@@ -183,7 +183,7 @@ public class CacheTests(Instances instances) : IClassFixture<Instances>
             Assert.Null(cache.Get("starved"));
             cache.Set("starved", [1, 2, 3], new Expiring { SlidingExpiration = TimeSpan.FromMilliseconds(400) });
             Assert.Equal([1, 2, 3], cache.Get("starved"));
-            Thread.Sleep(50); // longer than a read need not start it anew
+            Thread.Sleep(50); // long enough for the refresh to renew the entry
             cache.Refresh("starved");
             cache.Set("starved", new ReadOnlySequence<byte>([4, 5]), s_forAnHour);
             Assert.True(cache.TryGet("starved", parts));

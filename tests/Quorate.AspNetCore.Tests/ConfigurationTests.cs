@@ -39,7 +39,7 @@ public class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task They_are_reloaded_when_they_change()
+    public async Task Settings_are_reloaded_when_they_change()
     {
         var map = _instances.Member.GetMap<string, string>("prices");
         await map.SetAsync("Rate", "1");
@@ -60,7 +60,7 @@ public class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_fails_on_a_change_does_not_end_the_following()
+    public async Task A_change_listener_that_throws_does_not_stop_the_reloads()
     {
         var map = _instances.Member.GetMap<string, string>("settings");
         await map.SetAsync("Rate", "1");
@@ -87,7 +87,7 @@ public class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_missing_is_said_in_one_line_unless_it_is_optional()
+    public async Task Missing_settings_are_reported_in_one_line_unless_they_are_optional()
     {
         var without = new ConfigurationManager();
         var missing = Assert.Throws<QuorateConfigurationException>(() => without.AddQuorate());
@@ -107,7 +107,7 @@ public class ConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_first_load_waits_for_members_only_so_long()
+    public async Task The_first_load_waits_for_members_at_most_one_session_timeout()
     {
         await _instances.Member.DisposeAsync();
         using var configuration = new ConfigurationManager();

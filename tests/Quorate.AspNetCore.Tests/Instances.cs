@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.AspNetCore.Tests;
 
-/// <summary>A real member, and instances of an application that share it.</summary>
+/// <summary>Runs a real member, and instances of an application that share it.</summary>
 public sealed class Instances : IAsyncLifetime
 {
     private readonly List<WebApplication> _started = [];
@@ -14,12 +14,12 @@ public sealed class Instances : IAsyncLifetime
 
     public Instances() => Member = QuorateInMemory.Start(out _connectionString);
 
-    /// <summary>The member, and its own client.</summary>
+    /// <summary>Gets the client of the in-memory member. Disposing it stops the member.</summary>
     public QuorateClient Member { get; }
 
     public string ConnectionString => _connectionString;
 
-    /// <summary>As users make one, listening on a free port.</summary>
+    /// <summary>Creates the builder of an instance that listens on a free port.</summary>
     public WebApplicationBuilder Begin()
     {
         var builder = WebApplication.CreateBuilder(["--ConnectionStrings:quorate=" + _connectionString]);

@@ -25,7 +25,7 @@ public class KeyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_one_instance_protects_all_others_read_also_when_all_began_at_once()
+    public async Task All_instances_read_each_others_protected_data_even_if_they_started_together()
     {
         var apps = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => _instances.StartAsync(Begin()))));
         var protectors = apps.Select(a => a.Services.GetRequiredService<IDataProtectionProvider>().CreateProtector("cookies")).ToArray();
@@ -53,7 +53,7 @@ public class KeyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_revoked_key_protects_no_more_and_a_deleted_one_is_gone()
+    public async Task A_revoked_key_is_unusable_and_a_deleted_one_is_gone()
     {
         var services = (await _instances.StartAsync(Begin())).Services;
         string secret = services.GetRequiredService<IDataProtectionProvider>().CreateProtector("cookies").Protect("user 7");
@@ -69,9 +69,9 @@ public class KeyTests : IAsyncLifetime
         Assert.DoesNotContain(manager.GetAllKeys(), k => k.KeyId == key.KeyId);
     }
 
-    /// <summary>As behind a load balancer: the cookie is protected by Data Protection, the rest is in the cache.</summary>
+    /// <summary>Simulates a load balancer. Data Protection protects the cookie, and the cache holds the session.</summary>
     [Fact]
-    public async Task A_session_goes_on_at_another_instance()
+    public async Task A_session_continues_at_another_instance()
     {
         async Task<Uri> StartAsync()
         {
@@ -92,14 +92,14 @@ public class KeyTests : IAsyncLifetime
         }
         Uri one = await StartAsync(),
             two = await StartAsync();
-        using var browser = new HttpClient(); // its cookies are for the host, whatever the port
+        using var browser = new HttpClient(); // its cookies apply to every port of the host
         Assert.Equal("1", await browser.GetStringAsync(one));
         Assert.Equal("2", await browser.GetStringAsync(two));
         Assert.Equal("3", await browser.GetStringAsync(one));
     }
 
     [Fact]
-    public async Task A_large_ring_is_read_while_all_threads_wait()
+    public async Task A_large_key_ring_is_read_while_the_thread_pool_is_starved()
     {
         var app = await _instances.StartAsync(Begin());
         var repository = app.Services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;

@@ -10,7 +10,7 @@ namespace Quorate.AspNetCore.Tests;
 
 public class RateLimiterTests(Instances instances, ITestOutputHelper output) : IClassFixture<Instances>
 {
-    /// <summary>It does not fill while a test runs.</summary>
+    /// <summary>Returns the options of a bucket that is not replenished while a test runs.</summary>
     private static TokenBucketRateLimiterOptions Slow(int tokens, int queue = 0) =>
         new()
         {
@@ -21,7 +21,7 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
         };
 
     [Fact]
-    public async Task All_instances_together_get_so_many()
+    public async Task All_instances_share_one_limit()
     {
         await using var other = QuorateClient.Create(instances.ConnectionString);
         RateLimiter[] limiters = [.. new[] { instances.Member, other, other }.Select(client => client.GetRateLimiter("shared", Slow(200)))];
@@ -53,7 +53,7 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     }
 
     [Fact]
-    public async Task Whoever_is_refused_hears_when_to_come_again()
+    public async Task A_refused_request_reports_when_to_retry()
     {
         var options = Slow(2);
         await using var limiter = instances.Member.GetRateLimiter("refused", options);
@@ -67,7 +67,7 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     }
 
     [Fact]
-    public async Task It_fills_with_time_and_serves_those_who_wait()
+    public async Task The_bucket_is_replenished_and_serves_waiting_requests()
     {
         await using var limiter = instances.Member.GetRateLimiter(
             "filling",
@@ -86,7 +86,7 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     [Theory]
     [InlineData(QueueProcessingOrder.OldestFirst, 2)]
     [InlineData(QueueProcessingOrder.NewestFirst, 0)]
-    public async Task Only_so_many_may_wait(QueueProcessingOrder order, int refused)
+    public async Task The_queue_of_waiting_requests_is_limited(QueueProcessingOrder order, int refused)
     {
         var options = Slow(1, queue: 2);
         options.QueueProcessingOrder = order;
@@ -100,14 +100,14 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     }
 
     [Fact]
-    public async Task Who_gives_up_has_taken_nothing_and_who_waits_for_a_disposed_one_is_refused()
+    public async Task A_canceled_request_takes_nothing_and_disposal_refuses_the_waiting_requests()
     {
         var limiter = instances.Member.GetRateLimiter("given up", Slow(1, queue: 5));
         Assert.True((await limiter.AcquireAsync()).IsAcquired);
-        using var patience = new CancellationTokenSource();
-        var one = limiter.AcquireAsync(1, patience.Token).AsTask();
+        using var cancellation = new CancellationTokenSource();
+        var one = limiter.AcquireAsync(1, cancellation.Token).AsTask();
         var two = limiter.AcquireAsync(1).AsTask();
-        patience.Cancel();
+        cancellation.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => one);
         Assert.Equal(1, limiter.GetStatistics()!.CurrentQueuedCount);
         await limiter.DisposeAsync();
@@ -159,7 +159,7 @@ public class RateLimiterTests(Instances instances, ITestOutputHelper output) : I
     }
 
     [Fact]
-    public async Task Without_members_it_says_so()
+    public async Task An_outage_throws_or_is_decided_as_configured()
     {
         var member = QuorateInMemory.Start(out string connectionString);
         await using var client = QuorateClient.Create(connectionString + ";sessionTimeout=00:00:00.5");

@@ -8,7 +8,7 @@ using Quorate.Wire;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>JAAS files, certificate subjects, and the settings for ZooKeeper's authentication.</summary>
+/// <summary>Tests JAAS files, certificate subjects, and the settings for ZooKeeper's authentication.</summary>
 public sealed class AuthenticationSettingsTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -19,7 +19,7 @@ public class BenchTests
     [InlineData("set1m")]
     [InlineData("set99999999")]
     [InlineData("0")]
-    public void What_is_no_mode_is_none(string text) => Assert.Null(LoadOptions.Parse(text));
+    public void An_unknown_mode_is_not_parsed(string text) => Assert.Null(LoadOptions.Parse(text));
 
     [Fact]
     public void Quantiles_are_within_two_percent()
@@ -45,7 +45,7 @@ public class BenchTests
     }
 
     [Fact]
-    public void The_median_of_an_even_count_lies_between() => Assert.Equal(2.5, LatencyTable.Median([4, 1, 3, 2]));
+    public void The_median_of_an_even_count_is_the_mean_of_the_middle_values() => Assert.Equal(2.5, LatencyTable.Median([4, 1, 3, 2]));
 
     [Theory]
     [InlineData("0..10", 0, 10)]

@@ -4,7 +4,7 @@ using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Judges certificates without a handshake. That keeps the work on one thread, where a planted bug applies.</summary>
+/// <summary>Validates certificates without a handshake. That keeps the work on one thread, where a planted bug applies.</summary>
 public sealed class CertificateChainTests
 {
     [Fact]
@@ -14,17 +14,17 @@ public sealed class CertificateChainTests
         using var members = new Authority("Members", root);
         using var clients = new Authority("Clients", root);
         var identity = TlsIdentity.Read(new TlsFiles(members.Give("own"), Authority: members.File));
-        Assert.Null(WhyNot(members, identity));
-        Assert.NotNull(WhyNot(clients, identity));
-        Assert.NotNull(WhyNot(root, identity));
+        Assert.Null(Validate(members, identity));
+        Assert.NotNull(Validate(clients, identity));
+        Assert.NotNull(Validate(root, identity));
     }
 
-    private static string? WhyNot(Authority issuer, TlsIdentity identity)
+    private static string? Validate(Authority issuer, TlsIdentity identity)
     {
-        using var shown = X509Certificate2.CreateFromPem(File.ReadAllText(issuer.Give("other")));
+        using var presented = X509Certificate2.CreateFromPem(File.ReadAllText(issuer.Give("other")));
         using var chain = new X509Chain { ChainPolicy = identity.Policy() };
         chain.ChainPolicy.ExtraStore.ImportFromPemFile(issuer.File);
-        var errors = chain.Build(shown) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors;
-        return TlsTrust.Validate(errors, shown, chain, "", identity);
+        var errors = chain.Build(presented) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors;
+        return TlsTrust.Validate(errors, presented, chain, "", identity);
     }
 }

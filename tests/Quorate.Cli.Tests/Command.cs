@@ -81,9 +81,9 @@ internal sealed class Command : IDisposable
         return _process.ExitCode;
     }
 
-    public void WaitFor(Func<string, bool> said, double seconds = 30)
+    public void WaitFor(Func<string, bool> output, double seconds = 30)
     {
-        for (long start = Stopwatch.GetTimestamp(); !said(Out); Thread.Sleep(20))
+        for (long start = Stopwatch.GetTimestamp(); !output(Out); Thread.Sleep(20))
             Assert.True(
                 Stopwatch.GetElapsedTime(start).TotalSeconds < seconds && !_process.HasExited,
                 $"it did not say so within {seconds} s; it said:\n{Out}\n{Error}"

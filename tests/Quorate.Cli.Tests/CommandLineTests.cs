@@ -84,16 +84,16 @@ public class CommandLineTests
     [InlineData("sim --scenario /no/such/file", "there is no file /no/such/file")]
     [InlineData("chaos --nodes 4", "--nodes")]
     [InlineData("chaos --against etcd", "--against")]
-    public void What_the_caller_got_wrong_is_one_line_and_code_2(string arguments, string what)
+    public void A_usage_error_is_one_line_and_exit_code_2(string arguments, string message)
     {
         using var directory = new TemporaryDirectory();
-        string[] words = arguments.Split(' ');
+        string[] args = arguments.Split(' ');
         string data = Path.Combine(directory.Path, "data");
-        var (code, output, error) = Command.Run(words[0] == "serve" ? [.. words, "--data", data] : words);
+        var (code, output, error) = Command.Run(args[0] == "serve" ? [.. args, "--data", data] : args);
         Assert.Equal((2, ""), (code, output));
         Assert.Equal(1, error.Count(c => c == '\n'));
         Assert.StartsWith("quorate: ", error, StringComparison.Ordinal);
-        Assert.Contains(what, error, StringComparison.Ordinal);
+        Assert.Contains(message, error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
     }
 
@@ -121,7 +121,7 @@ public class CommandLineTests
     }
 
     [Fact]
-    public void Nobody_there_is_one_line_and_code_1()
+    public void An_unreachable_member_is_one_line_and_exit_code_1()
     {
         var (code, _, error) = Command.Run("status", "--http", "127.0.0.1:1");
         Assert.Equal(1, code);

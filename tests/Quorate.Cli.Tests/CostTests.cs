@@ -7,7 +7,10 @@ using Xunit.Abstractions;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>What a warm request allocates on the strands of three real members, over real sockets and disks: counted by the members themselves, at /metrics.</summary>
+/// <summary>
+/// Measures what a request allocates on the event loops of three warm members with real sockets and disks. The members report their
+/// allocations at /metrics.
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class CostTests(ITestOutputHelper output)
 {
@@ -33,7 +36,7 @@ public sealed class CostTests(ITestOutputHelper output)
             "--http-port",
             Text(http)
         );
-        dev.WaitFor(said => Regex.Count(said, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
+        dev.WaitFor(output => Regex.Count(output, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
         var servers = Enumerable.Range(0, 3).Select(i => new Address("127.0.0.1", zookeeper + i)).ToArray();
 
         foreach (
@@ -61,10 +64,11 @@ public sealed class CostTests(ITestOutputHelper output)
             Assert.True(writes >= Requests);
             Assert.InRange(allocated, 0, payload + 64);
         }
-        // Beats, the figures ten times a second and a snapshot that the writes made due allocate a little, whoever reads. The first two are counted over seconds in which nobody does and taken off; the last passes, so a few windows are tried.
+        // Heartbeats, metrics and a snapshot that the writes made due allocate a little, independently of reads. The first two are measured
+        // while the cluster is idle, and subtracted. The snapshot ends eventually, so several windows are tried.
         var idle = await CountsAsync(http);
         await Task.Delay(3000);
-        double[] beats =
+        double[] idleRates =
         [
             .. (await CountsAsync(http)).Zip(idle, (after, before) =>
                 (after.Allocated - before.Allocated) / (after.Seconds - before.Seconds)
@@ -87,23 +91,24 @@ public sealed class CostTests(ITestOutputHelper output)
             {
                 var (before, after) = costs[i];
                 double reads = after.Requests - before.Requests,
-                    allocated = (after.Allocated - before.Allocated - beats[i] * (after.Seconds - before.Seconds)) / reads;
+                    allocated = (after.Allocated - before.Allocated - idleRates[i] * (after.Seconds - before.Seconds)) / reads;
                 output.WriteLine(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{(after.Leads ? "leader" : "follower")}: {reads} reads, allocated {allocated:0.000} bytes each, beside {beats[i]:0} bytes a second"
+                        $"{(after.Leads ? "leader" : "follower")}: {reads} reads, allocated {allocated:0.000} bytes each, in addition to {idleRates[i]:0} bytes per second"
                     )
                 );
                 Assert.True(reads >= Requests);
                 quietest[i] = Math.Min(quietest[i], allocated);
             }
         }
-        Assert.All(quietest, allocated => Assert.True(allocated <= 1, $"{allocated} bytes a read")); // one small object in every turn is 2 and more here
+        // One small object per turn would add at least 2.
+        Assert.All(quietest, allocated => Assert.True(allocated <= 1, $"{allocated} bytes per read"));
         dev.Signal(2);
         Assert.Equal(0, dev.WaitForEnd(12));
     }
 
-    /// <summary>Each member's counts before and after at least so many requests at each, behind as many that warmed it.</summary>
+    /// <summary>Warms up the members, and returns their counts before and after each has served the minimum number of requests.</summary>
     private static async Task<(Count Before, Count After)[]> CostsAsync(int http, LoadOptions options)
     {
         new Load(options).Prepare();
@@ -136,7 +141,7 @@ public sealed class CostTests(ITestOutputHelper output)
         Assert.Equal(0, load.Errors);
     }
 
-    /// <summary>The members publish ten times a second: what stands there half a second later holds everything.</summary>
+    /// <summary>Reads the counts. The members publish them ten times per second, so they are complete after half a second.</summary>
     private static async Task<Count[]> CountsAsync(int http)
     {
         await Task.Delay(500);

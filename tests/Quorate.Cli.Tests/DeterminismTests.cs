@@ -2,8 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>The same seed is the same world on every machine and in every build mode: seeds run again in processes whose code is compiled without optimization, at once with it, or for a processor without vectors, and the hashes of their traces must be equal.</summary>
-[Trait("Category", "Pumped")]
+/// <summary>
+/// Checks that a seed gives the same simulation on every machine and in every compilation mode. It repeats seeds in processes without
+/// optimization, without tiering and without vector instructions, and compares the hashes of their traces.
+/// </summary>
+[Trait("Category", "Simulated")]
 [Trait("Tier", "Slow")]
 public partial class DeterminismTests
 {
@@ -13,10 +16,10 @@ public partial class DeterminismTests
         ["DOTNET_TieredCompilation"] = "0",
         ["DOTNET_ReadyToRun"] = "0",
     };
-    private static readonly Dictionary<string, string> s_plainProcessor = new() { ["DOTNET_EnableHWIntrinsic"] = "0" };
-    private static readonly Dictionary<string, string> s_atOnce = new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_gcServer"] = "1" };
+    private static readonly Dictionary<string, string> s_withoutIntrinsics = new() { ["DOTNET_EnableHWIntrinsic"] = "0" };
+    private static readonly Dictionary<string, string> s_withoutTiering = new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_gcServer"] = "1" };
 
-    public static TheoryData<string, string, string> Worlds =>
+    public static TheoryData<string, string, string> Simulations =>
         new()
         {
             { "core", "11..17", "1" },
@@ -26,22 +29,22 @@ public partial class DeterminismTests
         };
 
     [Theory]
-    [MemberData(nameof(Worlds))]
-    public void A_seed_is_the_same_world_in_every_mode(string world, string seeds, string seconds)
+    [MemberData(nameof(Simulations))]
+    public void A_seed_gives_the_same_trace_in_every_compilation_mode(string kind, string seeds, string seconds)
     {
-        string usual = HashOf(null, world, seeds, seconds, "1");
-        Assert.Equal(usual, HashOf(s_unoptimized, world, seeds, seconds, "2"));
-        Assert.Equal(usual, HashOf(s_plainProcessor, world, seeds, seconds, "1"));
-        Assert.Equal(usual, HashOf(s_atOnce, world, seeds, seconds, "2"));
+        string usual = HashOf(null, kind, seeds, seconds, "1");
+        Assert.Equal(usual, HashOf(s_unoptimized, kind, seeds, seconds, "2"));
+        Assert.Equal(usual, HashOf(s_withoutIntrinsics, kind, seeds, seconds, "1"));
+        Assert.Equal(usual, HashOf(s_withoutTiering, kind, seeds, seconds, "2"));
     }
 
-    private static string HashOf(Dictionary<string, string>? environment, string world, string seeds, string seconds, string workers)
+    private static string HashOf(Dictionary<string, string>? environment, string kind, string seeds, string seconds, string workers)
     {
         using var command = Command.Start(
             environment,
             "sim",
             "--world",
-            world,
+            kind,
             "--seeds",
             seeds,
             "--fault-seconds",

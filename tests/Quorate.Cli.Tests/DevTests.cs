@@ -6,17 +6,17 @@ using Quorate.Lab.Bench;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Three real processes under one command.</summary>
+/// <summary>Tests <c>quorate dev</c> and the benchmarks that start their own members.</summary>
 [Trait("Tier", "Slow")]
 public partial class DevTests
 {
     [GeneratedRegex(@"^n(\d) +\| started, pid (\d+)", RegexOptions.Multiline)]
     private static partial Regex Started();
 
-    private static int CountReady(string said) => Regex.Count(said, @"^n\d +\| ready: ", RegexOptions.Multiline);
+    private static int CountReady(string output) => Regex.Count(output, @"^n\d +\| ready: ", RegexOptions.Multiline);
 
     [Fact]
-    public async Task Three_members_serve_a_killed_one_comes_back_and_Ctrl_C_ends_them_all()
+    public async Task Three_members_serve_and_a_killed_one_restarts_and_Ctrl_C_stops_them_all()
     {
         using var directory = new TemporaryDirectory();
         var (zookeeper, peer, http) = LocalCluster.FreePorts(3);
@@ -35,7 +35,7 @@ public partial class DevTests
             "--set",
             "segmentBytes=33554432"
         );
-        dev.WaitFor(said => CountReady(said) == 3 && said.Contains($"console: http://127.0.0.1:{http}/", StringComparison.Ordinal));
+        dev.WaitFor(output => CountReady(output) == 3 && output.Contains($"console: http://127.0.0.1:{http}/", StringComparison.Ordinal));
         var servers = Enumerable.Range(0, 3).Select(i => new Address("127.0.0.1", zookeeper + i)).ToArray();
         using (var client = BenchConnection.Open(servers[0]))
             Assert.Equal(0, client.Create("/kept", "x"u8).Error);
@@ -45,7 +45,7 @@ public partial class DevTests
             CultureInfo.InvariantCulture
         );
         Assert.True(Signals.Send(victim, Signals.Kill));
-        dev.WaitFor(said => CountReady(said) == 4);
+        dev.WaitFor(output => CountReady(output) == 4);
         using (var client = BenchConnection.Open(servers[1]))
         {
             client.Sync("/kept");
@@ -59,7 +59,9 @@ public partial class DevTests
             Assert.False(Signals.Send(int.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture), 0), match.Value + " still runs");
     }
 
-    /// <summary>Nine windows do not fit into a segment of the default size (sessions.md §4.3): the command sees to it.</summary>
+    /// <summary>
+    /// Nine replication windows do not fit into a segment of the default size (sessions.md §4.3), so the command raises it.
+    /// </summary>
     [Fact]
     public void Nine_members_serve()
     {
@@ -78,12 +80,12 @@ public partial class DevTests
             "--http-port",
             Text(http)
         );
-        dev.WaitFor(said => CountReady(said) == 9);
+        dev.WaitFor(output => CountReady(output) == 9);
         dev.Signal(2);
         Assert.Equal(0, dev.WaitForEnd(30));
     }
 
-    /// <summary>Clients that trust no member bear one that is gone, and say at once when too few are left.</summary>
+    /// <summary>Clients that trust no single member tolerate a missing one, and fail at once if too few remain.</summary>
     [Fact]
     public void Direct_clients_work_with_three_members_of_four_and_not_with_one()
     {
@@ -106,7 +108,7 @@ public partial class DevTests
             "--set",
             "fastReads=true"
         );
-        dev.WaitFor(said => CountReady(said) == 4);
+        dev.WaitFor(output => CountReady(output) == 4);
         string[] bench =
         [
             "bench",
@@ -139,7 +141,7 @@ public partial class DevTests
         Assert.True(result.GetProperty("ops").GetInt64() > 0);
     }
 
-    /// <summary>Leadership goes where it is sent, asked of a member that does not lead: it names the leader's HTTP side (DESIGN §8).</summary>
+    /// <summary>Requests a transfer from a follower, which redirects to the leader's HTTP address (DESIGN §8).</summary>
     private static async Task TransferAsync(int http)
     {
         int leader = await LeaderAsync(http),
@@ -185,9 +187,9 @@ public partial class DevTests
     {
         using var scale = Command.Start("bench", "scale", "--only", "list", "--entries", "500", "--rounds", "1", "--json");
         Assert.Equal(0, scale.WaitForEnd(90));
-        var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(scale.Out)!;
-        Assert.Equal(["list_ratio", "list_ms_1", "list_ms_16"], figures.Keys);
-        Assert.Equal(figures["list_ms_16"] / figures["list_ms_1"], figures["list_ratio"], 0.01 + (figures["list_ratio"] / 100));
+        var results = JsonSerializer.Deserialize<Dictionary<string, double>>(scale.Out)!;
+        Assert.Equal(["list_ratio", "list_ms_1", "list_ms_16"], results.Keys);
+        Assert.Equal(results["list_ms_16"] / results["list_ms_1"], results["list_ratio"], 0.01 + (results["list_ratio"] / 100));
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -9,7 +9,7 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>A member in somebody else's process.</summary>
+/// <summary>Tests a member that is embedded in an application's host.</summary>
 public class HostingTests
 {
     private static IHost Build(Action<QuorateOptions> configure)
@@ -39,7 +39,6 @@ public class HostingTests
         await Assert.ThrowsAsync<QuorateException>(() => member.StatusAsync());
     }
 
-    /// <summary>A broken invariant: what was thrown inside a turn ends the member, which says so at once, whatever its last figures told.</summary>
     [Fact]
     public async Task An_administrative_error_is_reworded_for_the_caller_but_not_for_the_audit_log()
     {
@@ -56,29 +55,29 @@ public class HostingTests
     }
 
     [Fact]
-    public async Task A_member_whose_event_loop_breaks_neither_lives_nor_serves()
+    public async Task An_exception_on_the_event_loop_stops_the_member_and_its_host()
     {
         using var host = Build(o => (o.Storage, o.ZooKeeper) = ("memory", "127.0.0.1:0"));
         await host.StartAsync();
         var member = host.Services.GetRequiredService<QuorateMember>();
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(30));
         using var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value);
-        var asked = member.QueryAsync<int>(_ => throw new InvalidOperationException("told to break"));
+        var query = member.QueryAsync<int>(_ => throw new InvalidOperationException("thrown by the test"));
         Assert.Equal(
-            "told to break",
+            "thrown by the test",
             Assert.IsType<InvalidOperationException>(await member.Ended.WaitAsync(TimeSpan.FromSeconds(30))).Message
         );
         Assert.False(member.IsLive);
         Assert.False(member.IsServing);
-        await Assert.ThrowsAsync<QuorateException>(() => asked);
+        await Assert.ThrowsAsync<QuorateException>(() => query);
         await host.WaitForShutdownAsync().WaitAsync(TimeSpan.FromSeconds(30));
-        (int exitCode, Environment.ExitCode) = (Environment.ExitCode, 0); // the process is the test runner's
+        (int exitCode, Environment.ExitCode) = (Environment.ExitCode, 0); // restores the exit code of the test runner
         Assert.Equal(1, exitCode);
         await Assert.ThrowsAsync<QuorateException>(() => member.StatusAsync());
     }
 
     [Fact]
-    public async Task Two_members_in_one_process_do_not_know_of_each_other()
+    public async Task Two_members_in_one_process_are_independent()
     {
         using var one = Build(o => (o.Storage, o.ZooKeeper) = ("memory", "127.0.0.1:0"));
         using var two = Build(o => (o.Storage, o.ZooKeeper) = ("memory", "127.0.0.1:0"));
@@ -95,7 +94,7 @@ public class HostingTests
     }
 
     [Fact]
-    public async Task Wrong_options_keep_the_host_from_starting()
+    public async Task Invalid_options_keep_the_host_from_starting()
     {
         using var host = Build(o => o.Storage = "tape");
         var error = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());

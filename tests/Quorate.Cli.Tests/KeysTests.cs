@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests;
 [Trait("Tier", "Slow")]
 public class KeysTests
 {
-    private static string New(TemporaryDirectory directory, int id, params string[] more)
+    private static string CreateKey(TemporaryDirectory directory, int id, params string[] more)
     {
         var (code, line, error) = Command.Run(["keys", "new", "--id", $"{id}", "--data", DataOf(directory, id), .. more]);
         Assert.Equal((0, ""), (code, error));
@@ -16,10 +16,10 @@ public class KeysTests
     private static string DataOf(TemporaryDirectory directory, int id) => Path.Combine(directory.Path, $"d{id}");
 
     [Fact]
-    public void Four_lines_are_a_group_and_nothing_is_written_over()
+    public void Four_lines_form_a_group_and_no_key_is_overwritten()
     {
         using var directory = new TemporaryDirectory();
-        string[] lines = [.. Enumerable.Range(1, 4).Select(id => New(directory, id))];
+        string[] lines = [.. Enumerable.Range(1, 4).Select(id => CreateKey(directory, id))];
         var group = KeysFile.Parse($"# ours\n\n{string.Join('\n', lines)} # the last one\n", "pbft", out string reason)!;
         Assert.Equal("", reason);
         Assert.Equal(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103", "127.0.0.1:7104"], group.Formed.Members.Select(m => m.Address));
@@ -27,10 +27,10 @@ public class KeysTests
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(MemberKey.PathIn(DataOf(directory, 2))));
 
-        // The order of lines says nothing; another key makes another group, and its statements count nowhere else.
+        // The order of the lines is irrelevant. Another key gives another group, with its own signature domain.
         Assert.Equal(group.Domain(0), KeysFile.Parse(string.Join('\n', lines.Reverse()), "pbft", out _)!.Domain(0));
         Assert.NotEqual(group.Domain(0), group.Domain(1));
-        string other = New(directory, 5).Replace("5 127.0.0.1:7105", "4 127.0.0.1:7104");
+        string other = CreateKey(directory, 5).Replace("5 127.0.0.1:7105", "4 127.0.0.1:7104");
         Assert.NotEqual(group.Domain(0), KeysFile.Parse(string.Join('\n', lines[..3].Append(other)), "pbft", out _)!.Domain(0));
 
         string before = File.ReadAllText(MemberKey.PathIn(DataOf(directory, 1)));
@@ -40,7 +40,7 @@ public class KeysTests
     }
 
     [Fact]
-    public void A_file_for_one_that_joins_holds_the_first_list_and_who_votes_since()
+    public void The_keys_file_of_a_joining_member_has_the_first_list_and_every_later_configuration()
     {
         using var directory = new TemporaryDirectory();
         string[] lines =
@@ -77,7 +77,7 @@ public class KeysTests
     }
 
     [Fact]
-    public void What_a_group_is_formed_with_is_a_part_of_it()
+    public void The_rules_of_a_group_are_part_of_its_identity()
     {
         using var directory = new TemporaryDirectory();
         Commands.LocalCluster Cluster(params string[] sets) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=pbft", .. sets]);
@@ -92,7 +92,7 @@ public class KeysTests
         Assert.Equal((1000, true, text), (group.Rules.RotateEvery, group.Rules.FastReads, KeysFile.Write(group)));
         Assert.Equal(group.Formed.Rules, Runtime.Bootstrap.BootstrapRecord.Decode(group.Formed.Encode())!.Rules);
 
-        // Nobody of a group without it believes a word of this one, and no directory changes sides.
+        // A group without the rule accepts no signature of this one, and no directory can move between them.
         var without = KeysFile.Parse(text.Replace("rotateEvery=1000\n", ""), "pbft", out _)!;
         Assert.NotEqual((group.Domain(0), group.Formed.ClusterId), (without.Domain(0), without.Formed.ClusterId));
         Assert.Equal(without.Domain(0), KeysFile.Parse(text.Replace("1000", "0"), "pbft", out _)!.Domain(0));
@@ -110,10 +110,10 @@ public class KeysTests
     }
 
     [Fact]
-    public void A_directory_that_is_a_members_already_gets_no_key()
+    public void A_directory_that_already_belongs_to_a_member_gets_no_key()
     {
         using var directory = new TemporaryDirectory();
-        New(directory, 1);
+        CreateKey(directory, 1);
         File.Delete(MemberKey.PathIn(DataOf(directory, 1)));
         var (code, _, error) = Command.Run("keys", "new", "--id", "1", "--data", DataOf(directory, 1));
         Assert.Equal(2, code);
@@ -122,7 +122,7 @@ public class KeysTests
     }
 
     [Fact]
-    public void What_is_wrong_with_a_keys_file_is_said_with_its_line()
+    public void An_invalid_keys_file_is_reported_with_its_line()
     {
         using var directory = new TemporaryDirectory();
         string[] lines =
@@ -134,31 +134,31 @@ public class KeysTests
                 ),
         ];
         string[][] fields = [.. lines.Select(l => l.Split(' '))];
-        void Says(string what, params string[] file)
+        void AssertRefused(string message, params string[] file)
         {
             Assert.Null(KeysFile.Parse(string.Join('\n', file), "pbft", out string reason));
-            Assert.Contains(what, reason, StringComparison.Ordinal);
+            Assert.Contains(message, reason, StringComparison.Ordinal);
             Assert.DoesNotContain('\n', reason);
         }
         string Second(int field, string value) => string.Join(' ', fields[1].Select((f, i) => i == field ? value : f));
-        Says("3 members are listed; pbft needs at least 4", lines[..3]);
-        Says("0 members are listed", "", "# none");
-        Says("line 2: the id is already used by member 1", lines[0], Second(0, "1"), lines[2], lines[3]);
-        Says("line 2: the address is already used by member 1", lines[0], Second(1, fields[0][1]), lines[2], lines[3]);
-        Says("line 2: the directory is already used by member 1", lines[0], Second(2, fields[0][2]), lines[2], lines[3]);
-        Says("line 2: the key is already used by member 1", lines[0], Second(3, fields[0][3]), lines[2], lines[3]);
-        Says("line 1: must be ID HOST:PORT DIRECTORY KEY", "1 127.0.0.1:7101");
-        Says("'x' is not a valid id", Second(0, "x"));
-        Says("the port is missing", Second(1, "nowhere"));
-        Says("a fixed port", Second(1, "nowhere:0"));
-        Says("16 hexadecimal digits", Second(2, "12"));
-        Says("16 hexadecimal digits", Second(2, new string('0', 16)));
-        Says("not a P-256 public key", Second(3, "c2hvcnQ="));
-        Says("not a P-256 public key", Second(3, Convert.ToBase64String([.. Enumerable.Repeat((byte)7, 64)]))); // not on the curve
+        AssertRefused("3 members are listed; pbft needs at least 4", lines[..3]);
+        AssertRefused("0 members are listed", "", "# none");
+        AssertRefused("line 2: the id is already used by member 1", lines[0], Second(0, "1"), lines[2], lines[3]);
+        AssertRefused("line 2: the address is already used by member 1", lines[0], Second(1, fields[0][1]), lines[2], lines[3]);
+        AssertRefused("line 2: the directory is already used by member 1", lines[0], Second(2, fields[0][2]), lines[2], lines[3]);
+        AssertRefused("line 2: the key is already used by member 1", lines[0], Second(3, fields[0][3]), lines[2], lines[3]);
+        AssertRefused("line 1: must be ID HOST:PORT DIRECTORY KEY", "1 127.0.0.1:7101");
+        AssertRefused("'x' is not a valid id", Second(0, "x"));
+        AssertRefused("the port is missing", Second(1, "nowhere"));
+        AssertRefused("a fixed port", Second(1, "nowhere:0"));
+        AssertRefused("16 hexadecimal digits", Second(2, "12"));
+        AssertRefused("16 hexadecimal digits", Second(2, new string('0', 16)));
+        AssertRefused("not a P-256 public key", Second(3, "c2hvcnQ="));
+        AssertRefused("not a P-256 public key", Second(3, Convert.ToBase64String([.. Enumerable.Repeat((byte)7, 64)]))); // not on the curve
     }
 
     [Fact]
-    public void A_member_finds_its_place_in_the_file_or_says_why_not()
+    public void A_member_finds_its_line_in_the_keys_file_or_reports_why_not()
     {
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "group.keys");
@@ -177,8 +177,8 @@ public class KeysTests
             .ToArray();
         Assert.Contains(file, Refused(1, 1), StringComparison.Ordinal);
         File.WriteAllLines(file, members.Select(KeysFile.LineOf));
-        var place = Hosting.KeyedIdentity.Open(Of(3, 3));
-        Assert.Equal((members[2].Key, members[2].Directory), (place.Key.Public, place.Self.Directory));
+        var identity = Hosting.KeyedIdentity.Open(Of(3, 3));
+        Assert.Equal((members[2].Key, members[2].Directory), (identity.Key.Public, identity.Self.Directory));
         Assert.Contains("no line for member 5", Refused(5, 1), StringComparison.Ordinal);
         Assert.Contains("a key for member 1 that does not match", Refused(1, 2), StringComparison.Ordinal);
         Assert.Contains("quorate keys new", Refused(1, 9), StringComparison.Ordinal);
@@ -187,7 +187,7 @@ public class KeysTests
     }
 
     [Fact]
-    public void A_local_cluster_makes_its_keys_once()
+    public void A_local_cluster_creates_its_keys_once()
     {
         using var directory = new TemporaryDirectory();
         Commands.LocalCluster Cluster(string protocol) => new(4, directory.Path, 2181, 7101, 8080, ["protocol=" + protocol]);
@@ -227,16 +227,16 @@ public class KeysTests
     [InlineData("group.keys", "", false, "memory", "", "counts as faulty")]
     [InlineData("group.keys", "", false, "disk", "super:x", "claim the superuser's identity")]
     [InlineData("group.keys", "", false, "disk", "", null)]
-    public void A_group_that_believes_nobody_is_told_what_it_needs(
+    public void Unsuitable_settings_for_PBFT_are_refused_with_the_reason(
         string keys,
         string members,
         bool formWithQuorum,
         string storage,
         string super,
-        string? what
+        string? message
     )
     {
-        string? said = new QuorateOptions
+        string? error = new QuorateOptions
         {
             Protocol = "pbft",
             Keys = keys,
@@ -245,9 +245,9 @@ public class KeysTests
             Storage = storage,
             SuperDigest = super,
         }.CheckKeys();
-        if (what is null)
-            Assert.Null(said);
+        if (message is null)
+            Assert.Null(error);
         else
-            Assert.Contains(what, said, StringComparison.Ordinal);
+            Assert.Contains(message, error, StringComparison.Ordinal);
     }
 }

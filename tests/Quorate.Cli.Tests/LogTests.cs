@@ -10,18 +10,18 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>The log tells when, who, and how it ended.</summary>
+/// <summary>Tests that the log records each start and stop with its reason.</summary>
 public partial class LogTests
 {
     [GeneratedRegex(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z (debug|info |warn |error) .+|ready: .+$")]
     private static partial Regex Line();
 
     /// <summary>
-    /// 1 A member is killed. 2 Its next run says so, as JSON, and is stopped. 3 The run after that has nothing to say of it, and hears
-    /// Ctrl-C.
+    /// Runs a member three times. The first run is killed. The second reports that, in JSON, and receives SIGTERM. The third reports
+    /// nothing about its predecessor, and receives Ctrl-C.
     /// </summary>
     [Fact]
-    public void A_log_begins_with_who_ends_with_why_and_tells_of_a_run_that_had_no_end()
+    public void A_log_starts_with_the_identity_and_ends_with_the_reason_and_reports_an_unclean_shutdown()
     {
         using var directory = new TemporaryDirectory();
         string data = Path.Combine(directory.Path, "data");
@@ -46,7 +46,8 @@ public partial class LogTests
             warning.GetProperty("text").GetString(),
             StringComparison.Ordinal
         );
-        lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)LogEvent.SlowTurn); // on a busy machine, at any time
+        // A busy machine can log these at any time.
+        lines.RemoveAll(static l => l.GetProperty("event").GetInt32() == (int)LogEvent.SlowTurn);
         Assert.Equal(
             ["stopping: SIGTERM; finishing work in progress", "stopped: SIGTERM"],
             lines[^2..].Select(l => l.GetProperty("text").GetString())
@@ -73,7 +74,7 @@ public partial class LogTests
             "segmentBytes=33554432",
             .. more,
         ]);
-        member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
+        member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
         member.Signal(signal);
         member.WaitForEnd(10);
         return member.Out;
@@ -103,7 +104,7 @@ public partial class LogTests
     }
 
     [Fact]
-    public void A_run_without_an_end_is_told_apart_from_a_machine_that_went_down()
+    public void A_killed_process_is_distinguished_from_a_machine_restart()
     {
         using var directory = new TemporaryDirectory();
         var first = new RunningFile(directory.Path, "boot 1");

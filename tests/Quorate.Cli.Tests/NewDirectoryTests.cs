@@ -5,7 +5,7 @@ using Quorate.Storage.FileSystem;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>A member that is refused leaves nothing behind, and says how much room it needs.</summary>
+/// <summary>Tests that a refused start leaves nothing behind, and reports the required disk space.</summary>
 public class NewDirectoryTests
 {
     [Fact]
@@ -18,12 +18,13 @@ public class NewDirectoryTests
         Assert.Null(new NewDirectory(data, "disk", _ => 286_000_000).Validate(Limits.SegmentBytes));
         Assert.Null(new NewDirectory(data, "memory", _ => 0).Validate(Limits.SegmentBytes));
         Directory.CreateDirectory(Path.Combine(data, "disk"));
-        Assert.Null(new NewDirectory(data, "disk", _ => 60_000_000).Validate(Limits.SegmentBytes)); // a member was here before, and has its room
+        // An existing member already has its disk space.
+        Assert.Null(new NewDirectory(data, "disk", _ => 60_000_000).Validate(Limits.SegmentBytes));
     }
 
-    /// <summary>What a new member takes on the disk is what it was asked to have free.</summary>
+    /// <summary>The free space that a new member requires equals what it allocates.</summary>
     [Fact]
-    public async Task A_new_member_takes_the_room_that_was_asked_for()
+    public async Task A_new_member_allocates_the_disk_space_that_it_required()
     {
         using var directory = new TemporaryDirectory();
         const int segment = 32 * 1024 * 1024;
@@ -45,21 +46,21 @@ public class NewDirectoryTests
     }
 
     [Fact]
-    public void What_a_refused_start_made_goes_and_what_was_there_before_stays()
+    public void A_refused_start_removes_what_it_created_and_keeps_what_existed()
     {
         using var directory = new TemporaryDirectory();
         using var disk = new FileDisk(() => { });
         string data = Path.Combine(directory.Path, "new");
-        var made = new NewDirectory(data, "disk");
+        var created = new NewDirectory(data, "disk");
         Directory.CreateDirectory(Path.Combine(data, "disk", "0123456789abcdef"));
-        made.Undo(disk);
+        created.Undo(disk);
         Assert.False(Directory.Exists(data));
 
         Directory.CreateDirectory(data);
         File.WriteAllText(Path.Combine(data, "mine"), "x");
-        made = new NewDirectory(data, "disk");
+        created = new NewDirectory(data, "disk");
         Directory.CreateDirectory(Path.Combine(data, "disk"));
-        made.Undo(disk);
+        created.Undo(disk);
         Assert.Equal(["mine"], Directory.GetFileSystemEntries(data).Select(Path.GetFileName));
 
         Directory.CreateDirectory(Path.Combine(data, "disk"));
@@ -67,11 +68,9 @@ public class NewDirectoryTests
         Assert.True(Directory.Exists(Path.Combine(data, "disk")));
     }
 
-    /// <summary>
-    /// 1 Two processes begin in one new directory. 2 The second one finds it taken. 3 It must not take it from the first.
-    /// </summary>
+    /// <summary>Two processes start in the same new directory. The second finds it locked, and must not delete it.</summary>
     [Fact]
-    public void A_directory_that_another_process_holds_by_now_stays()
+    public void A_directory_that_another_process_has_locked_is_kept()
     {
         using var directory = new TemporaryDirectory();
         using var disk = new FileDisk(() => { });

@@ -4,35 +4,35 @@ using Quorate.Hosting;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>A port that other machines reach without a lock is said in one line at the start.</summary>
+/// <summary>Tests the warning about unsecured ports that other machines can reach.</summary>
 public class OpenPortsTests
 {
     private static string? Warning(string? peer, params string[] sets) => OpenPorts.Warning(ServeSettings.Read(null, [], sets, []), peer);
 
     [Fact]
-    public void Nothing_is_said_of_loopback()
+    public void Loopback_ports_cause_no_warning()
     {
         Assert.Null(Warning("127.0.0.1:7101"));
         Assert.Null(Warning("[::1]:7101", "zookeeper=localhost:2181", "http=none"));
     }
 
     [Fact]
-    public void Every_open_port_stands_in_one_line()
+    public void All_open_ports_are_listed_in_one_line()
     {
-        string said = Warning("10.0.0.1:7101", "zookeeper=0.0.0.0:2181", "http=0.0.0.0:8080")!;
+        string message = Warning("10.0.0.1:7101", "zookeeper=0.0.0.0:2181", "http=0.0.0.0:8080")!;
         Assert.Equal(
             "other machines can reach unsecured ports: the client port (0.0.0.0:2181) lets any client read and write; "
                 + "the peer port (10.0.0.1:7101) accepts any caller as a member; "
                 + "the HTTP port (0.0.0.0:8080) lets any caller change the cluster. "
                 + "See docs/security.md",
-            said
+            message
         );
     }
 
     [Fact]
-    public void What_is_locked_is_not_named()
+    public void Secured_ports_are_not_listed()
     {
-        string[] locked =
+        string[] secured =
         [
             "secureClientPort=0.0.0.0:2281",
             "tlsCertificate=/c",
@@ -41,10 +41,10 @@ public class OpenPortsTests
             "http=https://0.0.0.0:8080",
             "httpChanges=operator",
         ];
-        Assert.Null(Warning("10.0.0.1:7101", locked));
+        Assert.Null(Warning("10.0.0.1:7101", secured));
         Assert.Contains(
             "the client port (0.0.0.0:2181)",
-            Warning("10.0.0.1:7101", [.. locked, "zookeeper=0.0.0.0:2181"]),
+            Warning("10.0.0.1:7101", [.. secured, "zookeeper=0.0.0.0:2181"]),
             StringComparison.Ordinal
         );
     }
@@ -55,8 +55,8 @@ public class OpenPortsTests
     [InlineData("tlsClients=maybe", "tlsClients: 'maybe' is not allowed; it must be none, want or need")]
     [InlineData("secureClientPort=x", "secureClientPort: 'x' is not a port or HOST:PORT")]
     [InlineData("secureClientPortAddress=x", "write secureClientPort=HOST:PORT")]
-    public void What_does_not_go_together_is_refused(string set, string said) =>
-        Assert.Contains(said, Assert.Throws<CommandException>(() => Warning(null, set)).Message, StringComparison.Ordinal);
+    public void Inconsistent_TLS_settings_are_refused(string set, string message) =>
+        Assert.Contains(message, Assert.Throws<CommandException>(() => Warning(null, set)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void ZooKeepers_names_of_settings_mean_the_same()

@@ -9,7 +9,9 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>The flight recorder at a real member: what it hears is kept, and the same bytes in give the same bytes out (docs/decisions/0011).</summary>
+/// <summary>
+/// Tests that the flight recorder of a real member keeps its inputs, and that a replay gives the same outputs (docs/decisions/0011).
+/// </summary>
 [Trait("Tier", "Slow")]
 public sealed class RecordTests : IDisposable
 {
@@ -43,8 +45,8 @@ public sealed class RecordTests : IDisposable
         return member;
     }
 
-    /// <summary>Until the record of this run has begun: its opening needs a turn in which no segment is being made.</summary>
-    private async Task Begun(QuorateMember member)
+    /// <summary>Waits until the record of this run has started. Its opening needs a turn in which no segment is being created.</summary>
+    private async Task WaitForRecordAsync(QuorateMember member)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!Directory.GetFiles(Record, "*.record").Except(_earlier).Any(file => new FileInfo(file).Length > 0))
@@ -54,28 +56,30 @@ public sealed class RecordTests : IDisposable
         }
     }
 
-    /// <summary>Without a rest: as soon as the record has begun.</summary>
-    private async Task<Socket> Live(QuorateMember member, int writes, int? rest = null)
+    /// <summary>
+    /// Sends a workload after the delay or, without one, as soon as the record has started. Returns a client that is still connected.
+    /// </summary>
+    private async Task<Socket> SendWorkloadAsync(QuorateMember member, int writes, int? delayMillis = null)
     {
         await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
-        if (rest is int span)
+        if (delayMillis is int span)
             await Task.Delay(span);
         else
-            await Begun(member);
+            await WaitForRecordAsync(member);
         var address = Address.Parse(member.ZooKeeper, out _)!.Value;
         using var client = BenchConnection.Open(address);
         Assert.Equal(0, client.Create("/recorded", "x"u8).Error);
         for (int i = 0; i < writes; i++)
             Assert.Equal(0, client.Set("/recorded"u8, Encoding.ASCII.GetBytes("value " + i)).Error);
         await member.StatusAsync();
-        // A client that shows a password, is told of files that are open, and stays in the middle of a request.
+        // This client sends a password, reads the number of open files, and stops in the middle of a request.
         var other = BenchConnection.Open(address);
         var w = new ByteWriter();
         w.Int32Big(0);
         w.Int32Big(-4);
         w.Int32Big(100);
         w.Int32Big(0);
-        foreach (string text in new[] { "digest", "somebody:OPEN-SESAME" })
+        foreach (string text in new[] { "digest", "alice:OPEN-SESAME" })
         {
             w.Int32Big(text.Length);
             w.Bytes(Encoding.ASCII.GetBytes(text));
@@ -85,11 +89,11 @@ public sealed class RecordTests : IDisposable
         await Task.Delay(30);
         other.Socket.Send(w.Written[^9..]);
         Assert.True(other.Socket.Receive(new byte[64]) > 0);
-        using (var word = new Socket(SocketType.Stream, ProtocolType.Tcp))
+        using (var fourLetter = new Socket(SocketType.Stream, ProtocolType.Tcp))
         {
-            word.Connect(address.Host, address.Port);
-            word.Send("mntr"u8);
-            Assert.True(word.Receive(new byte[4096]) > 0);
+            fourLetter.Connect(address.Host, address.Port);
+            fourLetter.Send("mntr"u8);
+            Assert.True(fourLetter.Receive(new byte[4096]) > 0);
         }
         other.Socket.Send([0, 0, 0, 40, 1]);
         return other.Socket;
@@ -100,10 +104,10 @@ public sealed class RecordTests : IDisposable
     [Theory]
     [InlineData("disk")]
     [InlineData("memory")]
-    public async Task A_recorded_member_runs_again_byte_for_byte(string storage)
+    public async Task A_recorded_member_is_replayed_byte_for_byte(string storage)
     {
         var member = Start(storage);
-        using (await Live(member, 200))
+        using (await SendWorkloadAsync(member, 200))
             await member.DisposeAsync();
         var outcome = Replay();
         Assert.True(outcome.IsClean, outcome.Breach ?? outcome.Difference ?? outcome.Damage);
@@ -114,13 +118,13 @@ public sealed class RecordTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restarted_member_s_record_begins_anew_and_its_trace_names_what_came()
+    public async Task A_restart_begins_a_new_record_whose_trace_lists_the_inputs()
     {
         for (int run = 0; run < 2; run++)
         {
             var member = Start();
             await member.Serving.WaitAsync(TimeSpan.FromSeconds(60));
-            await Begun(member);
+            await WaitForRecordAsync(member);
             using (var client = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value))
                 client.Create("/run" + run, "x"u8);
             await member.DisposeAsync();
@@ -134,20 +138,20 @@ public sealed class RecordTests : IDisposable
     }
 
     [Fact]
-    public async Task No_password_stands_in_a_record_and_nobody_else_may_read_it()
+    public async Task A_record_contains_no_password_and_only_its_owner_can_read_it()
     {
         var member = Start();
-        using (await Live(member, 3))
+        using (await SendWorkloadAsync(member, 3))
             await member.DisposeAsync();
         foreach (string file in Directory.GetFiles(Record).Append(Path.Combine(_root, "data", "record.key")))
         {
             if (!OperatingSystem.IsWindows())
                 Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
             string bytes = Encoding.Latin1.GetString(File.ReadAllBytes(file));
-            foreach (string secret in new[] { "OPEN-SESAME", "somebody", "/recorded", "value 1" })
+            foreach (string secret in new[] { "OPEN-SESAME", "alice", "/recorded", "value 1" })
                 Assert.DoesNotContain(secret, bytes, StringComparison.Ordinal);
         }
-        // Not even for who has the key: what an identity is proved with is not in what is sealed.
+        // Credentials are also absent from the decrypted record.
         using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
         var all = new StringBuilder();
         all.Append(Encoding.Latin1.GetString(record.Opening().Span));
@@ -159,10 +163,10 @@ public sealed class RecordTests : IDisposable
     }
 
     [Fact]
-    public async Task A_flipped_bit_is_named_and_a_torn_tail_is_no_damage()
+    public async Task A_flipped_bit_is_reported_and_a_torn_tail_is_tolerated()
     {
         var member = Start();
-        using (await Live(member, 200))
+        using (await SendWorkloadAsync(member, 200))
             await member.DisposeAsync();
         string file = Directory.GetFiles(Record, "*.record").Order(StringComparer.Ordinal).Last();
         byte[] whole = await File.ReadAllBytesAsync(file);
@@ -187,13 +191,13 @@ public sealed class RecordTests : IDisposable
         Assert.Contains($"{file}, offset 96", Assert.Throws<RecordException>(() => Replay()).Message, StringComparison.Ordinal);
     }
 
-    /// <summary>An opening copies whole buffers, also what they were used for last.</summary>
+    /// <summary>An opening copies whole buffers, including their stale contents.</summary>
     [Theory]
     [InlineData(0), InlineData(20), InlineData(60), InlineData(120)]
-    public async Task No_password_that_came_before_an_opening_stands_in_it(int rest)
+    public async Task An_opening_contains_no_password_that_was_received_before_it(int delayMillis)
     {
         var member = Start();
-        using (await Live(member, 3, rest))
+        using (await SendWorkloadAsync(member, 3, delayMillis))
         {
             Assert.True(
                 SpinWait.SpinUntil(
@@ -211,10 +215,10 @@ public sealed class RecordTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_key_opens_nothing()
+    public async Task Another_key_cannot_open_the_record()
     {
         var member = Start();
-        using (await Live(member, 1))
+        using (await SendWorkloadAsync(member, 1))
             await member.DisposeAsync();
         string key = Path.Combine(_root, "other.key");
         await File.WriteAllBytesAsync(key, new byte[32]);
@@ -225,27 +229,27 @@ public sealed class RecordTests : IDisposable
         );
     }
 
-    /// <summary>More than a ring holds: the oldest segments go, and the replay begins at an opening in the member's mid-life.</summary>
+    /// <summary>Records more than the size limit. The oldest segments are deleted, and the replay starts at a later opening.</summary>
     [Fact]
-    public async Task The_ring_lets_the_oldest_segments_go()
+    public async Task The_oldest_segments_are_deleted_at_the_size_limit()
     {
         var member = Start("memory", recordSize: 64 * 1024 * 1024, groups: "orders=1");
-        using (var client = await Live(member, 10))
+        using (var client = await SendWorkloadAsync(member, 10))
         {
             await using var typed = QuorateClient.Create(member.ZooKeeper); // its channels are part of every later state image
             var counter = typed.GetGroup("orders").GetCounter("n");
             await counter.IncrementAsync();
 
-            // 200 KB each, and no state: a read of a node that is not there.
-            var asking = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value).Socket;
+            // Each request has 200 KB and changes no state, because it reads a missing node.
+            var reader = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value).Socket;
             var w = new ByteWriter();
             RawRequests.Get(w, 1, Encoding.ASCII.GetBytes("/" + new string('n', 200_000)));
             var reply = new byte[64];
             for (int i = 0; i < 500; i++)
             {
-                asking.Send(w.Written);
-                Assert.Equal(20, asking.Receive(reply));
-                // The recorder's thread gives way to everybody: when too much waits for it, a gap is right, and not what is looked for here.
+                reader.Send(w.Written);
+                Assert.Equal(20, reader.Receive(reply));
+                // The recorder's thread has a low priority. If its backlog grows too large, it leaves a gap, which this test must avoid.
                 if (i == 250)
                     Assert.True(
                         SpinWait.SpinUntil(
@@ -254,7 +258,7 @@ public sealed class RecordTests : IDisposable
                         )
                     );
             }
-            asking.Dispose();
+            reader.Dispose();
             Assert.Equal(2, await counter.IncrementAsync());
             await member.DisposeAsync();
         }
@@ -265,25 +269,25 @@ public sealed class RecordTests : IDisposable
         Assert.True(outcome.IsClean, outcome.Breach ?? outcome.Difference ?? outcome.Damage);
         Assert.True(outcome.Segments > 1);
         Assert.Equal("asked to", outcome.Ended);
-        // A password came before this opening: nothing that the member keeps has held it, and be it as what a buffer was used for last.
+        // A password was received before this opening. Neither the member's state nor a stale buffer may contain it.
         using var record = new RecordReader(Record, RecordKeys.Read(Path.Combine(_root, "data", "record.key")));
         Assert.DoesNotContain("SESAME", Encoding.Latin1.GetString(record.Opening().Span), StringComparison.Ordinal);
     }
 
 #if MUTANTS
-    /// <summary>The recorded member did right; the same inputs to one with a planted bug show it.</summary>
+    /// <summary>Replays the inputs of a correct member with a planted bug.</summary>
     [Fact]
     [Trait("Category", "Mutants")]
     public async Task A_planted_bug_is_found_by_the_replay_of_a_healthy_member()
     {
         var member = Start();
-        using (await Live(member, 50))
+        using (await SendWorkloadAsync(member, 50))
             await member.DisposeAsync();
         Assert.True(Replay().IsClean);
         try
         {
             Mutants.Planted = Mutant.HeaderBehindLeftOut;
-            Assert.False(Replay().IsClean, "it writes other bytes than the member did");
+            Assert.False(Replay().IsClean, "the replay must write other bytes than the member did");
         }
         finally
         {

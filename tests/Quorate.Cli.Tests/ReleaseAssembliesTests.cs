@@ -4,7 +4,7 @@ using System.Reflection.PortableExecutable;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Planted bugs and counted rules are compiled with -p:Mutants=true only: nothing that is released knows them.</summary>
+/// <summary>Checks that planted bugs and rule counters are compiled only with -p:Mutants=true, and are absent from a release.</summary>
 public class ReleaseAssembliesTests
 {
     [Fact]
@@ -22,16 +22,16 @@ public class ReleaseAssembliesTests
         Assert.Equal([nameof(Mutants.Swap), nameof(Mutants.Run)], typeof(Mutants).GetMembers(Declared).Select(m => m.Name));
     }
 
-    /// <summary>The names that give a planted bug away are seen where they are: in this test's own assembly.</summary>
+    /// <summary>Proves that the check finds these names, with this test's own assembly.</summary>
     [Fact]
-    public void A_use_is_seen() => Assert.Contains(UsedIn(typeof(ReleaseAssembliesTests).Assembly.Location), IsPlanted);
+    public void A_use_of_a_planted_bug_is_detected() => Assert.Contains(UsedIn(typeof(ReleaseAssembliesTests).Assembly.Location), IsPlanted);
 
     private const BindingFlags Declared =
         BindingFlags.DeclaredOnly | BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private static bool IsPlanted(string name) => name is nameof(Mutant) or nameof(Mutants);
 
-    /// <summary>Types of other assemblies that it uses.</summary>
+    /// <summary>Returns the types that an assembly references.</summary>
     private static List<string> UsedIn(string file)
     {
         using var stream = File.OpenRead(file);

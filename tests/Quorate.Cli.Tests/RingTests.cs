@@ -6,19 +6,19 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>A ring alone over real processes: the example of docs/protocols/totem.md.</summary>
+/// <summary>Runs the example of docs/protocols/totem.md on a standalone ring of real processes.</summary>
 [Trait("Tier", "Slow")]
 public partial class RingTests
 {
     [GeneratedRegex(@"^n3 +\| started, pid (\d+)", RegexOptions.Multiline)]
     private static partial Regex ThirdStarted();
 
-    /// <summary>A ring's name is its own: nobody can write it down before.</summary>
+    /// <summary>Matches the name of a ring, which differs in every run.</summary>
     [GeneratedRegex(@"ring \d+-[0-9a-f]{16}-\d+")]
     private static partial Regex Name();
 
     [Fact]
-    public void The_page_s_example_does_what_it_says()
+    public void The_documented_example_prints_the_documented_output()
     {
         string page = File.ReadAllText(Page());
         string dev = Regex.Match(page, @"^    \./quorate (dev .*totem=agreed)$", RegexOptions.Multiline).Groups[1].Value;
@@ -42,13 +42,13 @@ public partial class RingTests
             "--http-port",
             Text(http),
         ]);
-        members.WaitFor(said => Regex.Count(said, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
+        members.WaitFor(output => Regex.Count(output, @"^n\d +\| ready: ", RegexOptions.Multiline) == 3);
         using var ring = Command.Start([.. (shown.Groups[1].Value + Text(http + 1)).Split(' ')]);
-        ring.WaitFor(said => Heard(said, lines[..1]));
+        ring.WaitFor(output => ContainsInOrder(output, lines[..1]));
         ring.Type("hello");
-        ring.WaitFor(said => Heard(said, lines[..2]));
+        ring.WaitFor(output => ContainsInOrder(output, lines[..2]));
         Assert.True(Signals.Send(int.Parse(ThirdStarted().Match(members.Out).Groups[1].Value, CultureInfo.InvariantCulture), Signals.Kill));
-        ring.WaitFor(said => Heard(said, lines));
+        ring.WaitFor(output => ContainsInOrder(output, lines));
 
         var status = Command.Run("status", "--http", "127.0.0.1:" + Text(http));
         Assert.Equal(0, status.Code);
@@ -59,11 +59,11 @@ public partial class RingTests
     }
 
     [Fact]
-    public void A_message_looks_like_nothing_else() =>
+    public void A_message_cannot_forge_other_lines_or_control_the_terminal() =>
         Assert.Equal("2: a·-- ring·[2J", RingCommand.Format(new RingLine("message", "1-0-1", From: 2, Text: "a\n-- ring\u001b[2J")));
 
     [Fact]
-    public void A_member_with_a_tree_is_no_ring()
+    public void A_member_with_a_tree_refuses_the_ring_command()
     {
         using var directory = new TemporaryDirectory();
         int port = LocalCluster.FreePorts(1).Http;
@@ -78,17 +78,17 @@ public partial class RingTests
             "--storage",
             "memory"
         );
-        member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
+        member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
         var (code, _, error) = Command.Run("ring", "--http", "127.0.0.1:" + Text(port));
         Assert.Equal(1, code);
         Assert.Contains("does not run a standalone ring", error, StringComparison.Ordinal);
     }
 
-    /// <summary>In this order; on a busy machine the ring may have formed once more in between.</summary>
-    private static bool Heard(string said, string[] lines)
+    /// <summary>Returns whether the output has the lines in order. On a busy machine, the ring may form again between them.</summary>
+    private static bool ContainsInOrder(string output, string[] lines)
     {
         int next = 0;
-        foreach (string line in said.Split('\n'))
+        foreach (string line in output.Split('\n'))
             if (next < lines.Length && Name().Replace(line.Trim(), "ring NAME") == lines[next])
                 next++;
         return next == lines.Length;

@@ -147,7 +147,7 @@ public sealed partial class SecuritySettingsTests : IDisposable
         {
             using var ring = Command.Start("ring", "--http", http.BaseAddress.Authority);
             ring.Type("hello");
-            ring.WaitFor(static said => said.Contains("1: hello", StringComparison.Ordinal));
+            ring.WaitFor(static output => output.Contains("1: hello", StringComparison.Ordinal));
         }
         http.DefaultRequestHeaders.Add("Quorate-Key", (await File.ReadAllTextAsync(Path.Join(Data, "operator.key"))).Trim());
         Assert.Equal(200, await ChangeAsync());

@@ -6,7 +6,7 @@ using Quorate.Lab.Bench;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>One real member as its user starts it.</summary>
+/// <summary>Tests <c>quorate serve</c> as a real process.</summary>
 [Trait("Tier", "Slow")]
 public partial class ServeTests
 {
@@ -24,7 +24,7 @@ public partial class ServeTests
             "segmentBytes=33554432",
             .. more,
         ]);
-        member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
+        member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
         var ready = Ready().Match(member.Out);
         return (member, Address.Parse(ready.Groups[1].Value, out _)!.Value, Address.Parse(ready.Groups[2].Value, out _)!.Value);
     }
@@ -33,7 +33,7 @@ public partial class ServeTests
     private static partial Regex Ready();
 
     [Fact]
-    public void What_was_written_before_SIGKILL_and_SIGTERM_is_there_after_them()
+    public void Data_survives_SIGKILL_and_SIGTERM()
     {
         using var directory = new TemporaryDirectory();
         string pidFile = Path.Combine(directory.Path, "pid");
@@ -64,9 +64,11 @@ public partial class ServeTests
             Assert.Equal(RawRequests.NodeExists, client.Create("/kept", []).Error);
     }
 
-    /// <summary>`quorate serve` alone has no address for others: it says so, and keeps its data when it gets one and another joins.</summary>
+    /// <summary>
+    /// A single member has no peer address, and reports that. It keeps its data when it gets an address and another member joins.
+    /// </summary>
     [Fact]
-    public void A_member_that_began_alone_takes_others_in_once_it_has_an_address()
+    public void A_single_member_accepts_others_once_it_has_a_peer_address()
     {
         using var directory = new TemporaryDirectory();
         int peer = LocalCluster.FreePorts(2).Peer;
@@ -102,7 +104,7 @@ public partial class ServeTests
                 "--set",
                 "segmentBytes=33554432"
             );
-            joiner.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
+            joiner.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
             using var client = BenchConnection.Open(
                 Address.Parse(Regex.Match(joiner.Out, @"zookeeper=(\S+)").Groups[1].Value, out _)!.Value
             );
@@ -110,7 +112,9 @@ public partial class ServeTests
         }
     }
 
-    /// <summary>All machines of a group get other addresses at once: the recorded ones lead nowhere, and the new lists say where to dial.</summary>
+    /// <summary>
+    /// All machines change their addresses at once. The recorded addresses are unreachable, so the members must dial the configured ones.
+    /// </summary>
     [Fact]
     public void Members_that_all_moved_find_each_other_by_their_new_lists()
     {
@@ -151,8 +155,8 @@ public partial class ServeTests
             "--set",
             "segmentBytes=33554432"
         );
-        left.WaitFor(said =>
-            said.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum", StringComparison.Ordinal)
+        left.WaitFor(output =>
+            output.Contains("cannot be reached: connection refused; 1 of 2 is reachable, which is not a quorum", StringComparison.Ordinal)
         );
         string error = Command.Run("transfer-leadership", "--http", http).Error;
         Assert.Contains(
@@ -163,7 +167,7 @@ public partial class ServeTests
     }
 
     [Fact]
-    public async Task The_HTTP_side_answers_health_metrics_and_status()
+    public async Task The_HTTP_port_serves_health_metrics_and_status()
     {
         using var directory = new TemporaryDirectory();
         var (member, _, http) = Serve(Path.Combine(directory.Path, "data"));
@@ -231,7 +235,7 @@ public partial class ServeTests
     }
 
     [Fact]
-    public void A_short_bench_is_clean_and_says_so_in_JSON()
+    public void A_short_benchmark_reports_no_errors_in_JSON()
     {
         using var directory = new TemporaryDirectory();
         var (member, zookeeper, _) = Serve(Path.Combine(directory.Path, "data"));

@@ -2,7 +2,7 @@ using Quorate.Cli.Serve;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>The table of settings in docs/reference/settings.md is made from <see cref="Settings.All"/>.</summary>
+/// <summary>Generates the table in docs/reference/settings.md from <see cref="Settings.All"/>.</summary>
 public class SettingsPageTests
 {
     private const string Head = "| setting | default | what it is for |\n";

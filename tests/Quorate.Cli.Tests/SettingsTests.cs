@@ -5,7 +5,7 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Settings as people type them, from every place that they come from.</summary>
+/// <summary>Tests the parsing of settings from every source.</summary>
 public class SettingsTests
 {
     private static QuorateOptions Read(
@@ -51,7 +51,7 @@ public class SettingsTests
         Assert.Empty(options.Notices);
     }
 
-    /// <summary>ZooKeeper's names, .NET's, and whatever case an editor or a shell made of them.</summary>
+    /// <summary>Accepts the names of ZooKeeper and of .NET in any case.</summary>
     [Theory]
     [InlineData("tickTime")]
     [InlineData("ticktime")]
@@ -74,7 +74,7 @@ public class SettingsTests
     [InlineData("Quorate__TickTime")]
     [InlineData("QUORATE__TICKTIME")]
     [InlineData("Quorate:TickTime")]
-    public void The_environment_has_our_names_and_those_of_dotnet(string variable) =>
+    public void Environment_variables_use_Quorate_names_or_dotnet_names(string variable) =>
         Assert.Equal(500, Read(environment: new() { [variable] = "500" }).TickTime);
 
     [Fact]
@@ -92,14 +92,14 @@ public class SettingsTests
     [InlineData("1=a:7101\n2=b:7102\n")]
     [InlineData("1=a:7101;2=b:7102")]
     [InlineData("\"1=a:7101,2=b:7102\"")]
-    public void Members_are_read_as_people_type_them(string members) =>
+    public void Members_are_parsed_in_every_common_notation(string members) =>
         Assert.Equal([((byte)1, "a:7101"), ((byte)2, "b:7102")], Read(sets: ["members=" + members]).ParseMembers());
 
     [Theory]
     [InlineData("orders=8,cache=4:primary-backup,")]
     [InlineData(" orders = 8 ; cache = 4 : Primary_Backup ")]
     [InlineData("orders:8\ncache:protocol=primary-backup:partitions=4")]
-    public void Groups_are_read_as_people_type_them(string groups) => AreBoth(Read(sets: ["groups=" + groups]));
+    public void Groups_are_parsed_in_every_common_notation(string groups) => AssertBothGroups(Read(sets: ["groups=" + groups]));
 
     [Fact]
     public void A_group_is_partitioned_by_key_however_the_option_is_spelled()
@@ -121,9 +121,9 @@ public class SettingsTests
     [Fact]
     public void Groups_may_be_a_list_or_an_object_in_every_place()
     {
-        AreBoth(Read("""{ "groups": { "orders": 8, "cache": { "partitions": 4, "protocol": "primary-backup" } } }"""));
-        AreBoth(Read("""{ "Quorate": { "Groups": ["orders=8", "cache=4:primary-backup"] } }"""));
-        AreBoth(
+        AssertBothGroups(Read("""{ "groups": { "orders": 8, "cache": { "partitions": 4, "protocol": "primary-backup" } } }"""));
+        AssertBothGroups(Read("""{ "Quorate": { "Groups": ["orders=8", "cache=4:primary-backup"] } }"""));
+        AssertBothGroups(
             Read(
                 environment: new()
                 {
@@ -150,16 +150,16 @@ public class SettingsTests
     [Theory]
     [InlineData("films=4:label=disk=ssd:label=zone=a:label=zone=b,orders=8")]
     [InlineData("films=4 : Labels = Disk = SSD : label = zone=b : label=zone=a; orders:8")]
-    public void Labels_of_a_group_are_read_as_people_type_them(string groups) => AreLabelled(Read(sets: ["groups=" + groups]));
+    public void Labels_of_a_group_are_parsed_in_every_common_notation(string groups) => AssertGroupLabels(Read(sets: ["groups=" + groups]));
 
     [Fact]
-    public void Labels_of_a_group_may_be_a_text_a_list_or_an_object()
+    public void Labels_of_a_group_may_be_a_string_a_list_or_an_object()
     {
-        AreLabelled(Read("""{ "groups": { "films": { "partitions": 4, "labels": "disk=ssd zone=a,b" }, "orders": {} } }"""));
-        AreLabelled(Read("""{ "groups": { "films": { "label": ["zone=a,b", "disk=ssd"] }, "orders": 8 } }"""));
-        AreLabelled(Read("""{ "groups": { "films": { "labels": { "disk": "ssd", "zone": ["a", "b"] } }, "orders": 8 } }"""));
-        AreLabelled(Read("""{ "groups": ["films=4:label=disk=ssd:label=zone=a:label=zone=b", "orders=8"] }"""));
-        AreLabelled(
+        AssertGroupLabels(Read("""{ "groups": { "films": { "partitions": 4, "labels": "disk=ssd zone=a,b" }, "orders": {} } }"""));
+        AssertGroupLabels(Read("""{ "groups": { "films": { "label": ["zone=a,b", "disk=ssd"] }, "orders": 8 } }"""));
+        AssertGroupLabels(Read("""{ "groups": { "films": { "labels": { "disk": "ssd", "zone": ["a", "b"] } }, "orders": 8 } }"""));
+        AssertGroupLabels(Read("""{ "groups": ["films=4:label=disk=ssd:label=zone=a:label=zone=b", "orders=8"] }"""));
+        AssertGroupLabels(
             Read(
                 environment: new()
                 {
@@ -171,13 +171,13 @@ public class SettingsTests
         );
     }
 
-    private static void AreLabelled(QuorateOptions options) =>
+    private static void AssertGroupLabels(QuorateOptions options) =>
         Assert.Equal(
             [("films", "disk=ssd,zone=a,b"), ("orders", "")],
             options.WantedGroups().Select(static g => (g.Name, Wire.Labels.Text(g.Labels)))
         );
 
-    private static void AreBoth(QuorateOptions options) =>
+    private static void AssertBothGroups(QuorateOptions options) =>
         Assert.Equal(
             [("orders", 8, null), ("cache", 4, "primary-backup")],
             options.WantedGroups().Select(g => (g.Name, g.Partitions!.Value, g.Protocol))
@@ -196,7 +196,7 @@ public class SettingsTests
     [InlineData("groups: 'default=8': The name \"default\" is reserved for the built-in group", "groups=default=8")]
     [InlineData("groups: ORDERS appears twice in orders,ORDERS=4", "groups=orders,ORDERS=4")]
     [InlineData("groups: 'orders' is not allowed; it must be empty when the protocol is totem", "groups=orders", "protocol=totem")]
-    public void A_group_that_cannot_be_is_refused_in_one_line(string error, params string[] sets) =>
+    public void An_invalid_group_is_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
 
     [Theory]
@@ -204,19 +204,19 @@ public class SettingsTests
     [InlineData(" Zone = A ; RACK = r3 ")]
     [InlineData("rack=r3\nzone=a\nzone=a\n")]
     [InlineData("\"zone=a rack=r3\"")]
-    public void Labels_are_read_as_people_type_them(string labels) => AreLabels(Read(sets: ["labels=" + labels]));
+    public void Labels_are_parsed_in_every_common_notation(string labels) => AssertLabels(Read(sets: ["labels=" + labels]));
 
     [Fact]
     public void Labels_may_be_a_list_or_an_object_in_every_place()
     {
-        AreLabels(Read("""{ "labels": { "zone": "a", "rack": "R3" } }"""));
-        AreLabels(Read("""{ "Quorate": { "Labels": ["zone=a", "rack=r3"] } }"""));
-        AreLabels(Read(environment: new() { ["QUORATE_LABELS"] = "zone=a,rack=r3" }));
-        AreLabels(Read(environment: new() { ["QUORATE_LABELS_ZONE"] = "a", ["Quorate__Labels__Rack"] = "r3" }));
+        AssertLabels(Read("""{ "labels": { "zone": "a", "rack": "R3" } }"""));
+        AssertLabels(Read("""{ "Quorate": { "Labels": ["zone=a", "rack=r3"] } }"""));
+        AssertLabels(Read(environment: new() { ["QUORATE_LABELS"] = "zone=a,rack=r3" }));
+        AssertLabels(Read(environment: new() { ["QUORATE_LABELS_ZONE"] = "a", ["Quorate__Labels__Rack"] = "r3" }));
         Assert.Equal("", Read(environment: new() { ["QUORATE_LABELS"] = " " }).Labels);
     }
 
-    private static void AreLabels(QuorateOptions options) => Assert.Equal("rack=r3,zone=a", options.Labels);
+    private static void AssertLabels(QuorateOptions options) => Assert.Equal("rack=r3,zone=a", options.Labels);
 
     [Theory]
     [InlineData("labels: 'a' is not a valid label: write KEY=VALUE, as in zone=a", "labels=a")]
@@ -225,7 +225,7 @@ public class SettingsTests
     [InlineData("labels: 'zone=a=b' is not a valid label: ", "labels=zone=a=b")]
     [InlineData("labels: the label 'zone' can have only one value, but both 'a' and 'b' were given", "labels=zone=a,zone=B")]
     [InlineData("labels: 'zone=a' is not allowed; it must be empty when the protocol is caspaxos", "labels=zone=a", "protocol=caspaxos")]
-    public void Labels_that_are_none_are_refused_in_one_line(string error, params string[] sets) =>
+    public void Invalid_labels_are_refused_in_one_line(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
 
     [Theory]
@@ -250,13 +250,12 @@ public class SettingsTests
     [InlineData("maxClientCnxns=-1", "-1")]
     [InlineData("logLevel=Warning", "warn")]
     [InlineData("4lw.commands.whitelist=ruok, mntr", "ruok,mntr")]
-    public void A_value_is_read_as_people_type_it(string set, string value)
+    public void A_value_is_parsed_in_every_common_notation(string set, string value)
     {
         var options = Read(sets: [set]);
         Assert.Equal(value, Settings.Find(set.Split('=')[0])!.Get(options));
     }
 
-    /// <summary>A value that could mean two things is refused with what to write.</summary>
     [Theory]
     [InlineData("segmentBytes=64MB", "write 64MiB or 64000000")]
     [InlineData("recordSize=2g", "write 2GiB or 2000000000")]
@@ -286,9 +285,9 @@ public class SettingsTests
         Assert.EndsWith("did you mean initLimit?", ErrorOf(() => Read(sets: ["initLimt=5"])), StringComparison.Ordinal);
     }
 
-    /// <summary>Images and orchestrators put names into the environment: none of them may keep a member from starting.</summary>
+    /// <summary>Images and orchestrators add environment variables, which must not keep a member from starting.</summary>
     [Fact]
-    public void An_unknown_variable_is_a_warning_and_those_of_Kubernetes_are_nothing()
+    public void An_unknown_variable_is_a_warning_and_those_of_Kubernetes_are_ignored()
     {
         var options = Read(
             environment: new()
@@ -320,9 +319,9 @@ public class SettingsTests
         Assert.All(options.Notices, n => Assert.Equal(2, n.Level));
     }
 
-    /// <summary>Whoever comes from ZooKeeper brings its settings along.</summary>
+    /// <summary>A user who migrates from ZooKeeper keeps its settings.</summary>
     [Fact]
-    public void Settings_of_ZooKeeper_that_mean_nothing_here_are_accepted_with_one_line()
+    public void ZooKeeper_settings_without_effect_are_accepted_with_one_notice()
     {
         var options = Read(
             sets:
@@ -357,7 +356,7 @@ public class SettingsTests
     [InlineData("clientPort=2181", "write zookeeper=HOST:PORT")]
     [InlineData("server.1=zoo1:2888:3888", "write all servers as members=1=HOST:PORT")]
     [InlineData("weight.1=2", "write quorums=")]
-    public void What_has_another_name_here_is_refused_with_that_name(string set, string hint) =>
+    public void A_renamed_ZooKeeper_setting_is_refused_with_its_new_name(string set, string hint) =>
         Assert.Contains(hint, ErrorOf(() => Read(sets: [set])), StringComparison.Ordinal);
 
     [Fact]
@@ -373,14 +372,14 @@ public class SettingsTests
     }
 
     [Fact]
-    public void An_empty_list_of_members_is_taken_and_said()
+    public void An_empty_list_of_members_is_accepted_with_a_notice()
     {
         var options = Read(environment: new() { ["QUORATE_MEMBERS"] = "" });
         Assert.Equal("'members' is empty (the environment): this member forms a single-member cluster", Assert.Single(NoticesOf(options)));
     }
 
     [Fact]
-    public void A_value_that_a_template_left_empty_is_none()
+    public void An_empty_value_is_ignored_with_a_notice()
     {
         var options = Read(environment: new() { ["QUORATE_STORAGE"] = "", ["QUORATE_TICKTIME"] = " " });
         Assert.Equal(("disk", 2000), (options.Storage, options.TickTime));
@@ -418,10 +417,10 @@ public class SettingsTests
         Assert.StartsWith(key, ErrorOf(() => Read(sets: [key + "=" + value])), StringComparison.Ordinal);
 
     [Fact]
-    public void A_value_that_a_check_refuses_is_named_with_its_place() =>
+    public void An_invalid_value_is_reported_with_its_source() =>
         Assert.EndsWith("c.json line 3)", ErrorOf(() => Read("{\n\n\"tickTime\": 0}")), StringComparison.Ordinal);
 
-    /// <summary>A ring alone keeps nothing, and only totem has one.</summary>
+    /// <summary>A standalone ring stores nothing, and only totem supports one.</summary>
     [Theory]
     [InlineData(
         "totem: 'agreed' is not allowed; it must be 'log' when the protocol is raft: only totem supports other values",
@@ -440,11 +439,11 @@ public class SettingsTests
         "storage=memory",
         "record=r"
     )]
-    public void A_ring_alone_is_refused_with_what_it_cannot_have(string error, params string[] sets) =>
+    public void Unsupported_settings_of_a_standalone_ring_are_refused(string error, params string[] sets) =>
         Assert.StartsWith(error, ErrorOf(() => Read(sets: sets)), StringComparison.Ordinal);
 
     [Fact]
-    public void Every_setting_shows_the_value_that_was_put()
+    public void Every_setting_returns_the_value_that_was_set()
     {
         foreach (var setting in Settings.All)
         {
@@ -468,8 +467,8 @@ public class SettingsTests
     [InlineData("tickTime=2000", "is not valid JSON (line 1, column 2)")]
     [InlineData("{ \"id\": [1, 2] }", "id: '1,2'")]
     [InlineData("{ \"id\": [{}] }", "id: '[{}]'")]
-    public void A_file_that_is_no_JSON_is_refused_with_line_and_column(string json, string words) =>
-        Assert.Contains(words, ErrorOf(() => Read(json)), StringComparison.Ordinal);
+    public void Invalid_JSON_is_refused_with_line_and_column(string json, string message) =>
+        Assert.Contains(message, ErrorOf(() => Read(json)), StringComparison.Ordinal);
 
     [Fact]
     public void A_file_may_be_an_appsettings_json_and_have_any_encoding()
@@ -501,7 +500,7 @@ public class SettingsTests
     }
 
     [Fact]
-    public void Where_there_are_users_only_the_operator_changes_anything_over_http_unless_somebody_says_otherwise()
+    public void HTTP_changes_require_a_sign_in_by_default_if_there_are_users()
     {
         Assert.Equal("anyone", Read().HttpChanges);
         Assert.Equal("users", Read(sets: ["users=u"]).HttpChanges);

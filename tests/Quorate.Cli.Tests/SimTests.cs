@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests;
 public class SimTests
 {
     [Fact]
-    public void Worlds_of_both_kinds_go_by_and_the_same_seeds_give_the_same_hash()
+    public void Simulations_of_both_kinds_pass_and_the_same_seeds_give_the_same_hash()
     {
         var (code, first, _) = Command.Run("sim", "--seeds", "0..8", "--fault-seconds", "0.5");
         Assert.Equal(0, code);
@@ -22,7 +22,7 @@ public class SimTests
     }
 
     [Fact]
-    public void One_seed_is_told_a_line_an_event_and_drawn()
+    public void One_seed_prints_a_line_per_event_and_draws_a_picture()
     {
         using var directory = new TemporaryDirectory();
         string picture = Path.Combine(directory.Path, "sub", "world.html");
@@ -49,14 +49,14 @@ public class SimTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void A_breach_counts_and_is_told_whatever_becomes_of_its_shrinking(bool throws)
+    public void A_violation_is_counted_and_reported_even_if_shrinking_fails(bool throws)
     {
         using var directory = new TemporaryDirectory();
         var failures = new SimFailures(new DirectoryInfo(directory.Path), 10, CancellationToken.None)
         {
             Shrink = (_, _, _, _) => throws ? throw new InvalidOperationException("the shrinker broke") : null,
         };
-        var hunt = new SimBatch(
+        var batch = new SimBatch(
             5,
             9,
             new SimWorlds("raft", "core"),
@@ -69,30 +69,30 @@ public class SimTests
                 SimRun.Run(seed, options) is var outcome && seed is 6 or 7
                     ? outcome with
                     {
-                        Broken = "Sake",
-                        Detail = "Sake: for the test's",
+                        Broken = "Planted",
+                        Detail = "Planted: by the test",
                     }
                     : SimRun.Run(seed, options),
         };
-        hunt.Run(2, done =>
+        batch.Run(2, done =>
         {
             while (!done())
                 Thread.Sleep(5);
         });
-        var lines = hunt.TakeLines();
-        Assert.Contains("seed 6: Sake was violated: for the test's", lines);
-        Assert.Contains("seed 7: Sake was violated: for the test's", lines);
+        var lines = batch.TakeLines();
+        Assert.Contains("seed 6: Planted was violated: by the test", lines);
+        Assert.Contains("seed 7: Planted was violated: by the test", lines);
         Assert.Contains("  to reproduce: ./quorate sim --protocol raft --world core --seed 6 --fault-seconds 0.1", lines);
-        Assert.Single(lines, l => l.Contains("could not be shrunk", StringComparison.Ordinal)); // the same promise once
-        Assert.Equal((4UL, 2UL), (hunt.Now.Worlds, hunt.Now.Broken));
-        Assert.Equal(1, new SimProgress(hunt).Close());
+        Assert.Single(lines, l => l.Contains("could not be shrunk", StringComparison.Ordinal)); // once per invariant
+        Assert.Equal((4UL, 2UL), (batch.Now.Worlds, batch.Now.Broken));
+        Assert.Equal(1, new SimProgress(batch).Close());
     }
 
     [Fact]
-    public void What_is_stopped_early_says_what_was_left()
+    public void A_canceled_batch_reports_its_progress_and_exit_code_130()
     {
         using var stop = new CancellationTokenSource();
-        var hunt = new SimBatch(
+        var batch = new SimBatch(
             0,
             1_000,
             new SimWorlds("raft", "core"),
@@ -108,17 +108,17 @@ public class SimTests
                 return SimRun.Run(seed, options);
             },
         };
-        hunt.Run(1, done =>
+        batch.Run(1, done =>
         {
             while (!done())
                 Thread.Sleep(5);
         });
-        Assert.Equal(4UL, hunt.Now.Worlds);
-        Assert.Equal(130, new SimProgress(hunt).Close());
+        Assert.Equal(4UL, batch.Now.Worlds);
+        Assert.Equal(130, new SimProgress(batch).Close());
     }
 
     [Fact]
-    public void A_scenario_of_a_seeded_world_plays_and_is_drawn()
+    public void A_seeded_scenario_runs_and_is_drawn()
     {
         using var directory = new TemporaryDirectory();
         string file = Path.Combine(directory.Path, "small.txt"),

@@ -4,7 +4,7 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Two-phase commit for resources of one's own. What is killed in the middle: samples/Banks, and the simulated worlds.</summary>
+/// <summary>Tests two-phase commit with custom resources. The Banks sample and the simulations cover crashes during a commit.</summary>
 [Trait("Tier", "Slow")]
 public sealed class TwoPhaseCommitTests : IDisposable
 {
@@ -15,7 +15,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
     [Fact]
     public async Task All_resources_of_a_process_commit_or_none_does()
     {
-        var (one, two) = (new Shelf(), new Shelf());
+        var (one, two) = (new FakeResource(), new FakeResource());
         await using var commit = Start("a", new() { [1] = one, [2] = two });
         string paid = commit.Begin(),
             refused = commit.Begin(),
@@ -27,7 +27,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
 
         Assert.Equal(new CommitOutcome(true, ""), await commit.CommitAsync(paid, [1, 2]));
         Assert.Equal(new CommitOutcome(false, "resource 2 cannot commit its part"), await commit.CommitAsync(refused, [1, 2]));
-        Assert.False((await commit.CommitAsync(lost, [1, 2])).Committed); // the second resource knows nothing of it
+        Assert.False((await commit.CommitAsync(lost, [1, 2])).Committed); // the second resource has no work for it
         await Until(() => one.Open + two.Open == 0);
         Assert.Equal([paid], one.Committed);
         Assert.Equal([paid], two.Committed);
@@ -36,9 +36,9 @@ public sealed class TwoPhaseCommitTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_comes_back_ends_what_it_had_promised()
+    public async Task A_restarted_process_completes_its_prepared_transactions()
     {
-        var (one, two) = (new Shelf(), new Shelf { Fails = true });
+        var (one, two) = (new FakeResource(), new FakeResource { Fails = true });
         int port = LocalCluster.FreePorts(2).Peer;
         string here = $"127.0.0.1:{port}",
             there = $"127.0.0.1:{port + 1}";
@@ -63,22 +63,22 @@ public sealed class TwoPhaseCommitTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_prepared_without_a_record_is_undone_unless_the_records_are_gone()
+    public async Task A_prepared_transaction_without_a_record_is_rolled_back_unless_the_records_are_gone()
     {
-        var shelf = new Shelf();
+        var resource = new FakeResource();
         string transaction;
-        await using (var commit = Start("a", new() { [1] = shelf }))
+        await using (var commit = Start("a", new() { [1] = resource }))
             transaction = commit.Begin();
-        shelf.Put(transaction);
-        await shelf.PrepareAsync(transaction, default);
+        resource.Put(transaction);
+        await resource.PrepareAsync(transaction, default);
 
         var log = new Lines();
-        await using (Start("another", new() { [1] = shelf }, log: log))
+        await using (Start("another", new() { [1] = resource }, log: log))
             await Until(() => log.Said.Any(l => l.Contains("roll it back manually", StringComparison.Ordinal)));
-        Assert.Equal(1, shelf.Open);
-        await using (Start("a", new() { [1] = shelf }))
-            await Until(() => shelf.Open == 0);
-        Assert.Empty(shelf.Committed);
+        Assert.Equal(1, resource.Open);
+        await using (Start("a", new() { [1] = resource }))
+            await Until(() => resource.Open == 0);
+        Assert.Empty(resource.Committed);
     }
 
     [Fact]
@@ -86,14 +86,14 @@ public sealed class TwoPhaseCommitTests : IDisposable
     {
         using Authority ours = new(),
             foreign = new("Another authority");
-        var (one, two, log) = (new Shelf(), new Shelf(), new Lines());
+        var (one, two, log) = (new FakeResource(), new FakeResource(), new Lines());
         int port = LocalCluster.FreePorts(2).Peer;
-        TwoPhaseCommit Secure(int number, Shelf shelf, string certificate, string authority) =>
+        TwoPhaseCommit Secure(int number, FakeResource resource, string certificate, string authority) =>
             TwoPhaseCommit.Start(
                 new()
                 {
                     Data = Path.Join(_folder.FullName, $"{number}"),
-                    Here = new Dictionary<int, ICommitResource> { [number] = shelf },
+                    Here = new Dictionary<int, ICommitResource> { [number] = resource },
                     Address = LocalCluster.Loopback(port + number - 1),
                     Logger = number == 1 ? log : new Lines(),
                     Elsewhere = new Dictionary<int, string> { [3 - number] = LocalCluster.Loopback(port + 2 - number) },
@@ -130,7 +130,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
     [Fact]
     public async Task A_prepare_that_hangs_is_canceled_and_rolled_back()
     {
-        var (one, two) = (new Shelf(), new Shelf { Hangs = true });
+        var (one, two) = (new FakeResource(), new FakeResource { Hangs = true });
         await using var commit = StartWith(TimeSpan.FromMilliseconds(50), [one, two]);
         string transaction = commit.Begin();
         one.Put(transaction);
@@ -138,14 +138,14 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.False((await commit.CommitAsync(transaction, [1, 2])).Committed);
         await Until(() => one.Open + two.Open == 0).WaitAsync(TimeSpan.FromSeconds(30));
         await Assert.ThrowsAsync<ArgumentException>(() => commit.CommitAsync(commit.Begin(), [-255]));
-        var wrong = Assert.Throws<QuorateConfigurationException>(() => StartWith(TimeSpan.Zero, [one]));
-        Assert.StartsWith("PrepareTimeout", wrong.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<QuorateConfigurationException>(() => StartWith(TimeSpan.Zero, [one]));
+        Assert.StartsWith("PrepareTimeout", error.Message, StringComparison.Ordinal);
     }
 
     [Theory, InlineData(1023, 3600, false), InlineData(1024, 1, true)]
     public async Task A_commit_beyond_the_limit_waits_for_an_earlier_one(int hanging, int timeoutSeconds, bool waits)
     {
-        var (one, two) = (new Shelf(), new Shelf { Hangs = true });
+        var (one, two) = (new FakeResource(), new FakeResource { Hangs = true });
         await using var commit = StartWith(TimeSpan.FromSeconds(timeoutSeconds), [one, two]);
         var earlier = Enumerable.Range(0, hanging).Select(_ => commit.CommitAsync(commit.Begin(), [2])).ToList();
         string transaction = commit.Begin();
@@ -160,26 +160,26 @@ public sealed class TwoPhaseCommitTests : IDisposable
     public async Task The_most_resources_commit_across_restarts_and_one_more_is_refused()
     {
         var timeout = TimeSpan.FromSeconds(20);
-        Shelf[] shelves = [.. Enumerable.Range(0, 254).Select(static _ => new Shelf())];
+        FakeResource[] resources = [.. Enumerable.Range(0, 254).Select(static _ => new FakeResource())];
         for (int run = 0; run < 2; run++)
         {
-            await using var commit = StartWith(timeout, shelves);
+            await using var commit = StartWith(timeout, resources);
             for (int i = 0; i < 20; i++)
             {
                 string transaction = commit.Begin();
-                foreach (var shelf in shelves)
-                    shelf.Put(transaction);
+                foreach (var resource in resources)
+                    resource.Put(transaction);
                 var outcome = commit.CommitAsync(transaction, Enumerable.Range(1, 254));
                 await Task.WhenAny(outcome).WaitAsync(timeout);
                 if (commit.Ended.IsCompleted)
                     Assert.Fail($"{await commit.Ended}");
                 Assert.Equal(new CommitOutcome(true, ""), await outcome);
             }
-            await Until(() => shelves.All(static shelf => shelf.Open == 0));
+            await Until(() => resources.All(static resource => resource.Open == 0));
         }
-        var wrong = Assert.Throws<QuorateConfigurationException>(() => StartWith(timeout, [.. shelves, new Shelf()]));
-        Assert.Contains("from 1 to 254", wrong.Message, StringComparison.Ordinal);
-        Assert.Throws<QuorateConfigurationException>(() => Start("a", new() { [2] = shelves[1] })); // the lowest number has changed
+        var error = Assert.Throws<QuorateConfigurationException>(() => StartWith(timeout, [.. resources, new FakeResource()]));
+        Assert.Contains("from 1 to 254", error.Message, StringComparison.Ordinal);
+        Assert.Throws<QuorateConfigurationException>(() => Start("a", new() { [2] = resources[1] })); // the lowest number has changed
     }
 
     private TwoPhaseCommit StartWith(TimeSpan prepareTimeout, ICommitResource[] resources) =>
@@ -216,8 +216,8 @@ public sealed class TwoPhaseCommitTests : IDisposable
             await Task.Delay(5);
     }
 
-    /// <summary>A resource that outlives the process which speaks for it.</summary>
-    private sealed class Shelf : ICommitResource
+    /// <summary>An in-memory resource that survives restarts of its process.</summary>
+    private sealed class FakeResource : ICommitResource
     {
         private readonly ConcurrentDictionary<string, CommitVote> _work = new(),
             _prepared = new();
@@ -244,7 +244,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
         public Task CommitAsync(string transaction, CancellationToken cancellationToken)
         {
             if (Fails)
-                throw new IOException("it is away");
+                throw new IOException("The resource is unavailable.");
             if (_prepared.TryRemove(transaction, out _))
                 _committed.Enqueue(transaction);
             return Task.CompletedTask;

@@ -2,7 +2,7 @@ using Medallion.Threading;
 
 namespace Quorate.DistributedLock.Tests;
 
-/// <summary>What DistributedLock's interfaces promise about timeouts, names and handles.</summary>
+/// <summary>Tests what DistributedLock's interfaces promise about timeouts, names and handles.</summary>
 public sealed class ContractTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Quorate.DistributedLock.Tests;
 
-/// <summary>As users of DistributedLock have it: through its interfaces, out of a host, at a real member.</summary>
+/// <summary>Uses the provider through DistributedLock's interfaces, from a host, against a real member.</summary>
 public sealed class ProviderTests : IAsyncLifetime
 {
     private readonly QuorateClient _member;
@@ -34,7 +34,7 @@ public sealed class ProviderTests : IAsyncLifetime
         where T : notnull => _host.Services.GetRequiredService<T>();
 
     [Fact]
-    public async Task A_lock_is_held_by_one_and_its_token_rises()
+    public async Task A_lock_is_exclusive_and_its_token_increases()
     {
         var locks = Get<IDistributedLockProvider>();
         Fence first;
@@ -42,7 +42,7 @@ public sealed class ProviderTests : IAsyncLifetime
         {
             first = handle.GetFence();
             Assert.Equal("lock/orders", first.Name);
-            Assert.Null(await _member.GetLock("orders").TryAcquireAsync(TimeSpan.Zero)); // the same lock as everybody's
+            Assert.Null(await _member.GetLock("orders").TryAcquireAsync(TimeSpan.Zero)); // the typed client sees the same lock
             Assert.Null(await locks.TryAcquireLockAsync("orders"));
             await Assert.ThrowsAsync<TimeoutException>(async () => await locks.AcquireLockAsync("orders", TimeSpan.FromMilliseconds(20)));
             Assert.False(handle.HandleLostToken.IsCancellationRequested);
@@ -52,7 +52,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Readers_hold_together_and_a_writer_alone()
+    public async Task Readers_share_the_lock_and_a_writer_is_exclusive()
     {
         var locks = Get<IDistributedReaderWriterLockProvider>();
         await using (var one = await locks.AcquireReadLockAsync("a"))
@@ -68,7 +68,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_semaphore_has_so_many_holders()
+    public async Task A_semaphore_limits_its_holders()
     {
         var semaphore = Get<IDistributedSemaphoreProvider>().CreateSemaphore("a", 2);
         Assert.Equal(("a", 2), (semaphore.Name, semaphore.MaxCount));
@@ -79,9 +79,9 @@ public sealed class ProviderTests : IAsyncLifetime
         Assert.NotNull(again);
     }
 
-    /// <summary>Whoever comes from another provider keeps the names.</summary>
+    /// <summary>An application that migrates from another provider can keep its names.</summary>
     [Fact]
-    public async Task Names_may_be_of_any_length_and_stay_different()
+    public async Task Names_of_any_length_stay_distinct()
     {
         var locks = Get<IDistributedLockProvider>();
         string name = new('é', 1000);

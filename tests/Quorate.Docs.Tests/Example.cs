@@ -55,10 +55,10 @@ internal sealed partial record Example(string Page, int Line, string Code)
     {
         var code = SyntaxFactory.ParseCompilationUnit(localize(Code));
         var last = code.Members.LastOrDefault(static member => member is GlobalStatementSyntax);
-        var mark = SyntaxFactory.GlobalStatement(SyntaxFactory.ParseStatement($"{nameof(Surroundings.BeginLastStatement)}();"));
+        var mark = SyntaxFactory.GlobalStatement(SyntaxFactory.ParseStatement($"{nameof(ExampleContext.BeginLastStatement)}();"));
         code = code.WithMembers(code.Members.Insert(last is null ? 0 : code.Members.IndexOf(last), mark));
 
-        string[] namespaces = [.. s_implicit, .. IsWeb ? s_implicitInWeb : [], $"static {typeof(Surroundings).FullName}"];
+        string[] namespaces = [.. s_implicit, .. IsWeb ? s_implicitInWeb : [], $"static {typeof(ExampleContext).FullName}"];
         var declarations = All.Where(other => other.Page == Page && other.Line < Line)
             .Select(static other => SyntaxFactory.ParseCompilationUnit(other.Code))
             .Where(static other => !other.Members.Any(static member => member is GlobalStatementSyntax));

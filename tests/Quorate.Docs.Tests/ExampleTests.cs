@@ -27,12 +27,12 @@ public sealed partial class ExampleTests : IDisposable
         await PrepareAsync(client, example.Code);
         using var ended = new CancellationTokenSource();
         var answering = client.Messages.AnswerAsync<int, int>("half", static (n, _) => Task.FromResult(n / 2), ended.Token);
-        Surroundings.Begin(client, CreateBuilder(address, example.Code), _stopping);
+        ExampleContext.Begin(client, CreateBuilder(address, example.Code), _stopping);
 
         await RunAsync(example.Compile(code => Localize(code, address)));
         if (example.IsWeb && !example.Code.Contains("builder.Build()", StringComparison.Ordinal))
         {
-            await using var app = Surroundings.app;
+            await using var app = ExampleContext.app;
             await app.StartAsync().WaitAsync(s_timeout);
             await app.StopAsync().WaitAsync(s_timeout);
         }

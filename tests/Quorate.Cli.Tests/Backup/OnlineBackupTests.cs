@@ -70,7 +70,7 @@ public sealed partial class OnlineBackupTests : IDisposable
         Assert.Equal(0, member.Run("backup", BackupFile).Code);
         byte[] previous = await File.ReadAllBytesAsync(BackupFile);
         member.Kill();
-        using var backup = Command.Start(member.Asking(["backup", BackupFile]));
+        using var backup = Command.Start(member.WithServers(["backup", BackupFile]));
         while (Directory.GetFiles(_directory.Path).Length < 2)
             await Task.Delay(10, _limit.Token);
         backup.Signal(Signals.Term);

@@ -43,7 +43,7 @@ public sealed class ReconfigTests
     }
 
     [Fact]
-    public async Task A_Totem_ring_takes_the_change_although_it_may_disconnect_its_clients()
+    public async Task A_Totem_ring_accepts_the_change_although_it_may_disconnect_its_clients()
     {
         await using var e = new TestEnsemble(o => o.Protocol = "totem");
         e.Start(3, [.. e.StartAll(1, 2), e.Line(3)]);

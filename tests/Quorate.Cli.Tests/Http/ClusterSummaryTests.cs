@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>The sentence that an operator reads first, case by case.</summary>
+/// <summary>Tests the summary at the top of a member's status.</summary>
 public class ClusterSummaryTests
 {
     private static MemberView View(int id, bool linked = true, string why = "") =>
@@ -43,19 +43,19 @@ public class ClusterSummaryTests
             Members = members,
         };
 
-    private static void Is(string level, string text, MemberStatus status) => Assert.Equal((level, text), (status.Level, status.Summary));
+    private static void AssertSummary(string level, string text, MemberStatus status) => Assert.Equal((level, text), (status.Level, status.Summary));
 
     [Fact]
-    public void All_is_well()
+    public void A_healthy_cluster_is_up_to_date()
     {
-        Is("ok", "all 3 members are up to date", Status(View(1), View(2), View(3)));
-        Is("ok", "this member is alone and up to date", Status(View(1)));
+        AssertSummary("ok", "all 3 members are up to date", Status(View(1), View(2), View(3)));
+        AssertSummary("ok", "this member is alone and up to date", Status(View(1)));
     }
 
     [Fact]
-    public void Who_is_missing_since_when_and_why()
+    public void Missing_members_are_listed_with_the_time_and_the_reason()
     {
-        Is(
+        AssertSummary(
             "warning",
             "member 3 (connection refused) is missing since 18:15:33 UTC; no further failure can be tolerated",
             Status(View(1), View(2), View(3, linked: false, "connection refused")) with
@@ -63,7 +63,7 @@ public class ClusterSummaryTests
                 MayFail = 0,
             }
         );
-        Is(
+        AssertSummary(
             "warning",
             "members 4 and 5 are missing since 18:15:35 UTC; no further failure can be tolerated",
             Status(View(1), View(2), View(3), View(4, linked: false), View(5, linked: false)) with
@@ -71,7 +71,7 @@ public class ClusterSummaryTests
                 MayFail = 0,
             }
         );
-        Is(
+        AssertSummary(
             "warning",
             "members 4 and 5 (no answer) are missing since 18:15:35 UTC",
             Status(View(1), View(2), View(3), View(4, false, "no answer"), View(5, false, "no answer")) with
@@ -79,7 +79,7 @@ public class ClusterSummaryTests
                 MayFail = null,
             }
         );
-        Is(
+        AssertSummary(
             "warning",
             "member 5 is missing since 18:15:35 UTC; one more may fail",
             Status(View(1), View(2), View(3), View(4), View(5, linked: false))
@@ -87,8 +87,8 @@ public class ClusterSummaryTests
     }
 
     [Fact]
-    public void A_member_that_is_missing_since_another_day_has_the_day() =>
-        Is(
+    public void A_member_that_is_missing_since_an_earlier_day_is_shown_with_the_date() =>
+        AssertSummary(
             "warning",
             "member 2 is missing since 2026-12-03 18:15:32 UTC; one more may fail",
             Status(View(1), View(2, linked: false), View(3)) with
@@ -98,10 +98,10 @@ public class ClusterSummaryTests
         );
 
     [Fact]
-    public void Nobody_leads()
+    public void The_absence_of_a_leader_is_explained()
     {
         static MemberStatus Leaderless(params MemberView[] members) => Status(members) with { Serving = false, Leader = 0 };
-        Is(
+        AssertSummary(
             "error",
             "no leader: 2 of 3 voters must be running; member 2 (no such host) and member 3 are missing since 18:15:33 UTC",
             Leaderless(View(1), View(2, linked: false, "no such host"), View(3, linked: false)) with
@@ -109,8 +109,8 @@ public class ClusterSummaryTests
                 MayFail = -1,
             }
         );
-        Is("error", "no leader: an election is under way", Leaderless(View(1), View(2), View(3)));
-        Is(
+        AssertSummary("error", "no leader: an election is under way", Leaderless(View(1), View(2), View(3)));
+        AssertSummary(
             "error",
             "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:33 UTC",
             Leaderless(View(1), View(2, linked: false), View(3, linked: false)) with
@@ -119,7 +119,7 @@ public class ClusterSummaryTests
                 VotersNeeded = null,
             }
         );
-        Is(
+        AssertSummary(
             "error",
             "no leader: an election is under way; 3 entries of this member's log are damaged",
             Leaderless(View(1), View(2), View(3)) with
@@ -130,9 +130,9 @@ public class ClusterSummaryTests
     }
 
     [Fact]
-    public void A_member_that_does_not_serve_says_what_it_lacks()
+    public void A_member_that_does_not_serve_reports_what_it_lacks()
     {
-        Is(
+        AssertSummary(
             "error",
             "this member is not serving yet: it is 1,540 entries behind",
             Status(View(1), View(2)) with
@@ -142,7 +142,7 @@ public class ClusterSummaryTests
                 Commit = 1640,
             }
         );
-        Is(
+        AssertSummary(
             "error",
             "this member was removed from the cluster: stop it, or add it again",
             Status(View(2)) with
@@ -151,7 +151,7 @@ public class ClusterSummaryTests
                 Role = "removed",
             }
         );
-        Is(
+        AssertSummary(
             "warning",
             "there is no cluster yet: waiting for member 2 (no such host)",
             Status(View(1), View(2, linked: false, "no such host")) with
@@ -165,8 +165,8 @@ public class ClusterSummaryTests
     [Fact]
     public void Full_disks_and_slow_members_are_named()
     {
-        Is("warning", "the disk of member 2 is full", Status(View(1), View(2) with { LowSpace = true }, View(3)));
-        Is(
+        AssertSummary("warning", "the disk of member 2 is full", Status(View(1), View(2) with { LowSpace = true }, View(3)));
+        AssertSummary(
             "warning",
             "the disks of members 1 and 2 are full: new writes are refused",
             Status(View(1), View(2) with { LowSpace = true }, View(3)) with
@@ -175,16 +175,16 @@ public class ClusterSummaryTests
                 WritesRefused = true,
             }
         );
-        Is("warning", "member 3 is 1,200 entries behind", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = true }));
-        Is("ok", "all 3 members are up to date", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = false }));
+        AssertSummary("warning", "member 3 is 1,200 entries behind", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = true }));
+        AssertSummary("ok", "all 3 members are up to date", Status(View(1), View(2), View(3) with { Behind = 1200, Lags = false }));
     }
 
     [Fact]
     public void A_missing_vote_an_unfinished_start_and_troubled_groups_are_warnings()
     {
         var fine = Status(View(1), View(2), View(3));
-        Is("warning", "member 2 has not regained its vote", fine with { WithoutVote = [2] });
-        Is("warning", "this member is not ready: it is waiting for its vote", fine with { WaitingFor = "its vote" });
+        AssertSummary("warning", "member 2 has not regained its vote", fine with { WithoutVote = [2] });
+        AssertSummary("warning", "this member is not ready: it is waiting for its vote", fine with { WaitingFor = "its vote" });
         var group = new GroupStatus
         {
             Name = "g",
@@ -193,14 +193,14 @@ public class ClusterSummaryTests
             Partitions = 1,
             Trouble = "t",
         };
-        Is("warning", "group g: t; group g: t; group g: t and 2 more", fine with { Groups = [.. Enumerable.Repeat(group, 5)] });
-        Is("warning", "group g is being created", fine with { Groups = [group with { State = "making", Trouble = "" }] });
+        AssertSummary("warning", "group g: t; group g: t; group g: t and 2 more", fine with { Groups = [.. Enumerable.Repeat(group, 5)] });
+        AssertSummary("warning", "group g is being created", fine with { Groups = [group with { State = "making", Trouble = "" }] });
     }
 
-    /// <summary>A member of the first release says neither how many must be there nor how many may fail.</summary>
+    /// <summary>A member of the first release reports neither the required voters nor the tolerated failures.</summary>
     [Fact]
-    public void What_is_not_known_is_left_out() =>
-        Is(
+    public void Unknown_values_are_omitted() =>
+        AssertSummary(
             "warning",
             "member 3 is missing",
             Status(View(1), View(2), View(3, linked: false) with { Since = "" }) with

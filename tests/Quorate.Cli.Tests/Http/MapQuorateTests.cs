@@ -14,7 +14,7 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>A real ASP.NET service that embeds a member, on a real port, asked by programs and by the command.</summary>
+/// <summary>Sends HTTP requests and commands to a real ASP.NET Core service that embeds a member.</summary>
 public class MapQuorateTests
 {
     private static WebApplicationBuilder Builder()
@@ -54,7 +54,7 @@ public class MapQuorateTests
     }
 
     [Fact]
-    public async Task A_service_that_embeds_a_member_is_asked_like_one_of_serve()
+    public async Task An_embedded_member_serves_the_same_routes_as_a_standalone_one()
     {
         using var directory = new TemporaryDirectory();
         int peer = LocalCluster.FreePorts(2).Peer;
@@ -87,16 +87,16 @@ public class MapQuorateTests
                 + "/api/topology/partitions, /api/login, /health, /health/live, /health/ready, /metrics, /api/status and "
                 + "/api/overview\n";
             Assert.Equal(routes, await client.GetStringAsync("/quorate"));
-            var aside = await SendAsync(client, HttpMethod.Get, "/quorate", ("Accept", "text/html"));
-            Assert.Equal((HttpStatusCode.Redirect, "quorate/"), (aside.StatusCode, aside.Headers.Location!.OriginalString));
+            var redirect = await SendAsync(client, HttpMethod.Get, "/quorate", ("Accept", "text/html"));
+            Assert.Equal((HttpStatusCode.Redirect, "quorate/"), (redirect.StatusCode, redirect.Headers.Location!.OriginalString));
             var page = await SendAsync(client, HttpMethod.Get, "/quorate/", ("Accept", "text/html"));
             Assert.Contains("<title>Quorate</title>", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.Equal(address + "/quorate", member.Http);
 
-            // The command finds it below the default prefix, and shows the key that it can read.
-            var (code, said, error) = Command.Run("status", "--http", address);
+            // The command finds the member below the default prefix, and presents the key that it can read.
+            var (code, output, error) = Command.Run("status", "--http", address);
             Assert.Equal((0, ""), (code, error));
-            Assert.StartsWith("this member is alone and up to date\n", said, StringComparison.Ordinal);
+            Assert.StartsWith("this member is alone and up to date\n", output, StringComparison.Ordinal);
             string[] add = ["members", "add", "2", LocalCluster.Loopback(peer + 1), "--http", address + "/quorate"];
             Assert.Equal((0, "done\n", ""), Command.Run(add));
 
@@ -112,19 +112,21 @@ public class MapQuorateTests
         var refused = await SendAsync(client, HttpMethod.Post, remove);
         string file = Path.Combine(data, "operator.key"),
             key = File.ReadAllText(file).Trim();
-        var said = JsonDocument.Parse(await refused.Content.ReadAsStringAsync()).RootElement;
-        Assert.Equal((HttpStatusCode.Forbidden, file), (refused.StatusCode, said.GetProperty("keyFile").GetString()));
+        var output = JsonDocument.Parse(await refused.Content.ReadAsStringAsync()).RootElement;
+        Assert.Equal((HttpStatusCode.Forbidden, file), (refused.StatusCode, output.GetProperty("keyFile").GetString()));
         var remote = await SendAsync(client, HttpMethod.Post, remove, ("X-Forwarded-For", "192.0.2.1"));
         Assert.DoesNotContain(data, await remote.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
         Assert.Equal(403, await CodeAsync(client, HttpMethod.Post, remove, ("Quorate-Key", new string('0', key.Length))));
-        // A page of another site that knew the key could not use it either.
+        // A page of another site cannot use the key either.
         Assert.Equal(403, await CodeAsync(client, HttpMethod.Post, remove, ("Quorate-Key", key), ("Origin", "https://example.com")));
         Assert.Equal(200, await CodeAsync(client, HttpMethod.Post, remove, ("Quorate-Key", key)));
     }
 
-    /// <summary>Else the application would wait for it for half a minute, and then break it off.</summary>
+    /// <summary>
+    /// Checks that a watch ends when the application stops. Otherwise, the shutdown would wait 30 seconds and then abort it.
+    /// </summary>
     private static async Task AWatchEndsWithTheApplicationAsync(WebApplication app, HttpClient client, string data)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/quorate/api/maps/news");
@@ -137,7 +139,7 @@ public class MapQuorateTests
         Assert.Contains("event: whole", await lines.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
-    /// <summary>Whoever uses the application may look at the cluster, and not at what is stored.</summary>
+    /// <summary>Checks that the application's users can see the status of the cluster, but not its data.</summary>
     private static async Task DataNeedTheKeyAsync(HttpClient client, string data)
     {
         var key = ("Quorate-Key", File.ReadAllText(Path.Combine(data, "operator.key")).Trim());
@@ -153,7 +155,7 @@ public class MapQuorateTests
     }
 
     [Fact]
-    public async Task An_authorization_policy_holds_for_all_and_takes_the_place_of_the_key()
+    public async Task An_authorization_policy_applies_to_all_routes_and_replaces_the_key()
     {
         using var directory = new TemporaryDirectory();
         var builder = Builder();
@@ -168,7 +170,7 @@ public class MapQuorateTests
             (string, string) token = ("Authorization", "Bearer ours");
             Assert.Equal(401, await CodeAsync(client, HttpMethod.Get, "/ops/cluster/api/status"));
             Assert.Equal(200, await CodeAsync(client, HttpMethod.Get, "/ops/cluster/api/status", token));
-            // Refused by the member, for it is the last one: it was asked.
+            // The request reaches the member, which refuses to remove the last member.
             Assert.Equal(409, await CodeAsync(client, HttpMethod.Post, "/ops/cluster/api/members/remove?id=1", token));
             var (code, _, error) = Command.Run("status", "--http", address + "/ops/cluster");
             Assert.Equal((1, true), (code, error.Contains("requires authorization (see --header)", StringComparison.Ordinal)));
@@ -218,7 +220,7 @@ public class MapQuorateTests
     }
 
     [Fact]
-    public async Task A_service_without_a_member_is_told_from_one_with()
+    public async Task A_service_without_a_member_is_reported_as_such()
     {
         var (app, client, address) = await StartAsync(Builder(), app =>
         {

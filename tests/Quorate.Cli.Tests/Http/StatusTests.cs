@@ -3,11 +3,11 @@ using Quorate.Cli.Operate;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>What members tell of each other, and who may ask for changes.</summary>
+/// <summary>Tests what members report about each other, and which callers may request changes.</summary>
 public class StatusTests
 {
     [Fact]
-    public async Task Every_member_knows_of_all_and_one_that_was_removed_says_so()
+    public async Task Every_member_reports_all_members_and_a_removed_one_reports_its_removal()
     {
         await using var members = new MembersInProcess(3);
         await members.StartAsync();
@@ -25,9 +25,9 @@ public class StatusTests
         Assert.Equal(2, (await members.WaitForAsync(leader - 1, s => s.Members.Count == 2)).VotersNeeded);
     }
 
-    /// <summary>The port of `quorate serve` is the operators' own: their programs change the cluster there.</summary>
+    /// <summary>The HTTP port of <c>quorate serve</c> is for operators, whose programs change the cluster through it.</summary>
     [Fact]
-    public async Task A_browser_s_page_changes_nothing_and_a_program_does()
+    public async Task A_program_can_change_the_cluster_and_a_page_of_another_site_cannot()
     {
         await using var members = new MembersInProcess(1);
         members.All[0].Options.HttpChanges = "anyone";
@@ -43,16 +43,16 @@ public class StatusTests
             return (int)(await client.SendAsync(request)).StatusCode;
         }
 
-        const int asked = 409,
-            kept = 403; // asked: the member refuses, because it is the last one
+        const int reached = 409,
+            forbidden = 403; // the member refuses to remove the last member
         string own = members.HttpOf(0);
-        Assert.Equal(asked, await PostAsync(own));
-        Assert.Equal(asked, await PostAsync("quorate.internal:8080"));
-        Assert.Equal(kept, await PostAsync(own, ("Origin", "https://example.com")));
-        Assert.Equal(kept, await PostAsync(own, ("Origin", "null")));
-        Assert.Equal(kept, await PostAsync(own, ("Sec-Fetch-Site", "same-site")));
-        Assert.Equal(asked, await PostAsync(own, ("Origin", "http://" + own), ("Sec-Fetch-Site", "same-origin")));
-        // The other site's own name was made to lead here.
-        Assert.Equal(kept, await PostAsync("example.com", ("Origin", "http://example.com"), ("Sec-Fetch-Site", "same-origin")));
+        Assert.Equal(reached, await PostAsync(own));
+        Assert.Equal(reached, await PostAsync("quorate.internal:8080"));
+        Assert.Equal(forbidden, await PostAsync(own, ("Origin", "https://example.com")));
+        Assert.Equal(forbidden, await PostAsync(own, ("Origin", "null")));
+        Assert.Equal(forbidden, await PostAsync(own, ("Sec-Fetch-Site", "same-site")));
+        Assert.Equal(reached, await PostAsync(own, ("Origin", "http://" + own), ("Sec-Fetch-Site", "same-origin")));
+        // DNS rebinding: the other site's name resolves to this member.
+        Assert.Equal(forbidden, await PostAsync("example.com", ("Origin", "http://example.com"), ("Sec-Fetch-Site", "same-origin")));
     }
 }

@@ -168,7 +168,7 @@ public sealed class RestoreTests
         Assert.Equal(1, verified.RootElement.GetProperty("groups")[0].GetProperty("entries").GetInt32());
         Assert.Equal("", Command.Run(["restore", file, "--data", data, "--id", "7", asRaft ? "--as-raft" : "--json"]).Error);
         using var serve = Command.Start("serve", "--data", data, "--zookeeper", "127.0.0.1:0", "--http", "none", "--set", "tickTime=100");
-        serve.WaitFor(static said => said.Contains("ready: id=7", StringComparison.Ordinal));
+        serve.WaitFor(static output => output.Contains("ready: id=7", StringComparison.Ordinal));
         await using var reader = QuorateClient.Create(serve.Out.Split("ready: id=7 zookeeper=")[1].Split(' ')[0]);
         Assert.Equal("value", await reader.GetMap<string, string>("map").GetValueOrDefaultAsync("key"));
     }

@@ -3,14 +3,14 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Maps and counters by the command, against a real member.</summary>
+/// <summary>Tests the map, queue and counter commands against a real member.</summary>
 [Trait("Tier", "Slow")]
 public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
 {
-    private void Is(string expected, params string[] arguments) => Assert.Equal((0, expected, ""), member.Run(arguments));
+    private void AssertOutput(string expected, params string[] arguments) => Assert.Equal((0, expected, ""), member.Run(arguments));
 
     [Fact]
-    public async Task A_value_is_what_the_client_for_NET_reads()
+    public async Task Values_are_compatible_with_the_dotnet_client()
     {
         Assert.Equal(0, member.Run("map", "put", "values", "colour", "blue").Code);
         Assert.Equal(0, member.Run("map", "put", "values", "limit", "5").Code);
@@ -20,38 +20,38 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
         Assert.Equal(5, await client.GetMap<string, int>("values").GetValueOrDefaultAsync("limit"));
         await client.GetMap<string, string>("values").SetAsync("name", "Jörg \"J\"");
         await client.GetMap<string, byte[]>("values").SetAsync("raw", [0xff, 0]);
-        Is("blue\n", "map", "get", "values", "colour");
-        Is("5\n", "map", "get", "values", "limit");
-        Is("Jörg \"J\"\n", "map", "get", "values", "name");
-        Is("colour\tblue\nlimit\t5\nlist\t[1,·2]\nname\tJörg \"J\"\nraw\t\ufffd·\n", "map", "list", "values");
+        AssertOutput("blue\n", "map", "get", "values", "colour");
+        AssertOutput("5\n", "map", "get", "values", "limit");
+        AssertOutput("Jörg \"J\"\n", "map", "get", "values", "name");
+        AssertOutput("colour\tblue\nlimit\t5\nlist\t[1,·2]\nname\tJörg \"J\"\nraw\t\ufffd·\n", "map", "list", "values");
         string[] lines = member.Run("map", "list", "values", "--prefix", "l", "--json").Out.Split('\n');
         Assert.Equal(3, lines.Length);
         Assert.Equal("[1, 2]", JsonDocument.Parse(lines[1]).RootElement.GetProperty("value").GetRawText());
     }
 
     [Fact]
-    public void An_entry_that_is_not_there_is_code_3()
+    public void A_missing_entry_is_exit_code_3()
     {
         string put = member.Run("map", "put", "gone", "a", "true").Out.Trim();
-        Is($"{{\"key\":\"a\",\"version\":\"{put}\",\"value\":true}}\n", "map", "get", "gone", "a", "--json");
-        Is("", "map", "remove", "gone", "a");
+        AssertOutput($"{{\"key\":\"a\",\"version\":\"{put}\",\"value\":true}}\n", "map", "get", "gone", "a", "--json");
+        AssertOutput("", "map", "remove", "gone", "a");
         Assert.Equal((3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "get", "gone", "a"));
         Assert.Equal((3, "", "quorate: key a does not exist in map gone\n"), member.Run("map", "remove", "gone", "a"));
-        Is("", "map", "list", "gone");
+        AssertOutput("", "map", "list", "gone");
     }
 
     [Fact]
-    public void A_watch_tells_what_is_there_and_then_each_change()
+    public void A_watch_prints_existing_entries_and_then_each_change()
     {
         member.Run("map", "put", "seen", "a", "1");
-        using var watch = Command.Start(member.Asking(["map", "watch", "seen"]));
-        using var json = Command.Start(member.Asking(["map", "watch", "seen", "--json"]));
-        watch.WaitFor(said => said == "a\t1\n");
-        json.WaitFor(said => said.Contains("\"value\":1}\n", StringComparison.Ordinal));
+        using var watch = Command.Start(member.WithServers(["map", "watch", "seen"]));
+        using var json = Command.Start(member.WithServers(["map", "watch", "seen", "--json"]));
+        watch.WaitFor(output => output == "a\t1\n");
+        json.WaitFor(output => output.Contains("\"value\":1}\n", StringComparison.Ordinal));
         member.Run("map", "put", "seen", "b", "x\ny");
         member.Run("map", "remove", "seen", "a");
-        watch.WaitFor(said => said == "a\t1\nb\tx·y\na\n");
-        json.WaitFor(said => said.EndsWith("\"value\":\"x\\ny\"}\n{\"key\":\"a\",\"removed\":true}\n", StringComparison.Ordinal));
+        watch.WaitFor(output => output == "a\t1\nb\tx·y\na\n");
+        json.WaitFor(output => output.EndsWith("\"value\":\"x\\ny\"}\n{\"key\":\"a\",\"removed\":true}\n", StringComparison.Ordinal));
         watch.Signal(Signals.Term);
         Assert.Equal(130, watch.WaitForEnd(12));
     }
@@ -69,14 +69,14 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
             await item.ReportErrorAsync(error);
             await item.RetryAsync(TimeSpan.Zero);
         }
-        Is($"{ids[0]}\tready\t1\tada\tline 1·line 2\n{ids[1]}\tready\t1\tbob\tdown\n", "queue", "dead", "list", "mails");
-        Is($"{{\"id\":\"{ids[1]}\",\"retried\":true}}\n", "queue", "dead", "retry", "mails", ids[1], "--json");
+        AssertOutput($"{ids[0]}\tready\t1\tada\tline 1·line 2\n{ids[1]}\tready\t1\tbob\tdown\n", "queue", "dead", "list", "mails");
+        AssertOutput($"{{\"id\":\"{ids[1]}\",\"retried\":true}}\n", "queue", "dead", "retry", "mails", ids[1], "--json");
         Assert.Equal(
             (3, "", $"quorate: dead letter {ids[1]} of queue mails does not exist\n"),
             member.Run("queue", "dead", "remove", "mails", ids[1], ids[0])
         );
         Assert.Equal(0, await queue.DeadLetters.CountAsync());
-        Is(
+        AssertOutput(
             $"{{\"id\":\"{ids[1]}\",\"state\":\"ready\",\"attempts\":0,\"value\":\"bob\",\"error\":\"down\"}}\n",
             "queue",
             "list",
@@ -88,10 +88,10 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     [Fact]
     public void A_counter_counts()
     {
-        Is("1\n", "counter", "add", "visits");
-        Is("11\n", "counter", "add", "visits", "10");
-        Is("{\"value\":8}\n", "counter", "add", "visits", "--json", "--", "-3");
-        Is("8\n", "counter", "add", "visits", "0");
+        AssertOutput("1\n", "counter", "add", "visits");
+        AssertOutput("11\n", "counter", "add", "visits", "10");
+        AssertOutput("{\"value\":8}\n", "counter", "add", "visits", "--json", "--", "-3");
+        AssertOutput("8\n", "counter", "add", "visits", "0");
     }
 
     [Theory]
@@ -103,10 +103,10 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     [InlineData("lock a --wait soon -- true", 2, "'soon' is neither a number of seconds")]
     [InlineData("counter add visits --servers 127.0.0.1:1;sessionTimeout=00:00:01", 1, "No member answered for 1 s; tried 127.0.0.1:1")]
     [InlineData("lock a --servers 127.0.0.1:1;sessionTimeout=00:00:01 -- true", 125, "No member answered for 1 s; tried 127.0.0.1:1")]
-    public void What_goes_wrong_is_one_line(string arguments, int code, string what)
+    public void A_failure_is_one_line_and_an_exit_code(string arguments, int code, string message)
     {
-        var ended = Command.Run(arguments.Split(' '));
-        Assert.Equal((code, "", 1), (ended.Code, ended.Out, ended.Error.Count(c => c == '\n')));
-        Assert.Contains(what, ended.Error, StringComparison.Ordinal);
+        var result = Command.Run(arguments.Split(' '));
+        Assert.Equal((code, "", 1), (result.Code, result.Out, result.Error.Count(c => c == '\n')));
+        Assert.Contains(message, result.Error, StringComparison.Ordinal);
     }
 }

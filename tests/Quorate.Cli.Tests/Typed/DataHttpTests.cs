@@ -8,14 +8,14 @@ using Quorate.Http.Data;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Maps and counters over HTTP, at a member of `quorate serve`.</summary>
+/// <summary>Tests maps, counters and locks over the HTTP API of <c>quorate serve</c>.</summary>
 public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMember>, IDisposable
 {
     private readonly HttpClient _http = new() { BaseAddress = new Uri("http://" + member.Http), Timeout = TimeSpan.FromSeconds(60) };
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<(int Code, string Body, string Tag)> AskAsync(
+    private async Task<(int Code, string Body, string Tag)> SendAsync(
         HttpMethod method,
         string path,
         string? body = null,
@@ -33,65 +33,65 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     }
 
     [Fact]
-    public async Task A_change_happens_only_to_what_was_read()
+    public async Task A_conditional_request_changes_only_the_version_that_was_read()
     {
         const string path = "/api/maps/stock/bolts";
-        var made = await AskAsync(HttpMethod.Put, path, "5", ("If-None-Match", "*"));
-        Assert.Equal((200, $"{{\"version\":{made.Tag}}}\n"), (made.Code, made.Body));
-        Assert.Equal(412, (await AskAsync(HttpMethod.Put, path, "6", ("If-None-Match", "*"))).Code);
-        Assert.Equal((200, "5", made.Tag), await AskAsync(HttpMethod.Get, path));
-        Assert.Equal((304, "", made.Tag), await AskAsync(HttpMethod.Get, path, null, ("If-None-Match", made.Tag)));
-        var next = await AskAsync(HttpMethod.Put, path, "4", ("If-Match", made.Tag));
+        var created = await SendAsync(HttpMethod.Put, path, "5", ("If-None-Match", "*"));
+        Assert.Equal((200, $"{{\"version\":{created.Tag}}}\n"), (created.Code, created.Body));
+        Assert.Equal(412, (await SendAsync(HttpMethod.Put, path, "6", ("If-None-Match", "*"))).Code);
+        Assert.Equal((200, "5", created.Tag), await SendAsync(HttpMethod.Get, path));
+        Assert.Equal((304, "", created.Tag), await SendAsync(HttpMethod.Get, path, null, ("If-None-Match", created.Tag)));
+        var next = await SendAsync(HttpMethod.Put, path, "4", ("If-Match", created.Tag));
         Assert.Equal(200, next.Code);
-        Assert.Equal(412, (await AskAsync(HttpMethod.Put, path, "3", ("If-Match", made.Tag))).Code);
-        Assert.Equal(412, (await AskAsync(HttpMethod.Delete, path, null, ("If-Match", made.Tag))).Code);
-        Assert.Equal((204, "", ""), await AskAsync(HttpMethod.Delete, path, null, ("If-Match", next.Tag)));
-        Assert.Equal(404, (await AskAsync(HttpMethod.Get, path)).Code);
-        Assert.Equal(404, (await AskAsync(HttpMethod.Delete, path)).Code);
+        Assert.Equal(412, (await SendAsync(HttpMethod.Put, path, "3", ("If-Match", created.Tag))).Code);
+        Assert.Equal(412, (await SendAsync(HttpMethod.Delete, path, null, ("If-Match", created.Tag))).Code);
+        Assert.Equal((204, "", ""), await SendAsync(HttpMethod.Delete, path, null, ("If-Match", next.Tag)));
+        Assert.Equal(404, (await SendAsync(HttpMethod.Get, path)).Code);
+        Assert.Equal(404, (await SendAsync(HttpMethod.Delete, path)).Code);
     }
 
     [Fact]
-    public async Task A_value_is_what_the_client_for_NET_has()
+    public async Task Values_are_compatible_with_the_dotnet_client()
     {
         await using var client = QuorateClient.Create(member.Servers);
-        await AskAsync(HttpMethod.Put, "/api/maps/a%2Fb/eu/c%252F%20d", "\"text\"");
+        await SendAsync(HttpMethod.Put, "/api/maps/a%2Fb/eu/c%252F%20d", "\"text\"");
         Assert.Equal("text", await client.GetMap<string, string>("a/b").GetValueOrDefaultAsync("eu/c%2F d"));
-        await AskAsync(HttpMethod.Put, "/api/maps/a%2Fb/raw", "\u00ff\n", ("Content-Type", "application/octet-stream"));
+        await SendAsync(HttpMethod.Put, "/api/maps/a%2Fb/raw", "\u00ff\n", ("Content-Type", "application/octet-stream"));
         Assert.Equal([0xff, 10], await client.GetMap<string, byte[]>("a/b").GetValueOrDefaultAsync("raw"));
-        string page = (await AskAsync(HttpMethod.Get, "/api/maps/a%2Fb?prefix=r")).Body;
+        string page = (await SendAsync(HttpMethod.Get, "/api/maps/a%2Fb?prefix=r")).Body;
         Assert.Equal("/wo=", JsonDocument.Parse(page).RootElement.GetProperty("entries")[0].GetProperty("bytes").GetString());
     }
 
     [Fact]
-    public async Task A_lock_is_held_for_a_time_that_its_holder_renews_at_any_member()
+    public async Task A_lock_is_leased_renewed_and_released()
     {
         static string Fence((int Code, string Body, string) answer) =>
             JsonDocument.Parse(answer.Body).RootElement.GetProperty("fence").GetString()!;
         const string path = "/api/locks/a%2Fb";
-        var taken = await AskAsync(HttpMethod.Post, path + "?lease=60&holder=Ada");
+        var taken = await SendAsync(HttpMethod.Post, path + "?lease=60&holder=Ada");
         Assert.Equal(200, taken.Code);
-        Assert.Equal(409, (await AskAsync(HttpMethod.Post, path)).Code);
-        Assert.Contains("\"holder\":\"Ada\"", (await AskAsync(HttpMethod.Get, path)).Body, StringComparison.Ordinal);
+        Assert.Equal(409, (await SendAsync(HttpMethod.Post, path)).Code);
+        Assert.Contains("\"holder\":\"Ada\"", (await SendAsync(HttpMethod.Get, path)).Body, StringComparison.Ordinal);
         await using var client = QuorateClient.Create(member.Servers);
         Assert.Equal(Fence(taken), EntryJson.VersionOf((await client.GetLock("a/b").GetHolderAsync())!.Token));
-        var waits = client.GetLock("a/b").AcquireAsync();
-        Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"{path}?fence={Fence(taken)}&lease=1m")).Code);
-        Assert.Equal(204, (await AskAsync(HttpMethod.Delete, $"{path}?fence={Fence(taken)}")).Code);
-        Assert.Equal(404, (await AskAsync(HttpMethod.Put, $"{path}?fence={Fence(taken)}")).Code);
-        await using (var next = await waits.WaitAsync(TimeSpan.FromSeconds(30)))
-            Assert.Equal(404, (await AskAsync(HttpMethod.Delete, $"{path}?fence={next.Fence.Token}")).Code); // it is a session's
-        var brief = await AskAsync(HttpMethod.Post, path + "?lease=10ms&wait=30s");
+        var waiting = client.GetLock("a/b").AcquireAsync();
+        Assert.Equal(200, (await SendAsync(HttpMethod.Put, $"{path}?fence={Fence(taken)}&lease=1m")).Code);
+        Assert.Equal(204, (await SendAsync(HttpMethod.Delete, $"{path}?fence={Fence(taken)}")).Code);
+        Assert.Equal(404, (await SendAsync(HttpMethod.Put, $"{path}?fence={Fence(taken)}")).Code);
+        await using (var next = await waiting.WaitAsync(TimeSpan.FromSeconds(30)))
+            Assert.Equal(404, (await SendAsync(HttpMethod.Delete, $"{path}?fence={next.Fence.Token}")).Code); // a session holds it
+        var brief = await SendAsync(HttpMethod.Post, path + "?lease=10ms&wait=30s");
         Assert.Equal(200, brief.Code);
-        await using var last = await client.GetLock("a/b").AcquireAsync().WaitAsync(TimeSpan.FromSeconds(30)); // nobody gave it back
+        await using var last = await client.GetLock("a/b").AcquireAsync().WaitAsync(TimeSpan.FromSeconds(30)); // the lease has expired
         Assert.True(last.Fence.Token > long.Parse(Fence(brief), System.Globalization.CultureInfo.InvariantCulture));
     }
 
     [Fact]
-    public async Task An_entry_with_a_time_to_live_goes_by_itself()
+    public async Task An_entry_with_a_time_to_live_expires()
     {
-        var made = await AskAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=1h", "1", ("If-None-Match", "*"));
-        Assert.Equal(200, (await AskAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=10ms", "2", ("If-Match", made.Tag))).Code);
-        while ((await AskAsync(HttpMethod.Get, "/api/maps/lives/a")).Code != 404)
+        var created = await SendAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=1h", "1", ("If-None-Match", "*"));
+        Assert.Equal(200, (await SendAsync(HttpMethod.Put, "/api/maps/lives/a?ttl=10ms", "2", ("If-Match", created.Tag))).Code);
+        while ((await SendAsync(HttpMethod.Get, "/api/maps/lives/a")).Code != 404)
             await Task.Delay(10);
     }
 
@@ -100,12 +100,12 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     {
         string large = "\"" + new string('x', 300_000) + "\"";
         for (int i = 0; i < 7; i++)
-            Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"/api/maps/pages/{i}", large)).Code);
+            Assert.Equal(200, (await SendAsync(HttpMethod.Put, $"/api/maps/pages/{i}", large)).Code);
         var keys = new List<string?>();
         int pages = 0;
         for (string? next = "0"; next is not null; pages++)
         {
-            string body = (await AskAsync(HttpMethod.Get, "/api/maps/pages?from=" + next)).Body;
+            string body = (await SendAsync(HttpMethod.Get, "/api/maps/pages?from=" + next)).Body;
             Assert.InRange(body.Length, 1, 1_500_000);
             var page = JsonDocument.Parse(body).RootElement;
             keys.AddRange(page.GetProperty("entries").EnumerateArray().Select(e => e.GetProperty("key").GetString()));
@@ -116,36 +116,36 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     }
 
     [Fact]
-    public async Task A_watch_hears_each_change_and_the_state_that_it_began_with()
+    public async Task A_watch_reports_the_initial_state_and_each_change()
     {
-        await AskAsync(HttpMethod.Put, "/api/maps/news/a", "1");
+        await SendAsync(HttpMethod.Put, "/api/maps/news/a", "1");
         using var request = new HttpRequestMessage(HttpMethod.Get, "/api/maps/news");
         request.Headers.Add("Accept", "text/event-stream");
         using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync());
-        Assert.Equal(["put a 1", "whole"], await HearAsync(lines, 2));
-        await AskAsync(HttpMethod.Put, "/api/maps/news/b", "{\n\"x\": 2 }");
-        await AskAsync(HttpMethod.Delete, "/api/maps/news/a");
-        Assert.Equal(["put b { \"x\": 2 }", "whole", "remove a", "whole"], await HearAsync(lines, 4));
+        Assert.Equal(["put a 1", "whole"], await ReadEventsAsync(lines, 2));
+        await SendAsync(HttpMethod.Put, "/api/maps/news/b", "{\n\"x\": 2 }");
+        await SendAsync(HttpMethod.Delete, "/api/maps/news/a");
+        Assert.Equal(["put b { \"x\": 2 }", "whole", "remove a", "whole"], await ReadEventsAsync(lines, 4));
     }
 
     [Fact]
-    public async Task A_member_that_is_watched_can_end()
+    public async Task A_member_stops_although_a_watch_is_open()
     {
-        using var mortal = new ServedMember();
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{mortal.Http}/api/maps/news");
+        using var own = new ServedMember();
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{own.Http}/api/maps/news");
         request.Headers.Add("Accept", "text/event-stream");
         using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync());
-        Assert.Equal(["whole"], await HearAsync(lines, 1));
-        Assert.Equal(0, mortal.Stop());
+        Assert.Equal(["whole"], await ReadEventsAsync(lines, 1));
+        Assert.Equal(0, own.Stop());
     }
 
-    private static async Task<List<string>> HearAsync(StreamReader lines, int count)
+    private static async Task<List<string>> ReadEventsAsync(StreamReader lines, int count)
     {
-        var heard = new List<string>();
+        var events = new List<string>();
         string name = "";
-        while (heard.Count < count && await lines.ReadLineAsync() is { } line)
+        while (events.Count < count && await lines.ReadLineAsync() is { } line)
         {
             if (line.StartsWith("event: ", StringComparison.Ordinal))
                 name = line[7..];
@@ -153,9 +153,9 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
                 continue;
             var data = JsonDocument.Parse(line[6..]).RootElement;
             string key = data.TryGetProperty("key", out var k) ? " " + k.GetString() : "";
-            heard.Add(name + key + (data.TryGetProperty("value", out var value) ? " " + value.GetRawText() : ""));
+            events.Add(name + key + (data.TryGetProperty("value", out var value) ? " " + value.GetRawText() : ""));
         }
-        return heard;
+        return events;
     }
 
     [Theory]
@@ -170,11 +170,11 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [InlineData("POST", "/api/locks/a?lease=2y", null, "a duration such as")]
     [InlineData("POST", "/api/locks/a?lease=2d", null, "lease must be between 1 and")]
     [InlineData("DELETE", "/api/locks/a", null, "the value that POST returned")]
-    public async Task What_is_wrong_with_a_request_is_said(string method, string path, string? body, string what)
+    public async Task An_invalid_request_is_refused_with_the_reason(string method, string path, string? body, string message)
     {
-        var answer = await AskAsync(new HttpMethod(method), path, body);
+        var answer = await SendAsync(new HttpMethod(method), path, body);
         Assert.Equal(400, answer.Code);
-        Assert.Contains(what, JsonDocument.Parse(answer.Body).RootElement.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.Contains(message, JsonDocument.Parse(answer.Body).RootElement.GetProperty("error").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -182,13 +182,13 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     {
         string map = "/api/maps/" + Uri.EscapeDataString(new string('ä', 256)),
             key = Uri.EscapeDataString(new string('ä', 2048));
-        Assert.Equal(200, (await AskAsync(HttpMethod.Put, $"{map}/{key}", "5")).Code);
-        Assert.Equal("5", (await AskAsync(HttpMethod.Get, $"{map}/{key}")).Body);
-        var page = await AskAsync(HttpMethod.Get, $"{map}?prefix={key}&from={key}");
+        Assert.Equal(200, (await SendAsync(HttpMethod.Put, $"{map}/{key}", "5")).Code);
+        Assert.Equal("5", (await SendAsync(HttpMethod.Get, $"{map}/{key}")).Body);
+        var page = await SendAsync(HttpMethod.Get, $"{map}?prefix={key}&from={key}");
         Assert.Equal(200, page.Code);
         using var listed = JsonDocument.Parse(page.Body);
         Assert.Equal(1, listed.RootElement.GetProperty("entries").GetArrayLength());
-        Assert.Equal(400, (await AskAsync(HttpMethod.Put, $"{map}/{key}x", "5")).Code);
+        Assert.Equal(400, (await SendAsync(HttpMethod.Put, $"{map}/{key}x", "5")).Code);
     }
 
     [Theory]
@@ -198,21 +198,21 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     {
         const string path = "/api/maps/absent/a?padding=";
         int padding = 32 * 1024 - $"GET {path} HTTP/1.1\r\n".Length + excess;
-        Assert.Equal(code, (await AskAsync(HttpMethod.Get, path + new string('x', padding))).Code);
+        Assert.Equal(code, (await SendAsync(HttpMethod.Get, path + new string('x', padding))).Code);
     }
 
-    /// <summary>The second is far more than any socket buffers: it is still on its way when the member knows the answer.</summary>
+    /// <summary>The second size exceeds all socket buffers, so the client is still sending when the member refuses it.</summary>
     [Theory]
     [InlineData(MapApi.MaxBodyBytes + 1)]
     [InlineData(40 * 1024 * 1024)]
     public async Task A_value_that_is_too_large_is_refused(int bytes)
     {
-        var answer = await AskAsync(HttpMethod.Put, "/api/maps/large/a", new string('1', bytes));
+        var answer = await SendAsync(HttpMethod.Put, "/api/maps/large/a", new string('1', bytes));
         Assert.Equal(413, answer.Code);
         Assert.Contains("exceeds the limit of 1048576 bytes", answer.Body, StringComparison.Ordinal);
     }
 
-    /// <summary>The name of another site can be made to lead here, and its page then reads like a program.</summary>
+    /// <summary>With DNS rebinding, another site's name resolves to the member, and its page can read like a program.</summary>
     [Theory]
     [InlineData("example.com", "", 403)]
     [InlineData("quorate-0.quorate.default.svc.cluster.local", "", 200)]
@@ -222,11 +222,11 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     public async Task A_page_of_another_site_reads_nothing(string host, string origin, int code)
     {
         (string, string)[] headers = origin.Length > 0 ? [("Host", host), ("Origin", origin)] : [("Host", host)];
-        Assert.Equal(code, (await AskAsync(HttpMethod.Get, "/api/maps/secrets", null, headers)).Code);
+        Assert.Equal(code, (await SendAsync(HttpMethod.Get, "/api/maps/secrets", null, headers)).Code);
     }
 
     [Fact]
-    public async Task Too_many_at_once_are_told_to_come_again()
+    public async Task Requests_beyond_the_concurrency_limit_get_status_503()
     {
         var answers = new DataRequestRunner(1);
         var gate = new TaskCompletionSource();
@@ -248,29 +248,29 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
     [Fact]
     public async Task A_group_has_maps_counters_and_locks_of_its_own()
     {
-        var missing = await AskAsync(HttpMethod.Get, "/api/maps/stock/nuts?group=none");
+        var missing = await SendAsync(HttpMethod.Get, "/api/maps/stock/nuts?group=none");
         Assert.Equal(404, missing.Code);
         Assert.Contains("quorate groups create none", missing.Body, StringComparison.Ordinal);
         Assert.Equal(0, member.Run("groups", "create", "web", "--partitions", "2").Code);
-        Assert.Equal(200, (await AskAsync(HttpMethod.Put, "/api/maps/stock/nuts?group=web", "7")).Code);
-        Assert.Equal("7", (await AskAsync(HttpMethod.Get, "/api/maps/stock/nuts?group=web")).Body);
-        Assert.Equal(404, (await AskAsync(HttpMethod.Get, "/api/maps/stock/nuts")).Code);
-        Assert.Equal("{\"value\":3}\n", (await AskAsync(HttpMethod.Post, "/api/counters/nuts?add=3&group=web")).Body);
-        Assert.Equal(200, (await AskAsync(HttpMethod.Post, "/api/locks/nuts?group=web")).Code);
-        Assert.Equal(404, (await AskAsync(HttpMethod.Get, "/api/locks/nuts")).Code);
-        var listed = JsonDocument.Parse((await AskAsync(HttpMethod.Get, "/api/groups")).Body).RootElement.GetProperty("groups")[0];
+        Assert.Equal(200, (await SendAsync(HttpMethod.Put, "/api/maps/stock/nuts?group=web", "7")).Code);
+        Assert.Equal("7", (await SendAsync(HttpMethod.Get, "/api/maps/stock/nuts?group=web")).Body);
+        Assert.Equal(404, (await SendAsync(HttpMethod.Get, "/api/maps/stock/nuts")).Code);
+        Assert.Equal("{\"value\":3}\n", (await SendAsync(HttpMethod.Post, "/api/counters/nuts?add=3&group=web")).Body);
+        Assert.Equal(200, (await SendAsync(HttpMethod.Post, "/api/locks/nuts?group=web")).Code);
+        Assert.Equal(404, (await SendAsync(HttpMethod.Get, "/api/locks/nuts")).Code);
+        var listed = JsonDocument.Parse((await SendAsync(HttpMethod.Get, "/api/groups")).Body).RootElement.GetProperty("groups")[0];
         Assert.Equal(
             ("web", "serving", 2),
             (listed.GetProperty("name").GetString(), listed.GetProperty("state").GetString(), listed.GetProperty("partitions").GetInt32())
         );
     }
 
-    /// <summary>Each route with its methods, in the description and at the member; the page for people is no part of it.</summary>
+    /// <summary>Compares the routes and methods of the OpenAPI description with those of the member, except for the console.</summary>
     [Fact]
-    public async Task The_description_names_exactly_the_routes_that_are_there()
+    public async Task The_description_lists_exactly_the_existing_routes()
     {
         var described = JsonDocument
-            .Parse((await AskAsync(HttpMethod.Get, "/api/openapi.json")).Body)
+            .Parse((await SendAsync(HttpMethod.Get, "/api/openapi.json")).Body)
             .RootElement.GetProperty("paths")
             .EnumerateObject()
             .SelectMany(path =>
@@ -281,13 +281,13 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
             .ToArray();
         await using var members = new MembersInProcess(1);
         var routes = MemberHttp.RoutesOf(members.All[0]).Where(r => r.Path != "/" && r.Folder != "/console/").ToArray();
-        static bool Is(HttpRoute route, string path) =>
+        static bool Matches(HttpRoute route, string path) =>
             route.Folder is { } folder ? path.StartsWith(folder, StringComparison.Ordinal) : route.Path == path;
-        Assert.All(described, one => Assert.Contains(routes, r => Is(r, one.Path) && r.Methods.Contains(one.Method)));
+        Assert.All(described, one => Assert.Contains(routes, r => Matches(r, one.Path) && r.Methods.Contains(one.Method)));
         foreach (var route in routes)
             Assert.Equal(
                 route.Methods.Where(m => m != "HEAD").Order(),
-                described.Where(d => Is(route, d.Path)).Select(d => d.Method).Distinct().Order()
+                described.Where(d => Matches(route, d.Path)).Select(d => d.Method).Distinct().Order()
             );
     }
 }

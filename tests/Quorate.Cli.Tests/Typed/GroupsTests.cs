@@ -3,7 +3,7 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Partition groups on three real members, by the command and by the client for .NET.</summary>
+/// <summary>Tests partition groups on three real members, with the command and the .NET client.</summary>
 [Trait("Tier", "Slow")]
 public sealed class GroupsTests : IDisposable
 {
@@ -16,7 +16,7 @@ public sealed class GroupsTests : IDisposable
         for (int i = 0; i < _members.Length; i++)
             Serve(i);
         foreach (var member in _members)
-            member.WaitFor(said => said.Contains("ready: ", StringComparison.Ordinal));
+            member.WaitFor(output => output.Contains("ready: ", StringComparison.Ordinal));
     }
 
     private string Servers => string.Join(',', Enumerable.Range(0, 3).Select(i => LocalCluster.Loopback(_ports.ZooKeeper + i)));
@@ -54,7 +54,9 @@ public sealed class GroupsTests : IDisposable
 
     private (int Code, string Out, string Error) Run(params string[] arguments) => Command.Run([.. arguments, "--servers", Servers]);
 
-    /// <summary>Between two partitions of a group, counted in the client's own. Some have an id.</summary>
+    /// <summary>
+    /// Transfers between two partitions of a group, and counts the payment in the default group. Some transactions have an id.
+    /// </summary>
     private static Task<string> PayAsync(QuorateClient client, int i) =>
         client.TransactAsync(
             async (transaction, cancellationToken) =>
@@ -72,10 +74,11 @@ public sealed class GroupsTests : IDisposable
         );
 
     [Fact]
-    public async Task A_group_goes_on_without_a_member_and_its_name_is_used_again()
+    public async Task A_group_survives_the_loss_of_a_member_and_its_name_can_be_reused()
     {
-        var made = Run("groups", "create", " orders ", "--protocol", "Raft", "--storage", "DISK"); // on a slow machine it also says what it waits for
-        Assert.Equal((0, "created group orders\n"), (made.Code, made.Out));
+        // On a slow machine, it also prints its progress.
+        var created = Run("groups", "create", " orders ", "--protocol", "Raft", "--storage", "DISK");
+        Assert.Equal((0, "created group orders\n"), (created.Code, created.Out));
         var options = new QuorateClientOptions { ConnectionString = Servers };
         await using var one = QuorateClient.Create(options);
         await using var two = QuorateClient.Create(options);
@@ -111,7 +114,7 @@ public sealed class GroupsTests : IDisposable
         Serve(0);
 
         var lost = new TaskCompletionSource();
-        await using var telling = grant.Lost.Register(lost.SetResult);
+        await using var registration = grant.Lost.Register(lost.SetResult);
         Assert.Equal(0, Run("groups", "delete", "orders", "--yes").Code);
         await lost.Task.WaitAsync(TimeSpan.FromSeconds(30));
         await one.Groups.CreateAsync("orders", new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token);
@@ -123,7 +126,7 @@ public sealed class GroupsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_is_left_alone_answers_for_what_every_member_has()
+    public async Task An_isolated_member_serves_a_gossip_group()
     {
         Assert.Equal((0, "created group presence\n", ""), Run("groups", "create", "presence", "--protocol", "Gossip"));
         Assert.Equal((0, "", ""), Run("gossip", "put", "rooms", "kitchen", "Ada", "--group", "presence"));
@@ -140,12 +143,12 @@ public sealed class GroupsTests : IDisposable
         foreach (var member in _members[..2])
             member.Signal(Signals.Stop);
 
-        // Two of three addresses take connections and never answer.
+        // Two of the three addresses accept connections but never respond.
         Assert.Equal((0, "", ""), Run("gossip", "put", "rooms", "hall", "Grace", "--group", "presence"));
         Assert.Equal((0, "5\n", ""), Run("gossip", "count", "visits", "5", "--group", "presence"));
         Assert.Equal((0, "hall\tGrace\nkitchen\tAda\n", ""), Run("gossip", "list", "rooms", "--group", "presence"));
 
-        Assert.True(await rooms.MoveNextAsync()); // whichever member it was told by before
+        Assert.True(await rooms.MoveNextAsync()); // regardless of the member that served the watch
         Assert.Equal(("hall", "Grace"), (rooms.Current.Key, rooms.Current.Value!.Newest));
 
         foreach (var member in _members[..2])
@@ -156,7 +159,7 @@ public sealed class GroupsTests : IDisposable
             WaitForAt(i, "5\n", "gossip", "count", "visits", "0");
         }
 
-        // Its disk is replaced, and it counts its starts from one again. What it writes then is news all the same.
+        // The member's disk is replaced, so its run number restarts at one. Its writes must still count as new.
         _members[2].Signal(Signals.Kill);
         _members[2].Dispose();
         Directory.Delete(Path.Combine(_directory.Path, "d2"), recursive: true);
@@ -165,7 +168,7 @@ public sealed class GroupsTests : IDisposable
         WaitForAt(0, "Alan\n", "gossip", "get", "rooms", "attic");
     }
 
-    /// <summary>A counter that two members add to, and a flag that is raised twice: only what differs is told.</summary>
+    /// <summary>Follows a counter that two members increment, and a flag that is raised twice. Only changes are reported.</summary>
     private async Task FollowAsync(QuorateGossip presence, CancellationToken end)
     {
         await using var sums = presence.GetCounter("calls").FollowAsync(end).GetAsyncEnumerator(end);
@@ -200,18 +203,18 @@ public sealed class GroupsTests : IDisposable
         Assert.False(await next);
 
         static async Task<T> NextAsync<T>(IAsyncEnumerator<T> all) =>
-            await all.MoveNextAsync() ? all.Current : throw new InvalidOperationException("it ended");
+            await all.MoveNextAsync() ? all.Current : throw new InvalidOperationException("The stream ended.");
     }
 
-    private void WaitForAt(int member, string expected, params string[] words)
+    private void WaitForAt(int member, string expected, params string[] arguments)
     {
         string server = LocalCluster.Loopback(_ports.ZooKeeper + member);
         for (var end = DateTime.UtcNow.AddSeconds(30); ; Thread.Sleep(100))
         {
-            var (code, said, error) = Command.Run([.. words, "--group", "presence", "--servers", server]);
-            if ((code, said) == (0, expected))
+            var (code, output, error) = Command.Run([.. arguments, "--group", "presence", "--servers", server]);
+            if ((code, output) == (0, expected))
                 return;
-            Assert.True(DateTime.UtcNow < end, $"member {member + 1}: exit code {code}, {said}{error}");
+            Assert.True(DateTime.UtcNow < end, $"member {member + 1}: exit code {code}, {output}{error}");
         }
     }
 }

@@ -33,48 +33,48 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
     public async Task Preconditions_are_evaluated(string method, string header, string value, int code)
     {
         const string path = "/api/maps/conditions/k";
-        await AskAsync("PUT", path, "0");
-        string tag = (await AskAsync("PUT", path, "1")).Tag;
+        await SendAsync("PUT", path, "0");
+        string tag = (await SendAsync("PUT", path, "1")).Tag;
         value = value.Replace("TAG", tag, StringComparison.Ordinal);
-        var answer = await AskAsync(method, path, method == "PUT" ? "2" : null, (header, value));
+        var answer = await SendAsync(method, path, method == "PUT" ? "2" : null, (header, value));
         Assert.Equal(code, answer.Code);
-        Assert.Equal(method != "GET" && code < 300, (await AskAsync("GET", path)).Tag != tag);
+        Assert.Equal(method != "GET" && code < 300, (await SendAsync("GET", path)).Tag != tag);
     }
 
     [Fact]
     public async Task If_Match_with_a_star_creates_nothing()
     {
-        Assert.Equal(412, (await AskAsync("PUT", "/api/maps/conditions/none", "1", ("If-Match", "*"))).Code);
-        Assert.Equal(412, (await AskAsync("DELETE", "/api/maps/conditions/none", null, ("If-Match", "*"))).Code);
-        Assert.Equal(404, (await AskAsync("GET", "/api/maps/conditions/none")).Code);
+        Assert.Equal(412, (await SendAsync("PUT", "/api/maps/conditions/none", "1", ("If-Match", "*"))).Code);
+        Assert.Equal(412, (await SendAsync("DELETE", "/api/maps/conditions/none", null, ("If-Match", "*"))).Code);
+        Assert.Equal(404, (await SendAsync("GET", "/api/maps/conditions/none")).Code);
     }
 
     [Fact]
     public async Task A_dot_segment_does_not_lead_to_another_map()
     {
-        Assert.Equal(400, (await AskAsync("PUT", "/api/maps/m/%2E%2E/other/k", "1")).Code);
-        Assert.Equal(400, (await AskAsync("PUT", "/api/maps/m/../other/k", "1")).Code);
-        Assert.Equal(200, (await AskAsync("PUT", "/api/maps/m/..%2Fother%2Fk", "1")).Code);
-        Assert.Equal(404, (await AskAsync("GET", "/api/maps/other/k")).Code);
-        Assert.Contains("\"../other/k\"", (await AskAsync("GET", "/api/maps/m")).Body, StringComparison.Ordinal);
+        Assert.Equal(400, (await SendAsync("PUT", "/api/maps/m/%2E%2E/other/k", "1")).Code);
+        Assert.Equal(400, (await SendAsync("PUT", "/api/maps/m/../other/k", "1")).Code);
+        Assert.Equal(200, (await SendAsync("PUT", "/api/maps/m/..%2Fother%2Fk", "1")).Code);
+        Assert.Equal(404, (await SendAsync("GET", "/api/maps/other/k")).Code);
+        Assert.Contains("\"../other/k\"", (await SendAsync("GET", "/api/maps/m")).Body, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task JSON_may_have_a_byte_order_mark_and_64_levels()
     {
         const string path = "/api/maps/json/k";
-        Assert.Equal(200, (await AskAsync("PUT", path, "\uFEFF[1]")).Code);
-        Assert.Equal("[1]", (await AskAsync("GET", path)).Body);
-        Assert.Equal(200, (await AskAsync("PUT", path, new string('[', 64) + new string(']', 64))).Code);
-        var deep = await AskAsync("PUT", path, new string('[', 65) + new string(']', 65));
+        Assert.Equal(200, (await SendAsync("PUT", path, "\uFEFF[1]")).Code);
+        Assert.Equal("[1]", (await SendAsync("GET", path)).Body);
+        Assert.Equal(200, (await SendAsync("PUT", path, new string('[', 64) + new string(']', 64))).Code);
+        var deep = await SendAsync("PUT", path, new string('[', 65) + new string(']', 65));
         Assert.Contains("nested deeper than 64 levels", deep.Body, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_counter_that_JavaScript_would_round_is_also_a_string()
     {
-        Assert.Equal("{\"value\":9007199254740991}\n", (await AskAsync("POST", "/api/counters/large?add=9007199254740991")).Body);
-        Assert.Equal("{\"value\":9007199254740992,\"exact\":\"9007199254740992\"}\n", (await AskAsync("POST", "/api/counters/large")).Body);
+        Assert.Equal("{\"value\":9007199254740991}\n", (await SendAsync("POST", "/api/counters/large?add=9007199254740991")).Body);
+        Assert.Equal("{\"value\":9007199254740992,\"exact\":\"9007199254740992\"}\n", (await SendAsync("POST", "/api/counters/large")).Body);
     }
 
     [Theory]
@@ -93,8 +93,8 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
     [InlineData("Peer", "/api/members")]
     public async Task Every_described_property_is_in_the_answer(string schema, string path)
     {
-        using var description = JsonDocument.Parse((await AskAsync("GET", OpenApi.Path)).Body);
-        using var answer = JsonDocument.Parse((await AskAsync("GET", path)).Body);
+        using var description = JsonDocument.Parse((await SendAsync("GET", OpenApi.Path)).Body);
+        using var answer = JsonDocument.Parse((await SendAsync("GET", path)).Body);
         var actual = answer.RootElement.ValueKind == JsonValueKind.Array ? answer.RootElement[0] : answer.RootElement;
         var described = description.RootElement.GetProperty("components").GetProperty("schemas").GetProperty(schema);
         Assert.All(described.GetProperty("properties").EnumerateObject(), p => Assert.True(actual.TryGetProperty(p.Name, out _), p.Name));
@@ -123,7 +123,7 @@ public sealed class HttpContractTests(ServedMember member) : IClassFixture<Serve
         );
     }
 
-    private async Task<(int Code, string Body, string Tag)> AskAsync(
+    private async Task<(int Code, string Body, string Tag)> SendAsync(
         string method,
         string path,
         string? body = null,

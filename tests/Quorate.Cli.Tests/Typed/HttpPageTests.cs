@@ -4,10 +4,10 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>Every line of docs/http.md that begins with a $ is run, in order, and says what the page says.</summary>
+/// <summary>Runs every line of docs/http.md that starts with a $, in order, and compares its output with the page.</summary>
 public partial class HttpPageTests
 {
-    /// <summary>Puts the member's address behind the words of the command, which a user need not give.</summary>
+    /// <summary>Defines a shell function that adds the member's address to the command, which the page omits.</summary>
     private const string Function = """
         q() {
             case $1 in
@@ -18,15 +18,15 @@ public partial class HttpPageTests
 
         """;
 
-    [GeneratedRegex(@"^    \$ (?<line>.+)\n(?<said>(?:(?:    (?!\$ ).*)?\n)*?)(?=    \$ |\S|\z)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^    \$ (?<line>.+)\n(?<output>(?:(?:    (?!\$ ).*)?\n)*?)(?=    \$ |\S|\z)", RegexOptions.Multiline)]
     private static partial Regex Example();
 
-    /// <summary>Nobody can write down which one it will be.</summary>
+    /// <summary>Matches a version, which differs in every run.</summary>
     [GeneratedRegex("""(?<="version":"|"fence":"|^id: |map put .*\n)\d+""", RegexOptions.Multiline)]
     private static partial Regex Version();
 
     [Fact]
-    public void The_page_s_lines_do_what_it_says()
+    public void The_documented_commands_print_the_documented_output()
     {
         using var member = new ServedMember();
         var examples = Example().Matches(File.ReadAllText(Page()));
@@ -34,21 +34,21 @@ public partial class HttpPageTests
         foreach (Match example in examples)
         {
             string line = example.Groups["line"].Value;
-            string said = Regex.Replace(example.Groups["said"].Value, "^    ", "", RegexOptions.Multiline);
+            string output = Regex.Replace(example.Groups["output"].Value, "^    ", "", RegexOptions.Multiline);
             string script = line.Replace("127.0.0.1:8080", member.Http, StringComparison.Ordinal)
                 .Replace("./quorate", "q", StringComparison.Ordinal);
-            int lines = said.TrimEnd().Split('\n').Length;
-            Assert.Equal(Plain(line, said), Plain(line, Run(script, member, lines)));
+            int lines = output.TrimEnd().Split('\n').Length;
+            Assert.Equal(Normalize(line, output), Normalize(line, Run(script, member, lines)));
         }
     }
 
-    private static string Plain(string line, string said) => Version().Replace(line + "\n" + said.TrimEnd(), "VERSION");
+    private static string Normalize(string line, string output) => Version().Replace(line + "\n" + output.TrimEnd(), "VERSION");
 
-    /// <summary>What it says until its end; of a watch, which has none, so many lines.</summary>
+    /// <summary>Returns the output of a script. A watch never ends, so only the specified number of its lines is read.</summary>
     private static string Run(string script, ServedMember member, int lines)
     {
-        bool lasts = script.StartsWith("curl -N", StringComparison.Ordinal);
-        var start = new ProcessStartInfo("sh", ["-c", Function + (lasts ? "exec " : "") + script])
+        bool isWatch = script.StartsWith("curl -N", StringComparison.Ordinal);
+        var start = new ProcessStartInfo("sh", ["-c", Function + (isWatch ? "exec " : "") + script])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -58,17 +58,17 @@ public partial class HttpPageTests
         using var process = Process.Start(start)!;
         process.ErrorDataReceived += (_, _) => { }; // curl's progress
         process.BeginErrorReadLine();
-        var said = new StringBuilder();
-        for (int i = 0; !lasts || i < lines; i++)
+        var output = new StringBuilder();
+        for (int i = 0; !isWatch || i < lines; i++)
         {
             if (process.StandardOutput.ReadLine() is not { } line)
                 break;
-            said.AppendLine(line);
+            output.AppendLine(line);
         }
-        if (lasts)
+        if (isWatch)
             process.Kill();
         process.WaitForExit();
-        return said.ToString();
+        return output.ToString();
     }
 
     private static string Page()

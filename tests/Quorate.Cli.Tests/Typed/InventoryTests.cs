@@ -25,34 +25,34 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
         Assert.Matches(@"^KIND +COUNT +BYTES  NAME\nmap +1 +7  p/a\ncounter +1 +13  p/b$", Run("list --prefix p/"));
         Assert.Equal(Map, Run("list --prefix p/ --limit 1 --json"));
         Assert.Equal("5", Run("counter get p/b"));
-        var first = await AskAsync("GET", "primitives?prefix=p/&limit=1");
-        var second = await AskAsync("GET", $"primitives?prefix=p/&limit=1&from={first["next"]}");
+        var first = await SendAsync("GET", "primitives?prefix=p/&limit=1");
+        var second = await SendAsync("GET", $"primitives?prefix=p/&limit=1&from={first["next"]}");
         Assert.Equal($"[{Map}]", first["primitives"]!.ToJsonString());
         Assert.Equal("p/b", $"{second["primitives"]![0]!["name"]}{second["next"]}");
-        Assert.Equal(Map, (await AskAsync("GET", "primitives/map/p%2Fa")).ToJsonString());
+        Assert.Equal(Map, (await SendAsync("GET", "primitives/map/p%2Fa")).ToJsonString());
 
         Assert.Contains("--yes", Run("delete map p/a", 2), StringComparison.Ordinal);
         Assert.Contains("work-queue", Run("delete mop p/a", 2), StringComparison.Ordinal);
         Assert.Equal("""{"deleted":true}""", Run("delete map p/a --yes --json"));
         Run("delete map p/a --yes", 3);
-        await AskAsync("DELETE", "primitives/counter/p%2Fb", 204);
-        await AskAsync("GET", "primitives/counter/p%2Fb", 404);
+        await SendAsync("DELETE", "primitives/counter/p%2Fb", 204);
+        await SendAsync("GET", "primitives/counter/p%2Fb", 404);
     }
 
     [Fact]
     public async Task A_lease_and_its_waiter_are_shown_and_prevent_a_deletion()
     {
-        var lease = await AskAsync("POST", "locks/l?holder=curl&lease=5m");
+        var lease = await SendAsync("POST", "locks/l?holder=curl&lease=5m");
         var waiting = _client.GetLock("l").AcquireAsync();
         await using var permit = await _client.GetSemaphore("s", 2).AcquireAsync();
         Assert.Matches($@"^curl, token {lease["fence"]}, since \S+, lease\nada, waiting, session 0x\w+$", Run("holder lock l --all"));
-        var requests = await AskAsync("GET", "locks/s/requests?kind=semaphore");
+        var requests = await SendAsync("GET", "locks/s/requests?kind=semaphore");
         Assert.Equal(requests["requests"]![0]!.ToJsonString(), Run("holder semaphore s --json"));
-        var first = await AskAsync("GET", "locks/l/requests?limit=1");
-        Assert.Equal("ada", (string?)(await AskAsync("GET", $"locks/l/requests?from={first["next"]}"))["requests"]![0]!["name"]);
+        var first = await SendAsync("GET", "locks/l/requests?limit=1");
+        Assert.Equal("ada", (string?)(await SendAsync("GET", $"locks/l/requests?from={first["next"]}"))["requests"]![0]!["name"]);
         Assert.Contains("quorate break", Run("delete lock l", 1), StringComparison.Ordinal);
-        await AskAsync("DELETE", "primitives/lock/l", 409);
-        await AskAsync("DELETE", $"locks/l?fence={lease["fence"]}", 204);
+        await SendAsync("DELETE", "primitives/lock/l", 409);
+        await SendAsync("DELETE", $"locks/l?fence={lease["fence"]}", 204);
         await (await waiting).DisposeAsync();
     }
 
@@ -85,19 +85,19 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
         var dead = _client.GetWorkQueue<int>("q").DeadLetters;
         for (int i = 0; i < 4; i++)
             await dead.AddAsync(i);
-        var page = await AskAsync("GET", "queues/q/dead?limit=1");
-        Assert.Equal(3, (await AskAsync("GET", $"queues/q/dead?from={page["next"]}"))["items"]!.AsArray().Count);
-        await AskAsync("POST", $"queues/q/dead/{page["items"]![0]!["id"]}/retry", 204);
-        await AskAsync("DELETE", $"queues/q/dead/{page["next"]}", 204);
+        var page = await SendAsync("GET", "queues/q/dead?limit=1");
+        Assert.Equal(3, (await SendAsync("GET", $"queues/q/dead?from={page["next"]}"))["items"]!.AsArray().Count);
+        await SendAsync("POST", $"queues/q/dead/{page["items"]![0]!["id"]}/retry", 204);
+        await SendAsync("DELETE", $"queues/q/dead/{page["next"]}", 204);
         Assert.Equal("items 1, dead letters 2", Run("queue count q"));
         Run("queue dead remove q", 2);
         Assert.Equal("retried 2", Run("queue dead retry q --all"));
         await dead.AddAsync(4);
-        Assert.Equal(1, (int)(await AskAsync("POST", "queues/q/dead/retry"))["count"]!);
+        Assert.Equal(1, (int)(await SendAsync("POST", "queues/q/dead/retry"))["count"]!);
         await dead.AddAsync(5);
-        Assert.Equal(1, (int)(await AskAsync("DELETE", "queues/q/dead"))["count"]!);
-        Assert.Equal("""{"count":4,"deadLetters":0}""", (await AskAsync("GET", "queues/q")).ToJsonString());
-        Assert.Equal(4, (await AskAsync("GET", "queues/q/items"))["items"]!.AsArray().Count);
+        Assert.Equal(1, (int)(await SendAsync("DELETE", "queues/q/dead"))["count"]!);
+        Assert.Equal("""{"count":4,"deadLetters":0}""", (await SendAsync("GET", "queues/q")).ToJsonString());
+        Assert.Equal(4, (await SendAsync("GET", "queues/q/items"))["items"]!.AsArray().Count);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
     [InlineData("GET", "primitives?group=missing", 404), InlineData("DELETE", "primitives/map", 400)]
     [InlineData("GET", "locks/l/requests?kind=map", 400), InlineData("DELETE", "queues/q", 400)]
     [InlineData("DELETE", "queues/q/dead/", 400), InlineData("POST", "queues/q/dead/1/retry", 404)]
-    public Task Requests_are_validated(string method, string path, int status) => AskAsync(method, path, status);
+    public Task Requests_are_validated(string method, string path, int status) => SendAsync(method, path, status);
 
     private string Run(string line, int expected = 0)
     {
@@ -115,7 +115,7 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
         return (output + error).TrimEnd();
     }
 
-    private async Task<JsonNode> AskAsync(string method, string path, int status = 200)
+    private async Task<JsonNode> SendAsync(string method, string path, int status = 200)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{member.Http}/api/{path}");
         using var response = await _http.SendAsync(request);

@@ -4,12 +4,12 @@ using Quorate.Commands;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>`quorate lock` around real commands, against a real member.</summary>
+/// <summary>Tests <c>quorate lock</c> with real commands against a real member.</summary>
 [Trait("Tier", "Slow")]
 public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
 {
-    /// <summary>A shell that waits for something it has started, and says which process that is.</summary>
-    private const string Works = "sleep 90 >/dev/null 2>&1 & echo $! $QUORATE_FENCE; wait";
+    /// <summary>A script that starts a child, prints its process id and the fencing token, and waits for it.</summary>
+    private const string LongScript = "sleep 90 >/dev/null 2>&1 & echo $! $QUORATE_FENCE; wait";
 
     [Theory]
     [InlineData("exit 0", 0)]
@@ -19,12 +19,12 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
         Assert.Equal((code, "", ""), member.Run("lock", "codes", "--", "sh", "-c", script));
 
     [Fact]
-    public void One_at_a_time_and_each_with_a_higher_token()
+    public void Commands_run_one_at_a_time_with_increasing_tokens()
     {
-        using var first = Command.Start(member.Asking(["lock", "turns", "--", "sh", "-c", Works]));
-        first.WaitFor(said => said.EndsWith('\n'));
-        string[] said = first.Out.Trim().Split(' ');
-        string token = said[1];
+        using var first = Command.Start(member.WithServers(["lock", "turns", "--", "sh", "-c", LongScript]));
+        first.WaitFor(output => output.EndsWith('\n'));
+        string[] output = first.Out.Trim().Split(' ');
+        string token = output[1];
         var holder = JsonDocument.Parse(member.Run("holder", "lock", "turns", "--json").Out).RootElement;
         Assert.Equal(token, holder.GetProperty("token").GetString());
         Assert.Contains($"process {first.Pid}", holder.GetProperty("name").GetString(), StringComparison.Ordinal);
@@ -33,23 +33,23 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
             member.Run("lock", "turns", "--wait", "0", "--", "echo", "ran")
         );
 
-        using var second = Command.Start(member.Asking(["lock", "turns", "--", "sh", "-c", "echo $QUORATE_FENCE"]));
-        // It is told to end, tells its command and what that has started, and gives the lock back at once.
+        using var second = Command.Start(member.WithServers(["lock", "turns", "--", "sh", "-c", "echo $QUORATE_FENCE"]));
+        // On SIGTERM, it signals its command and that command's children, and releases the lock at once.
         first.Signal(Signals.Term);
         Assert.Equal(143, first.WaitForEnd(12));
-        Assert.True(HasEnded(int.Parse(said[0], CultureInfo.InvariantCulture)));
+        Assert.True(HasEnded(int.Parse(output[0], CultureInfo.InvariantCulture)));
         Assert.Equal(0, second.WaitForEnd(12));
         Assert.True(long.Parse(second.Out, CultureInfo.InvariantCulture) > long.Parse(token, CultureInfo.InvariantCulture));
         Assert.Equal((3, "", "quorate: lock turns is not held\n"), member.Run("holder", "lock", "turns"));
     }
 
     [Fact]
-    public void Who_stops_waiting_has_run_nothing()
+    public void A_command_that_is_interrupted_while_waiting_runs_nothing()
     {
-        using var holder = Command.Start(member.Asking(["lock", "queue", "--", "sh", "-c", Works]));
-        holder.WaitFor(said => said.EndsWith('\n'));
-        using var waiting = Command.Start(member.Asking(["lock", "queue", "--", "echo", "ran"]));
-        Thread.Sleep(500); // whether it waits by then or has not begun, it ends without running anything
+        using var holder = Command.Start(member.WithServers(["lock", "queue", "--", "sh", "-c", LongScript]));
+        holder.WaitFor(output => output.EndsWith('\n'));
+        using var waiting = Command.Start(member.WithServers(["lock", "queue", "--", "echo", "ran"]));
+        Thread.Sleep(500); // it must run nothing, whether or not it is already waiting
         waiting.Signal(Signals.Term);
         Assert.Contains(waiting.WaitForEnd(12), new[] { 130, 143 });
         Assert.Equal("", waiting.Out);
@@ -58,15 +58,15 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Fact]
-    public void The_command_ends_with_all_that_it_started_when_the_lock_is_lost()
+    public void The_command_and_its_children_are_killed_when_the_lock_is_lost()
     {
-        using var mortal = new ServedMember();
-        string[] words = ["lock", "lost", "--", "sh", "-c", Works];
-        using var command = Command.Start(mortal.Asking(words, ";sessionTimeout=00:00:01"));
-        command.WaitFor(said => said.EndsWith('\n'));
+        using var own = new ServedMember();
+        string[] arguments = ["lock", "lost", "--", "sh", "-c", LongScript];
+        using var command = Command.Start(own.WithServers(arguments, ";sessionTimeout=00:00:01"));
+        command.WaitFor(output => output.EndsWith('\n'));
         int started = int.Parse(command.Out.Split(' ')[0], CultureInfo.InvariantCulture);
         Assert.True(Signals.Send(started, 0));
-        mortal.Kill();
+        own.Kill();
         Assert.Equal(123, command.WaitForEnd(30));
         Assert.StartsWith("quorate: the command was killed because the lock lost was lost", command.Error, StringComparison.Ordinal);
         Assert.True(HasEnded(started));
@@ -76,14 +76,14 @@ public class LockCommandTests(ServedMember member) : IClassFixture<ServedMember>
     [InlineData("no-such-command-here", 127, "no-such-command-here: command not found")]
     [InlineData("/no/such/command", 127, "/no/such/command: ")]
     [InlineData("/etc/passwd", 126, "/etc/passwd: ")]
-    public void A_command_that_cannot_start_is_said_as_a_shell_does(string command, int code, string what)
+    public void A_command_that_cannot_start_has_the_exit_code_of_a_shell(string command, int code, string message)
     {
-        var ended = member.Run("lock", "starts", "--", command);
-        Assert.Equal((code, ""), (ended.Code, ended.Out));
-        Assert.StartsWith("quorate: " + what, ended.Error, StringComparison.Ordinal);
+        var result = member.Run("lock", "starts", "--", command);
+        Assert.Equal((code, ""), (result.Code, result.Out));
+        Assert.StartsWith("quorate: " + message, result.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>Gone, or dead and not yet collected by whoever inherits it.</summary>
+    /// <summary>Returns whether the process has exited. It may still be a zombie.</summary>
     private static bool HasEnded(int process)
     {
         for (int i = 0; i < 500 && Signals.Send(process, 0); i++)

@@ -28,7 +28,7 @@ public sealed partial class ServedMember : IDisposable
             "minSessionTimeout=500",
             .. settings,
         ]);
-        _command.WaitFor(said => Ready().IsMatch(said));
+        _command.WaitFor(output => Ready().IsMatch(output));
         var ready = Ready().Match(_command.Out);
         (Servers, Http) = (ready.Groups[1].Value, ready.Groups[2].Value);
     }
@@ -47,10 +47,10 @@ public sealed partial class ServedMember : IDisposable
     }
 
     /// <summary>Runs a command against this member.</summary>
-    internal (int Code, string Out, string Error) Run(params string[] arguments) => Command.Run(Asking(arguments));
+    internal (int Code, string Out, string Error) Run(params string[] arguments) => Command.Run(WithServers(arguments));
 
     /// <summary>The same words, with this member as --servers; a -- ends the options.</summary>
-    internal string[] Asking(string[] arguments, string more = "")
+    internal string[] WithServers(string[] arguments, string more = "")
     {
         int end = Array.IndexOf(arguments, "--");
         string[] servers = ["--servers", Servers + more];

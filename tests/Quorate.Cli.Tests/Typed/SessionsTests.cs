@@ -133,8 +133,8 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         var registered = await Task.WhenAll(Enumerable.Range(0, 1_000).Select(i => map.RegisterAsync($"s{i}", i)));
         string id = (await app.Sessions.ListAsync("default").SingleAsync(s => s.IsOwn)).Id;
 
-        var first = await AskAsync("GET", "/api/sessions/" + id, 200);
-        var second = await AskAsync("GET", $"/api/sessions/{id}?after={first["next"]}", 200);
+        var first = await SendAsync("GET", "/api/sessions/" + id, 200);
+        var second = await SendAsync("GET", $"/api/sessions/{id}?after={first["next"]}", 200);
         Assert.Equal(1_000, first["resources"]!.AsArray().Count);
         Assert.Equal(("work-queue", null), ((string)second["resources"]![0]!["kind"]!, second["next"]));
         Assert.Contains("typed \"worker\" from 127.0.0.1:", member.Run("sessions").Out);
@@ -144,7 +144,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         Assert.Equal((2, true, true), (unconfirmed.Code, unconfirmed.Out.Contains("holds map services [s0]"), item.IsHeld));
         Assert.Contains("released after", member.Run("sessions", "end", id, "--yes").Out);
         Assert.False(item.IsHeld);
-        await AskAsync("DELETE", "/api/sessions/" + id, 404);
+        await SendAsync("DELETE", "/api/sessions/" + id, 404);
         while (await map.CountAsync(Limit) < registered.Length)
             await Task.Delay(10, Limit);
     }
@@ -158,7 +158,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         await using var permit = await worker.GetSemaphore("boss", 2).AcquireAsync(Limit);
         foreach (string kind in new[] { "election", "semaphore" })
         {
-            var holder = (await AskAsync("GET", $"/api/break/{kind}/boss", 200))["holders"]![0]!;
+            var holder = (await SendAsync("GET", $"/api/break/{kind}/boss", 200))["holders"]![0]!;
             Assert.Equal(3, member.Run("break", kind, "boss", "--token", "1", "--yes").Code);
             var broken = member.Run("break", kind, "boss", "--token", (string)holder["token"]!, "--yes", "--no-wait");
             Assert.Contains($"session {holder["session"]} is revoked; what it holds is released in about 21.2 s", broken.Out);
@@ -170,19 +170,19 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
     [Fact]
     public async Task A_broken_lease_is_not_renewed_and_runs_out()
     {
-        var token = (await AskAsync("POST", "/api/locks/long?lease=1h", 200))["fence"];
-        await AskAsync("POST", "/api/break/lock/long", 400);
-        await AskAsync("POST", "/api/break/map/long?token=1", 400);
-        await AskAsync("POST", "/api/break/lock/long?token=1", 404);
+        var token = (await SendAsync("POST", "/api/locks/long?lease=1h", 200))["fence"];
+        await SendAsync("POST", "/api/break/lock/long", 400);
+        await SendAsync("POST", "/api/break/map/long?token=1", 400);
+        await SendAsync("POST", "/api/break/lock/long?token=1", 404);
         for (int i = 0; i < 2; i++)
-            Assert.Null((await AskAsync("POST", $"/api/break/lock/long?token={token}", 202))["session"]);
-        await AskAsync("PUT", $"/api/locks/long?fence={token}", 404);
-        await AskAsync("POST", "/api/locks/long", 409);
-        Assert.Single((await AskAsync("GET", "/api/break/lock/long", 200))["holders"]!.AsArray());
+            Assert.Null((await SendAsync("POST", $"/api/break/lock/long?token={token}", 202))["session"]);
+        await SendAsync("PUT", $"/api/locks/long?fence={token}", 404);
+        await SendAsync("POST", "/api/locks/long", 409);
+        Assert.Single((await SendAsync("GET", "/api/break/lock/long", 200))["holders"]!.AsArray());
 
-        token = (await AskAsync("POST", "/api/locks/short?lease=3s", 200))["fence"];
-        await AskAsync("POST", $"/api/break/lock/short?token={token}", 202);
-        await AskAsync("POST", "/api/locks/short?wait=50s", 200);
+        token = (await SendAsync("POST", "/api/locks/short?lease=3s", 200))["fence"];
+        await SendAsync("POST", $"/api/break/lock/short?token={token}", 202);
+        await SendAsync("POST", "/api/locks/short?wait=50s", 200);
     }
 
     [Fact]
@@ -190,21 +190,21 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
     {
         await using var app = Connect("other");
         await app.ConnectAsync();
-        var token = (await AskAsync("POST", "/api/locks/kept?lease=1h", 200))["fence"];
+        var token = (await SendAsync("POST", "/api/locks/kept?lease=1h", 200))["fence"];
         var sessions = new List<JsonNode>();
         for (string? after = ""; after is not null; )
         {
-            var page = await AskAsync("GET", "/api/sessions?limit=1&after=" + after, 200);
+            var page = await SendAsync("GET", "/api/sessions?limit=1&after=" + after, 200);
             sessions.AddRange(page["sessions"]!.AsArray()!);
             after = (string?)page["next"];
         }
         Assert.Single(sessions, s => (string)s["client"]! == "other");
-        await AskAsync("GET", "/api/sessions?limit=1001", 400);
-        await AskAsync("GET", "/api/sessions?limit=1000&group=missing", 404);
+        await SendAsync("GET", "/api/sessions?limit=1001", 400);
+        await SendAsync("GET", "/api/sessions?limit=1000&group=missing", 404);
         string path = "/api/sessions/" + sessions.First(s => ((string)s["client"]!).StartsWith("HTTP", StringComparison.Ordinal))["id"];
-        await AskAsync("DELETE", path, 202);
-        Assert.True((bool)(await AskAsync("GET", path, 200))["revoked"]!);
-        await AskAsync("PUT", $"/api/locks/kept?fence={token}", 200);
+        await SendAsync("DELETE", path, 202);
+        Assert.True((bool)(await SendAsync("GET", path, 200))["revoked"]!);
+        await SendAsync("PUT", $"/api/locks/kept?fence={token}", 200);
     }
 
     private QuorateClient Connect(string name, int seconds = 4) =>
@@ -217,7 +217,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             }
         );
 
-    private async Task<JsonNode> AskAsync(string method, string path, int code)
+    private async Task<JsonNode> SendAsync(string method, string path, int code)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{member.Http}{path}");
         using var response = await _http.SendAsync(request, Limit);

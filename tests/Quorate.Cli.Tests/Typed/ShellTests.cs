@@ -2,7 +2,7 @@ using Quorate.Cli.Prompt;
 
 namespace Quorate.Cli.Tests.Typed;
 
-/// <summary>`quorate shell`: its lines from a pipe, and how they are typed.</summary>
+/// <summary>Tests <c>quorate shell</c> with piped input, and its line editor.</summary>
 public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
 {
     [Fact]
@@ -43,12 +43,12 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
             counter add piped 3 --json
             """
         );
-        shell.WaitFor(said => said.EndsWith("}\n", StringComparison.Ordinal));
+        shell.WaitFor(output => output.EndsWith("}\n", StringComparison.Ordinal));
         shell.Type("map get piped none");
         shell.Type("exit");
         Assert.Equal(3, shell.WaitForEnd(30));
-        string[] said = [.. shell.Out.Split('\n').Where(l => !l.All(char.IsAsciiDigit))]; // without versions
-        Assert.Equal(["it's blue", "a key\tit's blue", "brief\t1", "held", "{\"value\":3}"], said);
+        string[] output = [.. shell.Out.Split('\n').Where(l => !l.All(char.IsAsciiDigit))]; // without versions
+        Assert.Equal(["it's blue", "a key\tit's blue", "brief\t1", "held", "{\"value\":3}"], output);
         Assert.Equal(
             [
                 "quorate: key none does not exist in map piped",
@@ -66,11 +66,11 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
     [InlineData("put '{\"a\": 1}' \"x \\\"y\\\" \\n\" '' z\\ z", "put|{\"a\": 1}|x \"y\" \\n||z z")]
     [InlineData("  # all of it", "")]
     [InlineData("a#b '#'", "a#b|#")]
-    public void Words_are_taken_apart_as_a_shell_does(string line, string words) =>
+    public void Arguments_are_split_as_in_a_shell(string line, string words) =>
         Assert.Equal(words, string.Join('|', ShellWords.Split(line)!));
 
     [Fact]
-    public void A_line_is_changed_where_the_cursor_stands()
+    public void A_line_is_edited_at_the_cursor()
     {
         static string[] Complete(string text) => text.Contains(' ', StringComparison.Ordinal) ? ["get", "put", "push"] : ["map", "members"];
         var edit = new LineEdit(["first", "second"], Complete);
@@ -81,7 +81,7 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
         Press(edit, ConsoleKey.UpArrow, ConsoleKey.UpArrow, ConsoleKey.UpArrow);
         Assert.Equal("first", edit.Text);
         Press(edit, ConsoleKey.DownArrow, ConsoleKey.DownArrow);
-        Assert.Equal("map", edit.Text); // what was typed before
+        Assert.Equal("map", edit.Text); // the unfinished line is restored
         Type(edit, " p");
         Press(edit, ConsoleKey.Tab);
         Assert.Equal("map pu", edit.Text);

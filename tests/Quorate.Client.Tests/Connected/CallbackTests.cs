@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>The application's code cannot harm the client, and work that was canceled does not count as finished.</summary>
-public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, IDisposable
+/// <summary>Tests that application code cannot harm the client, and that canceled work does not count as finished.</summary>
+public sealed class CallbackTests(MemberFixture member) : IClassFixture<MemberFixture>, IDisposable
 {
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(60));
 
@@ -16,7 +16,7 @@ public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, 
     [InlineData(false)]
     public async Task A_logger_that_throws_or_blocks_does_not_stop_the_client(bool throws)
     {
-        await using var wire = new CutWire(member.Address);
+        await using var proxy = new FaultyProxy(member.Address);
         var (called, released) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
         using var logger = new HookedLog(() =>
         {
@@ -25,13 +25,13 @@ public sealed class CallbackTests(OneMember member) : IClassFixture<OneMember>, 
                 throw new InvalidOperationException("The test's output is closed.");
             released.Task.Wait();
         });
-        await using var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = wire.Address, LoggerFactory = logger });
+        await using var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = proxy.Address, LoggerFactory = logger });
         var counter = client.GetCounter($"logger-{throws}");
         for (int i = 1; i <= 3; i++)
         {
             Assert.Equal(i, await counter.IncrementAsync(Stop));
             await called.Task.WaitAsync(Stop);
-            await wire.CutAgainAsync();
+            await proxy.CutAgainAsync();
         }
         released.SetResult();
     }

@@ -8,10 +8,10 @@ public class ConnectionStringTests
     [InlineData("10.0.0.1:2181, 10.0.0.2:2182", "10.0.0.1:2181,10.0.0.2:2182")]
     [InlineData("quorate", "quorate:2181")]
     [InlineData("[::1]:99,[::1],::1", "[::1]:99,[::1]:2181,[::1]:2181")]
-    public void Addresses_have_a_port_each(string text, string addresses) => Assert.Equal(addresses, Apply(text).ConnectionString);
+    public void An_address_without_a_port_gets_the_default_port(string text, string addresses) => Assert.Equal(addresses, Apply(text).ConnectionString);
 
     [Fact]
-    public void Options_stand_behind_the_addresses()
+    public void Options_follow_the_addresses()
     {
         var options = Apply("a:1;SessionTimeout=00:00:04; clientName = billing ;");
         Assert.Equal(("a:1", TimeSpan.FromSeconds(4), "billing"), (options.ConnectionString, options.SessionTimeout, options.ClientName));
@@ -49,10 +49,10 @@ public class ConnectionStringTests
     [InlineData("a;timeout=3", "option \"timeout\" is unknown. The options are clientName, sessionTimeout")]
     [InlineData("a;sessionTimeout=soon", "must be a duration such as 500ms")]
     [InlineData("a;sessionTimeout=-00:00:10", "from 1 ms to 1 day")]
-    public void What_is_wrong_is_said_in_one_line(string text, string said)
+    public void An_invalid_connection_string_is_reported_in_one_line(string text, string message)
     {
-        var wrong = Assert.Throws<QuorateConfigurationException>(() => Apply(text));
-        Assert.Contains(said, wrong.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain('\n', wrong.Message);
+        var error = Assert.Throws<QuorateConfigurationException>(() => Apply(text));
+        Assert.Contains(message, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', error.Message);
     }
 }

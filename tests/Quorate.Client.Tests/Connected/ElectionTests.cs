@@ -1,9 +1,9 @@
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>Lists, promotes and evicts candidates at a real member.</summary>
-public sealed class ElectionTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Lists, promotes and evicts candidates on a real member.</summary>
+public sealed class ElectionTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task The_successor_is_elected_only_after_the_notified_leader_has_resigned()
@@ -24,29 +24,29 @@ public sealed class ElectionTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(first.Term, (await election.GetLeaderAsync())!.Token);
         await first.DisposeAsync();
 
-        var promoted = await third.WaitAsync(s_long);
+        var promoted = await third.WaitAsync(s_timeout);
         Assert.True(promoted.Term > first.Term);
         var counter = client.GetCounter("transfer");
         await counter.FencedBy(promoted).IncrementAsync();
         await Assert.ThrowsAsync<QuorateLostException>(() => counter.FencedBy(new Fence(first.Fence.Name, first.Term)).IncrementAsync());
         await promoted.DisposeAsync();
-        await using var last = await second.WaitAsync(s_long);
+        await using var last = await second.WaitAsync(s_timeout);
         Assert.True(last.Term > promoted.Term);
     }
 
     [Fact]
     public async Task A_leader_that_is_cut_off_has_lost_before_its_successor_is_elected()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var remote = QuorateClient.Create($"{wire.Address};sessionTimeout=2s");
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var remote = QuorateClient.Create($"{proxy.Address};sessionTimeout=2s");
         await using var client = member.Connect();
         await using var first = await remote.GetElection("cut", "a").CampaignAsync();
-        wire.IsOpen = false;
-        wire.Cut();
+        proxy.IsOpen = false;
+        proxy.Cut();
         var election = client.GetElection("cut", "b");
         var second = election.CampaignAsync();
         Assert.True(await election.TransferLeadershipAsync("b"));
-        await using var next = await second.WaitAsync(s_long);
+        await using var next = await second.WaitAsync(s_timeout);
         Assert.False(first.IsHeld);
         await LostAsync(first);
     }
@@ -58,7 +58,7 @@ public sealed class ElectionTests(OneMember member) : IClassFixture<OneMember>
         var election = client.GetElection("evict", "a");
         var leading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var running = election.RunAsync((_, token) => leading.TrySetResult() ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask);
-        await leading.Task.WaitAsync(s_long);
+        await leading.Task.WaitAsync(s_timeout);
         var (second, third) = (client.GetElection("evict", "b").CampaignAsync(), client.GetElection("evict", "c").CampaignAsync());
         Assert.False(await election.EvictAsync("d"));
         Assert.True(await election.EvictAsync("b"));
@@ -66,8 +66,8 @@ public sealed class ElectionTests(OneMember member) : IClassFixture<OneMember>
         Assert.True(await election.EvictAsync("a"));
         await UntilAsync(election, "c", "b", "a");
         await (await third).DisposeAsync();
-        await (await second.WaitAsync(s_long)).DisposeAsync();
-        await running.WaitAsync(s_long);
+        await (await second.WaitAsync(s_timeout)).DisposeAsync();
+        await running.WaitAsync(s_timeout);
         Assert.Empty(await election.GetCandidatesAsync());
     }
 
@@ -90,13 +90,13 @@ public sealed class ElectionTests(OneMember member) : IClassFixture<OneMember>
 
     private static async Task LostAsync(Leadership leadership)
     {
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(s_long, leadership.Lost));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(s_timeout, leadership.Lost));
         Assert.False(leadership.IsHeld);
     }
 
     private static async Task UntilAsync(QuorateElection election, params string[] names)
     {
-        using var timeout = new CancellationTokenSource(s_long);
+        using var timeout = new CancellationTokenSource(s_timeout);
         while (!(await election.GetCandidatesAsync(timeout.Token)).Select(candidate => candidate.Name).SequenceEqual(names))
             await Task.Delay(5, timeout.Token);
     }

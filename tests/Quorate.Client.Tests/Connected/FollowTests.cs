@@ -1,19 +1,19 @@
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>Following what changes, at a real member.</summary>
+/// <summary>Tests watches and follows against a real member.</summary>
 [Trait("Tier", "Slow")]
-public class FollowTests(OneMember member) : IClassFixture<OneMember>
+public class FollowTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private static async Task<T> Next<T>(IAsyncEnumerator<T> from)
     {
-        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_long));
+        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_timeout));
         return from.Current;
     }
 
     [Fact]
-    public async Task A_map_is_followed_in_whole_states()
+    public async Task Following_a_map_yields_complete_immutable_states()
     {
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("states");
@@ -25,13 +25,13 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal([new("a", 1), new("b", 2)], second);
         await map.RemoveAsync("b");
         Assert.Equal([new("a", 1)], await Next(states));
-        Assert.Equal(2, second["b"]); // a state stays as it was
+        Assert.Equal(2, second["b"]); // an earlier state does not change
         await using var part = map.From("b").FollowAsync().GetAsyncEnumerator();
         Assert.Empty(await Next(part));
     }
 
     [Fact]
-    public async Task A_watch_tells_what_is_there_and_every_change()
+    public async Task A_watch_reports_existing_entries_and_every_change()
     {
         await using var client = member.Connect();
         var map = client.GetMap<int, string>("changes");
@@ -45,10 +45,10 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Previous_entries_are_right_across_reconnects_even_if_the_reader_modifies_a_value()
+    public async Task Previous_entries_are_correct_across_reconnects_even_if_the_reader_modifies_a_value()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var watcher = QuorateClient.Create(wire.Address);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var watcher = QuorateClient.Create(proxy.Address);
         await using var client = member.Connect();
         var map = client.GetMap<int, int[]>("previous");
         long version = await map.SetAsync(1, [0]);
@@ -58,7 +58,7 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
         {
             changes.Current.Entry!.Value[0] = -1;
             if (value % 3 == 0)
-                await wire.CutAgainAsync();
+                await proxy.CutAgainAsync();
             await map.SetAsync(1, [value]);
             var change = await Next(changes);
             Assert.Equal((value - 1, version, value), (change.Previous!.Value[0], change.Previous.Version, change.Entry!.Value[0]));
@@ -87,7 +87,7 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(new Versioned<string>("y", version), new Versioned<string>((await Next(values))!.Value, values.Current!.Version));
     }
 
-    /// <summary>Several times more changes than a reader's credit: it misses none, and nothing is told twice.</summary>
+    /// <summary>Writes several times the reader's credit. The reader must receive each change exactly once.</summary>
     [Fact]
     public async Task A_slow_reader_gets_every_change_in_order()
     {
@@ -102,14 +102,14 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
             value[0] = (byte)i;
             await map.SetAsync(i % 7, value);
         }
-        var told = new List<byte> { (await first).Entry!.Value[0] };
-        while (told.Count < Writes)
-            told.Add((await Next(changes)).Entry!.Value[0]);
-        Assert.Equal(Enumerable.Range(0, Writes).Select(i => (byte)i), told);
+        var received = new List<byte> { (await first).Entry!.Value[0] };
+        while (received.Count < Writes)
+            received.Add((await Next(changes)).Entry!.Value[0]);
+        Assert.Equal(Enumerable.Range(0, Writes).Select(i => (byte)i), received);
     }
 
     [Fact]
-    public async Task Each_new_leader_is_told_and_that_there_is_none()
+    public async Task A_follower_of_an_election_sees_each_new_leader_and_the_absence_of_one()
     {
         await using var client = member.Connect();
         await using var other = member.Connect();
@@ -120,7 +120,7 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(("one", one.Term), (holder!.Name, holder.Token));
         await using var late = client.GetElection("followed").FollowLeaderAsync().GetAsyncEnumerator();
         Assert.Equal(holder, await Next(late));
-        var two = other.GetElection("followed", "two").CampaignAsync(); // it waits before the first one leaves
+        var two = other.GetElection("followed", "two").CampaignAsync(); // it is queued before the first one leaves
         await one.DisposeAsync();
         Assert.Equal("two", (await Next(leaders))!.Name);
         Assert.Equal("two", (await Next(late))!.Name);
@@ -128,34 +128,32 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
         Assert.Null(await Next(leaders));
     }
 
-    /// <summary>
-    /// 1 A map changes all the time, and its follower's connections are cut all the time. 2 Every change comes, once and in order.
-    /// </summary>
+    /// <summary>Cuts the watcher's connection repeatedly while the map changes. Every change must arrive once and in order.</summary>
     [Fact]
     public async Task Cut_connections_leave_no_gap()
     {
         const int Writes = 400;
-        await using var wire = new CutWire(member.Address);
+        await using var proxy = new FaultyProxy(member.Address);
         await using var client = member.Connect();
-        await using var cut = QuorateClient.Create(new QuorateClientOptions { ConnectionString = wire.Address });
+        await using var cut = QuorateClient.Create(new QuorateClientOptions { ConnectionString = proxy.Address });
         var map = client.GetMap<int, int>("cut");
         await using var changes = cut.GetMap<int, int>("cut").WatchAsync().GetAsyncEnumerator();
         await map.SetAsync(0, 0);
-        var told = new List<int> { (await Next(changes)).Entry!.Value };
+        var received = new List<int> { (await Next(changes)).Entry!.Value };
         var writing = Task.Run(async () =>
         {
             for (int i = 1; i < Writes; i++)
             {
                 await map.SetAsync(i % 5, i);
                 if (i % 20 == 0)
-                    await wire.CutAgainAsync();
+                    await proxy.CutAgainAsync();
             }
         });
-        while (told.Count < Writes)
-            told.Add((await Next(changes)).Entry!.Value);
+        while (received.Count < Writes)
+            received.Add((await Next(changes)).Entry!.Value);
         await writing;
-        Assert.Equal(Enumerable.Range(0, Writes), told);
-        Assert.Equal((Writes / 20) - 1, wire.Cuts);
+        Assert.Equal(Enumerable.Range(0, Writes), received);
+        Assert.Equal((Writes / 20) - 1, proxy.Cuts);
     }
 
     [Fact]
@@ -163,11 +161,11 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("ends");
-        using var cancelling = new CancellationTokenSource();
-        await using var states = map.FollowAsync(cancelling.Token).GetAsyncEnumerator();
+        using var cancellation = new CancellationTokenSource();
+        await using var states = map.FollowAsync(cancellation.Token).GetAsyncEnumerator();
         await Next(states);
         var next = Next(states);
-        await cancelling.CancelAsync();
+        await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
 
         await using var changes = map.WatchAsync().GetAsyncEnumerator();

@@ -1,14 +1,14 @@
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>The members' disks are full for a while.</summary>
-public class FullDisksTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests the client while the members' disks are full.</summary>
+public class FullDisksTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_caller_is_told_at_once_and_whoever_works_until_cancelled_goes_on_by_itself()
+    public async Task A_single_call_fails_at_once_and_a_worker_loop_continues_when_the_disks_have_space()
     {
-        await using var disks = new FullDisks(member.Address);
+        await using var disks = new FullDiskProxy(member.Address);
         await using var client = QuorateClient.Create(disks.Address);
         using var stopping = new CancellationTokenSource();
         var full = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("full").AcquireAsync(stopping.Token));
@@ -27,11 +27,11 @@ public class FullDisksTests(OneMember member) : IClassFixture<OneMember>
             },
             stopping.Token
         );
-        Assert.True(SpinWait.SpinUntil(() => disks.Refusals >= 4, s_long));
+        Assert.True(SpinWait.SpinUntil(() => disks.Refusals >= 4, s_timeout));
         Assert.False(leading.IsCompleted || working.IsCompleted);
         disks.AreFull = false;
-        await leading.WaitAsync(s_long);
-        Assert.Equal(7, await done.Task.WaitAsync(s_long));
+        await leading.WaitAsync(s_timeout);
+        Assert.Equal(7, await done.Task.WaitAsync(s_timeout));
         await stopping.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
     }
@@ -39,13 +39,13 @@ public class FullDisksTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task An_attempt_fails_even_if_its_error_cannot_be_recorded()
     {
-        await using var disks = new FullDisks(member.Address) { Operation = (byte)Wire.QueueOperation.Report };
+        await using var disks = new FullDiskProxy(member.Address) { Operation = (byte)Wire.QueueOperation.Report };
         await using var client = QuorateClient.Create(disks.Address);
         var queue = client.GetWorkQueue<int>("unrecorded", new() { MaxAttempts = 1 });
         await queue.AddAsync(7);
         using var stopping = new CancellationTokenSource();
         var working = queue.RunAsync(1, (_, _) => throw new TimeoutException(), stopping.Token);
-        await using var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_long);
+        await using var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_timeout);
         Assert.Equal((1, null), (disks.Refusals, (await queue.DeadLetters.ReadAllAsync().SingleAsync()).LastError));
         await stopping.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);

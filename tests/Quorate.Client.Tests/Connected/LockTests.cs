@@ -4,13 +4,13 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>The lock as its users have it, at a real member.</summary>
-public class LockTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests locks against a real member.</summary>
+public class LockTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task It_is_handed_over_in_the_order_of_asking_and_its_token_rises()
+    public async Task A_lock_is_granted_in_request_order_with_increasing_tokens()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
@@ -18,24 +18,24 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         Assert.True(first.IsHeld);
         Assert.Equal("order", first.Name);
         var second = two.GetLock("order").AcquireAsync();
-        Assert.Null(await one.GetLock("order").TryAcquireAsync(TimeSpan.Zero)); // not re-entrant, and nobody waits
+        Assert.Null(await one.GetLock("order").TryAcquireAsync(TimeSpan.Zero)); // the lock is not reentrant
         var third = one.GetLock("order").AcquireAsync();
         Assert.False(second.IsCompleted);
         await first.DisposeAsync();
         Assert.False(first.IsHeld);
         Assert.False(first.Lost.IsCancellationRequested);
 
-        await using var next = await second.WaitAsync(s_long);
+        await using var next = await second.WaitAsync(s_timeout);
         Assert.True(next.Fence.Token > first.Fence.Token);
         Assert.Equal(next.Fence, (Fence)next);
         Assert.False(third.IsCompleted);
         await next.DisposeAsync();
-        await using var last = await third.WaitAsync(s_long);
+        await using var last = await third.WaitAsync(s_timeout);
         Assert.True(last.Fence.Token > next.Fence.Token);
     }
 
     [Fact]
-    public async Task Waiting_ends_when_its_time_is_over()
+    public async Task A_wait_ends_after_its_timeout()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
@@ -43,24 +43,24 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         Assert.Null(await two.GetLock("busy").TryAcquireAsync(TimeSpan.FromMilliseconds(30)));
         await held.DisposeAsync();
         await using var free = await two.GetLock("busy").TryAcquireAsync(TimeSpan.Zero);
-        Assert.NotNull(free); // the one who gave up left nothing in the line
+        Assert.NotNull(free); // the request that timed out has left the wait queue
     }
 
     [Fact]
-    public async Task Whoever_cancels_has_taken_nothing()
+    public async Task A_canceled_request_holds_nothing()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
         var random = new Random(1);
         int granted = 0,
-            cancelled = 0;
+            canceled = 0;
         async Task Try(QuorateClient client, int micros)
         {
-            using var mine = new CancellationTokenSource();
-            var acquiring = client.GetLock("race").AcquireAsync(mine.Token);
+            using var cancellation = new CancellationTokenSource();
+            var acquiring = client.GetLock("race").AcquireAsync(cancellation.Token);
             for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began).TotalMicroseconds < micros; )
                 await Task.Yield();
-            await mine.CancelAsync();
+            await cancellation.CancelAsync();
             try
             {
                 await using var grant = await acquiring;
@@ -68,19 +68,19 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
             }
             catch (OperationCanceledException)
             {
-                cancelled++;
+                canceled++;
             }
         }
         for (int i = 0; i < 400; i++)
             await Try(i % 2 == 0 ? one : two, random.Next(1500));
-        Assert.True(granted > 0 && cancelled > 0, $"{granted} were granted and {cancelled} cancelled: nothing crossed");
-        // Whatever crossed was given back: the line is empty.
-        await using var free = await one.GetLock("race").TryAcquireAsync(s_long);
+        Assert.True(granted > 0 && canceled > 0, $"{granted} were granted and {canceled} canceled, so no race occurred");
+        // Every grant that raced with a cancellation was released.
+        await using var free = await one.GetLock("race").TryAcquireAsync(s_timeout);
         Assert.NotNull(free);
     }
 
     [Fact]
-    public async Task Who_holds_it_is_told()
+    public async Task The_holder_of_a_lock_can_be_queried()
     {
         await using var client = QuorateClient.Create(member.Address + ";clientName=billing");
         Assert.Null(await client.GetLock("who").GetHolderAsync());
@@ -91,23 +91,23 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Disposing_the_client_gives_back_at_once()
+    public async Task Disposing_the_client_releases_its_locks_at_once()
     {
         var one = member.Connect();
         await using var two = member.Connect();
         var held = await one.GetLock("left").AcquireAsync();
-        var waits = two.GetLock("left").AcquireAsync();
+        var waiting = two.GetLock("left").AcquireAsync();
         var lost = new TaskCompletionSource();
         held.Lost.Register(lost.SetResult);
         await one.DisposeAsync();
-        await lost.Task.WaitAsync(s_long);
+        await lost.Task.WaitAsync(s_timeout);
         Assert.False(held.IsHeld);
-        await using var next = await waits.WaitAsync(TimeSpan.FromSeconds(8)); // sooner than the session's time-out
+        await using var next = await waiting.WaitAsync(TimeSpan.FromSeconds(8)); // less than the session timeout
         await held.DisposeAsync();
     }
 
     [Fact]
-    public async Task A_forgotten_grant_is_given_back_by_the_garbage_collector()
+    public async Task An_abandoned_grant_is_released_by_the_garbage_collector()
     {
         await using var client = member.Connect();
         await Forget(client);
@@ -133,7 +133,7 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
         Starve(over);
         var core = ((ConnectedClient)client).Root.Core;
         long until = core.LostAt;
-        bool pinged = SpinWait.SpinUntil(() => core.LostAt > until, s_long);
+        bool pinged = SpinWait.SpinUntil(() => core.LostAt > until, s_timeout);
         over.Set();
         Assert.True(pinged);
     }
@@ -151,10 +151,10 @@ public class LockTests(OneMember member) : IClassFixture<OneMember>
     {
         await using var client = member.Connect();
         await using var held = await client.GetLock("counted").AcquireAsync();
-        var waits = client.GetLock("counted").AcquireAsync();
-        Assert.True(SpinWait.SpinUntil(() => member.Figures is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 }, s_long));
+        var waiting = client.GetLock("counted").AcquireAsync();
+        Assert.True(SpinWait.SpinUntil(() => member.Figures is { Connections: > 0, Watches: > 0, Received: > 2, Sent: > 2 }, s_timeout));
         await held.DisposeAsync();
-        await (await waits).DisposeAsync();
+        await (await waiting).DisposeAsync();
     }
 
     [Fact]

@@ -2,12 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>Callers whose answers come together go on one after the other, and many clients share a thread: nobody may notice.</summary>
-public class ManyCallersTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests that callers do not notice that responses are completed in sequence and that clients share a thread.</summary>
+public class ManyCallersTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
-    [SuppressMessage("Usage", "xUnit1031", Justification = "Callers that block are what this is about.")]
-    public async Task Callers_who_block_hold_up_nobody_whose_answer_came_with_theirs()
+    [SuppressMessage("Usage", "xUnit1031", Justification = "The test is about callers that block.")]
+    public async Task A_caller_that_blocks_does_not_delay_callers_whose_responses_arrived_together_with_its_own()
     {
         const int Callers = 4;
         await using var client = member.Connect();
@@ -25,13 +25,13 @@ public class ManyCallersTests(OneMember member) : IClassFixture<OneMember>
             map.SetAsync(caller, caller).Wait();
         }
 
-        // Each on a thread of its own: an answer may be there at once, and its caller would block whoever starts the others.
+        // Each caller starts in its own task. A response may arrive at once, and that caller would then block this loop.
         await Task.WhenAll(Enumerable.Range(1, Callers).Select(caller => Task.Run(() => CallAsync(caller))));
         Assert.Equal(Callers + 1, await map.CountAsync());
     }
 
     [Fact]
-    public async Task Forty_clients_work_side_by_side_and_end_one_by_one()
+    public async Task Forty_clients_work_concurrently_and_are_disposed_independently()
     {
         var clients = Enumerable.Range(0, 40).Select(_ => member.Connect()).ToList();
         var added = await Task.WhenAll(clients.Select(client => client.GetCounter("forty").AddAsync(1)));

@@ -1,23 +1,23 @@
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>Messages between clients, as users see them, at a real member.</summary>
-public class MessagesTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests messages between clients against a real member.</summary>
+public class MessagesTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Subscribers_hear_what_is_published_from_then_on_and_a_quick_topic_is_the_same()
+    public async Task Subscribers_and_quick_topics_receive_the_messages_published_after_they_subscribed()
     {
         await using QuorateClient one = member.Connect(),
             two = member.Connect();
-        using var stop = new CancellationTokenSource(s_long);
+        using var stop = new CancellationTokenSource(s_timeout);
         await one.Messages.PublishAsync("news", "too early", stop.Token);
-        await using var heard = (await one.Messages.SubscribeAsync<string>("news", stop.Token)).GetAsyncEnumerator(stop.Token);
+        await using var received = (await one.Messages.SubscribeAsync<string>("news", stop.Token)).GetAsyncEnumerator(stop.Token);
         var topic = two.GetTopic<string>("news", TopicKind.Quick);
         await using var quick = (await topic.SubscribeAsync(stop.Token)).GetAsyncEnumerator(stop.Token);
         for (int i = 1; i <= 3; i++)
             await topic.PublishAsync($"{i}", stop.Token);
-        foreach (var listener in new[] { heard, quick })
+        foreach (var listener in new[] { received, quick })
             for (int i = 1; i <= 3; i++)
             {
                 Assert.True(await listener.MoveNextAsync());
@@ -26,29 +26,29 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_question_is_answered_or_the_asker_hears_why_not()
+    public async Task A_request_is_answered_or_fails_with_the_reason()
     {
-        await using QuorateClient asker = member.Connect(),
+        await using QuorateClient requester = member.Connect(),
             one = member.Connect();
-        using CancellationTokenSource stop = new(s_long),
+        using CancellationTokenSource stop = new(s_timeout),
             answering = new();
-        var nobody = await Assert.ThrowsAsync<QuorateUnavailableException>(() => asker.Messages.AskAsync<int, int>("half", 4));
-        Assert.Contains("The topic \"half\" has no handler", nobody.Message, StringComparison.Ordinal);
+        var noHandler = await Assert.ThrowsAsync<QuorateUnavailableException>(() => requester.Messages.AskAsync<int, int>("half", 4));
+        Assert.Contains("The topic \"half\" has no handler", noHandler.Message, StringComparison.Ordinal);
         var work = one.Messages.AnswerAsync<int, int>(
             "half",
-            async (number, cancelled) =>
+            async (number, canceled) =>
             {
                 if (number < 0)
-                    await Task.Delay(Timeout.Infinite, cancelled);
+                    await Task.Delay(Timeout.Infinite, canceled);
                 return number % 2 == 0 ? number / 2 : throw new InvalidOperationException($"{number} is odd");
             },
             answering.Token
         );
-        while (await AskAsync(asker, 4) != 2)
-            await Task.Delay(10, stop.Token); // it has begun
-        var odd = await Assert.ThrowsAsync<QuorateException>(() => asker.Messages.AskAsync<int, int>("half", 5));
+        while (await AskAsync(requester, 4) != 2)
+            await Task.Delay(10, stop.Token); // until the handler is registered
+        var odd = await Assert.ThrowsAsync<QuorateException>(() => requester.Messages.AskAsync<int, int>("half", 5));
         Assert.EndsWith("failed: 5 is odd", odd.Message, StringComparison.Ordinal);
-        var late = asker.Messages.AskAsync<int, int>("half", -1, patience: TimeSpan.FromMilliseconds(20));
+        var late = requester.Messages.AskAsync<int, int>("half", -1, null, TimeSpan.FromMilliseconds(20));
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => late);
         await answering.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => work);
@@ -59,7 +59,7 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     {
         const int Count = 20_000;
         await using var client = member.Connect();
-        using var stop = new CancellationTokenSource(s_long);
+        using var stop = new CancellationTokenSource(s_timeout);
         var messages = await client.Messages.SubscribeAsync<int>("burst", stop.Token);
         await Task.WhenAll(
             Enumerable
@@ -78,7 +78,7 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     public async Task Canceled_requests_do_not_make_the_member_refuse_later_messages()
     {
         await using var client = member.Connect();
-        using var stop = new CancellationTokenSource(s_long);
+        using var stop = new CancellationTokenSource(s_timeout);
         var handlers = Task.WhenAll(
             Enumerable
                 .Range(0, 30)
@@ -93,7 +93,7 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
         for (int i = 0; i < 40; i++)
         {
             using var cancel = new CancellationTokenSource();
-            Task request = client.Messages.AskAsync<byte[], int>("stuck", new byte[250_000], null, s_long, cancel.Token);
+            Task request = client.Messages.AskAsync<byte[], int>("stuck", new byte[250_000], null, s_timeout, cancel.Token);
             await client.Messages.PublishAsync("other", i, stop.Token);
             await cancel.CancelAsync();
             await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -103,13 +103,13 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task What_does_not_fit_is_refused_with_one_clear_line()
+    public async Task An_invalid_message_is_refused_with_a_clear_error()
     {
         await using var one = member.Connect();
         var large = await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.PublishAsync("news", new byte[256 * 1024 + 1]));
         Assert.Contains("The message has 262145 bytes. The limit is 262144", large.Message, StringComparison.Ordinal);
         await one.Messages.PublishAsync("news", new byte[256 * 1024]);
-        await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.SendAsync("news", 1, to: "nobody's id"));
+        await Assert.ThrowsAsync<ArgumentException>(() => one.Messages.SendAsync("news", 1, to: "not an id"));
         Assert.Throws<NotSupportedException>(() => one.GetTopic<int>("news", TopicKind.Quick).FencedBy(new Fence("lock", 1)));
     }
 

@@ -7,15 +7,15 @@ using Microsoft.Extensions.Options;
 
 namespace Quorate.Client.Tests.Connected;
 
-/// <summary>What callers hear when there is nobody to answer.</summary>
+/// <summary>Tests the errors that callers receive when no member responds.</summary>
 public class WithoutMembersTests
 {
-    /// <summary>A port on which nobody listens: it is bound, so nobody else gets it.</summary>
-    private sealed class NobodyThere : IDisposable
+    /// <summary>Binds a port without listening, so that connections are refused and no other process can take it.</summary>
+    private sealed class ClosedPort : IDisposable
     {
         private readonly Socket _bound = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-        public NobodyThere() => _bound.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        public ClosedPort() => _bound.Bind(new IPEndPoint(IPAddress.Loopback, 0));
 
         public string Address => _bound.LocalEndPoint!.ToString()!;
 
@@ -23,51 +23,51 @@ public class WithoutMembersTests
     }
 
     [Fact]
-    public async Task A_call_that_cannot_be_cancelled_ends_after_the_time_out_and_says_what_to_do()
+    public async Task A_call_without_a_cancellation_token_fails_after_the_timeout_with_advice()
     {
-        using var nobody = new NobodyThere();
-        await using var client = QuorateClient.Create($"{nobody.Address};sessionTimeout=00:00:00.3");
+        using var port = new ClosedPort();
+        await using var client = QuorateClient.Create($"{port.Address};sessionTimeout=00:00:00.3");
         var unavailable = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("build").AcquireAsync());
         Assert.True(unavailable.IsTransient);
-        string said = $"No member answered for 0.3 s; tried {nobody.Address}. Last error: {nobody.Address}: Connection refused. Check";
-        Assert.Contains(said, unavailable.Message, StringComparison.Ordinal);
+        string expected = $"No member answered for 0.3 s; tried {port.Address}. Last error: {port.Address}: Connection refused. Check";
+        Assert.Contains(expected, unavailable.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.ConnectAsync());
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("build").TryAcquireAsync(TimeSpan.Zero));
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("build").GetHolderAsync());
     }
 
     [Fact]
-    public async Task A_call_that_can_be_cancelled_waits_until_it_is()
+    public async Task A_call_with_a_cancellation_token_waits_until_it_is_canceled()
     {
-        using var nobody = new NobodyThere();
-        await using var client = QuorateClient.Create($"{nobody.Address};sessionTimeout=00:00:00.1");
-        using var mine = new CancellationTokenSource();
-        var acquiring = client.GetLock("build").AcquireAsync(mine.Token);
+        using var port = new ClosedPort();
+        await using var client = QuorateClient.Create($"{port.Address};sessionTimeout=00:00:00.1");
+        using var cancellation = new CancellationTokenSource();
+        var acquiring = client.GetLock("build").AcquireAsync(cancellation.Token);
         await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.GetLock("build").AcquireAsync());
         Assert.False(acquiring.IsCompleted);
-        await mine.CancelAsync();
-        var cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
-        Assert.Equal(mine.Token, cancelled.CancellationToken);
+        await cancellation.CancelAsync();
+        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
+        Assert.Equal(cancellation.Token, canceled.CancellationToken);
     }
 
     [Fact]
-    public async Task A_disposed_client_says_so()
+    public async Task Calls_of_a_disposed_client_throw()
     {
-        using var nobody = new NobodyThere();
-        var client = QuorateClient.Create(nobody.Address);
-        var waits = client.GetLock("build").AcquireAsync();
-        var connects = client.ConnectAsync();
-        var asks = client.GetLock("build").GetHolderAsync();
+        using var port = new ClosedPort();
+        var client = QuorateClient.Create(port.Address);
+        var acquiring = client.GetLock("build").AcquireAsync();
+        var connecting = client.ConnectAsync();
+        var reading = client.GetLock("build").GetHolderAsync();
         await client.DisposeAsync();
         await client.DisposeAsync();
-        foreach (var call in new[] { waits, connects, asks })
+        foreach (var call in new[] { acquiring, connecting, reading })
             await Assert.ThrowsAsync<ObjectDisposedException>(() => call);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.GetLock("build").AcquireAsync());
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ConnectAsync());
     }
 
     [Fact]
-    public async Task Names_are_checked_before_anybody_is_asked()
+    public async Task Names_are_validated_before_any_request_is_sent()
     {
         await using var client = QuorateClient.Create("127.0.0.1:1");
         Assert.Throws<ArgumentException>(() => client.GetLock(""));
@@ -86,7 +86,7 @@ public class WithoutMembersTests
         ]);
         builder.Services.AddQuorateClient(o => o.ClientName = "billing").AddKeyedQuorateClient("other");
         using var host = builder.Build();
-        await host.StartAsync(); // nobody is there, and the host starts
+        await host.StartAsync(); // the host starts although no member is running
         Assert.NotSame(host.Services.GetRequiredService<QuorateClient>(), host.Services.GetRequiredKeyedService<QuorateClient>("other"));
         await host.StopAsync();
     }

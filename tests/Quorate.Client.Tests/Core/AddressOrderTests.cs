@@ -2,7 +2,7 @@ using Quorate.Client.Core;
 
 namespace Quorate.Client.Tests.Core;
 
-/// <summary>The order in which a client tries the members of a large cluster (partitions.md §3.4).</summary>
+/// <summary>Tests the order in which a client tries the members of a large cluster (partitions.md §3.4).</summary>
 public class AddressOrderTests
 {
     [Fact]

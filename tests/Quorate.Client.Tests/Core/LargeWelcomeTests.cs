@@ -7,10 +7,10 @@ public sealed class LargeWelcomeTests
     [Theory, InlineData(2, true), InlineData(3, false)]
     public void A_session_resumes_although_its_unconfirmed_responses_exceed_one_log_entry(int responses, bool isServed)
     {
-        var stage = new Stage();
+        var harness = new CoreHarness();
 
-        stage.Serve(0, [.. Enumerable.Range(1, responses).Select(static number => ((long)number, new byte[TypedFrames.MaxBytes]))]);
+        harness.Connect(0, [.. Enumerable.Range(1, responses).Select(static number => ((long)number, new byte[TypedFrames.MaxBytes]))]);
 
-        Assert.Equal(isServed, stage.Core.IsServed);
+        Assert.Equal(isServed, harness.Core.IsServed);
     }
 }

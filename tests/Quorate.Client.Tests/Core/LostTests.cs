@@ -2,136 +2,138 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Core;
 
-/// <summary>When what is held counts as lost: by the client's own clock, before anybody else can get it (primitives.md §5).</summary>
+/// <summary>
+/// Tests that the client reports a grant as lost, by its own clock, before another client can receive it (primitives.md §5).
+/// </summary>
 public class LostTests
 {
-    private const long Second = Stage.Second,
+    private const long Second = CoreHarness.Second,
         Timeout = 9 * Second;
 
-    private static HeardPlace Hold(Stage stage)
+    private static RecordingWaiter Hold(CoreHarness harness)
     {
-        stage.Serve();
-        var place = new HeardPlace();
-        stage.Core.Waiters.Enter(place);
-        stage.Pump();
-        stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(50));
-        Assert.Equal(["granted 50"], place.Heard);
-        return place;
+        harness.Connect();
+        var waiter = new RecordingWaiter();
+        harness.Core.Waiters.Enter(waiter);
+        harness.Poll();
+        harness.Answer(harness.Expect(ClientFrame.Command).Id, CoreHarness.Joined(50));
+        Assert.Equal(["granted 50"], waiter.Events);
+        return waiter;
     }
 
     [Fact]
-    public void It_counts_from_the_sending_of_the_last_ping_that_was_answered()
+    public void The_timeout_is_measured_from_the_sending_of_the_last_answered_ping()
     {
-        var stage = new Stage();
-        long began = stage.Now;
-        var place = Hold(stage);
-        stage.Run(3 * Second);
-        long sent = stage.Now;
+        var harness = new CoreHarness();
+        long began = harness.Now;
+        var waiter = Hold(harness);
+        harness.Run(3 * Second);
+        long sent = harness.Now;
         Assert.Equal(began + 3 * Second, sent);
-        var ping = stage.Expect(ClientFrame.Ping);
-        Assert.Equal(began + Timeout, stage.Core.LostAt);
-        stage.Sleep(Second); // the answer takes a second, which is not the client's to keep
-        stage.Pong(ping.Id);
-        Assert.Equal(sent + Timeout, stage.Core.LostAt);
+        var ping = harness.Expect(ClientFrame.Ping);
+        Assert.Equal(began + Timeout, harness.Core.LostAt);
+        harness.Suspend(Second); // the response takes a second, which does not extend the timeout
+        harness.Pong(ping.Id);
+        Assert.Equal(sent + Timeout, harness.Core.LostAt);
 
-        // Nobody answers any more: not at this member, not at the next ones.
-        stage.RunTo(sent + Timeout - 1);
-        Assert.Equal(["granted 50"], place.Heard);
-        stage.RunTo(sent + Timeout);
-        Assert.Equal(["granted 50", "lost"], place.Heard);
+        // No member responds from here on.
+        harness.RunTo(sent + Timeout - 1);
+        Assert.Equal(["granted 50"], waiter.Events);
+        harness.RunTo(sent + Timeout);
+        Assert.Equal(["granted 50", "lost"], waiter.Events);
     }
 
     [Fact]
-    public void Other_answers_do_not_count()
+    public void Other_responses_do_not_extend_the_timeout()
     {
-        var stage = new Stage();
-        long began = stage.Now;
-        var place = Hold(stage);
-        stage.Run(2 * Second);
-        var other = new HeardPlace("other");
-        stage.Core.Waiters.Enter(other);
-        stage.Pump();
-        stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(51));
-        Assert.Equal(began + Timeout, stage.Core.LostAt);
-        stage.RunTo(began + Timeout);
-        Assert.Contains("lost", place.Heard);
+        var harness = new CoreHarness();
+        long began = harness.Now;
+        var waiter = Hold(harness);
+        harness.Run(2 * Second);
+        var other = new RecordingWaiter("other");
+        harness.Core.Waiters.Enter(other);
+        harness.Poll();
+        harness.Answer(harness.Expect(ClientFrame.Command).Id, CoreHarness.Joined(51));
+        Assert.Equal(began + Timeout, harness.Core.LostAt);
+        harness.RunTo(began + Timeout);
+        Assert.Contains("lost", waiter.Events);
     }
 
     [Fact]
-    public void A_pong_that_lay_in_the_socket_while_the_machine_slept_comes_too_late()
+    public void A_pong_that_was_buffered_while_the_machine_was_suspended_is_too_late()
     {
-        var stage = new Stage();
-        var place = Hold(stage);
-        stage.Run(3 * Second);
-        long ping = stage.Expect(ClientFrame.Ping).Id;
-        stage.Sleep(3600 * Second);
-        stage.Pong(ping);
-        Assert.Equal(["granted 50", "lost"], place.Heard);
+        var harness = new CoreHarness();
+        var waiter = Hold(harness);
+        harness.Run(3 * Second);
+        long ping = harness.Expect(ClientFrame.Ping).Id;
+        harness.Suspend(3600 * Second);
+        harness.Pong(ping);
+        Assert.Equal(["granted 50", "lost"], waiter.Events);
     }
 
     [Fact]
     public void A_silent_member_is_left_in_time_to_keep_the_session_at_another()
     {
-        var stage = new Stage();
-        var place = Hold(stage);
-        stage.Run(3 * Second);
-        stage.Expect(ClientFrame.Ping);
-        var silent = stage.Network.Last;
-        stage.Run(1_500_000);
+        var harness = new CoreHarness();
+        var waiter = Hold(harness);
+        harness.Run(3 * Second);
+        harness.Expect(ClientFrame.Ping);
+        var silent = harness.Network.Last;
+        harness.Run(1_500_000);
         Assert.True(silent.IsAborted);
-        Assert.NotEqual(silent.Address, stage.Network.Last.Address);
-        stage.Run(1_500_000); // this one is silent too
-        long hello = stage.Now;
-        stage.Serve();
-        Assert.Equal(hello + Timeout, stage.Core.LostAt);
-        stage.Run(2 * Second);
-        Assert.Equal(["granted 50"], place.Heard);
+        Assert.NotEqual(silent.Address, harness.Network.Last.Address);
+        harness.Run(1_500_000); // this one is silent too
+        long hello = harness.Now;
+        harness.Connect();
+        Assert.Equal(hello + Timeout, harness.Core.LostAt);
+        harness.Run(2 * Second);
+        Assert.Equal(["granted 50"], waiter.Events);
     }
 
     [Fact]
     public void A_lost_session_is_attached_once_more_only_to_end_it()
     {
-        var stage = new Stage();
-        var place = Hold(stage);
-        stage.Break();
-        stage.Run(Timeout + Second);
-        Assert.Equal(["granted 50", "lost"], place.Heard);
+        var harness = new CoreHarness();
+        var waiter = Hold(harness);
+        harness.Disconnect();
+        harness.Run(Timeout + Second);
+        Assert.Equal(["granted 50", "lost"], waiter.Events);
 
-        var waits = new HeardPlace("next");
-        stage.Core.Waiters.Enter(waits);
-        stage.Pump();
-        stage.Accept();
-        var hello = stage.Expect(ClientFrame.Hello).Fields();
+        var waiting = new RecordingWaiter("next");
+        harness.Core.Waiters.Enter(waiting);
+        harness.Poll();
+        harness.Accept();
+        var hello = harness.Expect(ClientFrame.Hello).Fields();
         hello.UInt16();
-        Assert.Equal(Stage.Session, hello.Int64());
-        stage.Welcome(last: 1);
-        stage.Expect(ClientFrame.Bye);
-        stage.Tell(MemberFrame.Closing, w => w.Text(""));
+        Assert.Equal(CoreHarness.Session, hello.Int64());
+        harness.Welcome(last: 1);
+        harness.Expect(ClientFrame.Bye);
+        harness.Send(MemberFrame.Closing, w => w.Text(""));
 
-        stage.Pump();
-        stage.Accept();
-        hello = stage.Expect(ClientFrame.Hello).Fields();
+        harness.Poll();
+        harness.Accept();
+        hello = harness.Expect(ClientFrame.Hello).Fields();
         hello.UInt16();
         Assert.Equal(0, hello.Int64());
-        stage.Welcome();
-        stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(60));
-        Assert.Equal(["granted 60"], waits.Heard);
-        Assert.Equal(["granted 50", "lost"], place.Heard);
+        harness.Welcome();
+        harness.Answer(harness.Expect(ClientFrame.Command).Id, CoreHarness.Joined(60));
+        Assert.Equal(["granted 60"], waiting.Events);
+        Assert.Equal(["granted 50", "lost"], waiter.Events);
     }
 
     [Fact]
     public void A_session_that_the_members_ended_is_lost_at_once()
     {
-        var stage = new Stage();
-        var place = Hold(stage);
-        stage.Break();
-        stage.Accept();
-        stage.Expect(ClientFrame.Hello);
-        stage.Refuse(HandshakeResult.UnknownSession);
-        Assert.Equal(["granted 50", "lost"], place.Heard);
-        stage.Pump();
-        stage.Accept();
-        var hello = stage.Expect(ClientFrame.Hello).Fields();
+        var harness = new CoreHarness();
+        var waiter = Hold(harness);
+        harness.Disconnect();
+        harness.Accept();
+        harness.Expect(ClientFrame.Hello);
+        harness.Refuse(HandshakeResult.UnknownSession);
+        Assert.Equal(["granted 50", "lost"], waiter.Events);
+        harness.Poll();
+        harness.Accept();
+        var hello = harness.Expect(ClientFrame.Hello).Fields();
         hello.UInt16();
         Assert.Equal(0, hello.Int64());
     }

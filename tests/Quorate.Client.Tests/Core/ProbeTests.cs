@@ -8,12 +8,12 @@ public class ProbeTests
     [Fact]
     public void An_unanswered_message_detects_a_stalled_member_before_the_next_regular_ping()
     {
-        var stage = new Stage();
-        stage.Serve();
-        stage.Core.Queries.Submit(new Publication());
-        stage.Pump();
-        stage.Run(5 * Stage.Second / 2);
-        Assert.True(stage.Network.Dials[0].IsAborted);
+        var harness = new CoreHarness();
+        harness.Connect();
+        harness.Core.Queries.Submit(new Publication());
+        harness.Poll();
+        harness.Run(5 * CoreHarness.Second / 2);
+        Assert.True(harness.Network.Dials[0].IsAborted);
     }
 
     private sealed class Publication() : Query(MessageLimits.Kind, [1], (byte)MessageOperation.Publish)

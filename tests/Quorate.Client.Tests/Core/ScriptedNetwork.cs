@@ -1,9 +1,9 @@
 namespace Quorate.Client.Tests.Core;
 
-/// <summary>Connections without a network: the test is the member at the other end.</summary>
+/// <summary>Provides connections without a network. The test acts as the member at the other end.</summary>
 internal sealed class ScriptedNetwork : INetwork
 {
-    /// <summary>Each attempt, oldest first.</summary>
+    /// <summary>Gets the connection attempts, oldest first.</summary>
     public List<ScriptedConnection> Dials { get; } = [];
 
     public ScriptedConnection Last => Dials[^1];

@@ -2,11 +2,11 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Makes conditional writes to variables and counters at a real member.</summary>
-public sealed class CompareAndSetTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests conditional writes to variables and counters against a real member.</summary>
+public sealed class CompareAndSetTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
-    public async Task A_counter_and_a_variable_do_what_a_nullable_number_does()
+    public async Task A_counter_and_a_variable_behave_like_a_nullable_number()
     {
         await using var client = member.Connect();
         var (counter, variable) = (client.GetCounter("model"), client.GetVariable<long>("model"));

@@ -2,11 +2,11 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Counters, id generators and sets, at a real member.</summary>
-public class CounterTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests counters, id generators, sets, multimaps and trees against a real member.</summary>
+public class CounterTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
-    public async Task A_counter_begins_at_zero_and_answers_with_what_came_out()
+    public async Task A_counter_starts_at_zero_and_returns_its_new_value()
     {
         await using var client = member.Connect();
         var counter = client.GetCounter("visits");
@@ -23,7 +23,7 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
     private sealed record Seat(int Row, string Letter);
 
     [Fact]
-    public async Task Who_follows_a_set_sees_it_whole()
+    public async Task Following_a_set_yields_complete_states()
     {
         await using var client = member.Connect();
         var seats = client.GetSet<Seat>("followed");
@@ -38,7 +38,7 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Who_watches_a_part_of_a_tree_hears_of_that_alone()
+    public async Task A_watch_on_a_subtree_reports_only_that_subtree()
     {
         await using var client = member.Connect();
         var tree = client.GetTree<int>("watched");
@@ -54,7 +54,7 @@ public class CounterTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Ids_never_come_twice_and_rise_within_a_client()
+    public async Task Ids_are_unique_and_increase_within_a_client()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();

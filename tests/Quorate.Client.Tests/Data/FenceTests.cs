@@ -3,21 +3,21 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Views that are fenced by a grant, at a real member (primitives.md §4).</summary>
-public class FenceTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests views that are fenced by a grant against a real member (primitives.md §4).</summary>
+public class FenceTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
-    public async Task Whoever_held_the_lock_before_is_refused_as_soon_as_the_next_holder_was_here()
+    public async Task An_earlier_holder_is_refused_as_soon_as_the_next_holder_has_used_its_fence()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
         var first = await one.GetLock("report").AcquireAsync();
-        // As it came in a message: this process cannot know when the grant is over.
+        // A fence that arrived in a message: this process cannot know when the grant ends.
         var late = one.GetMap<string, int>("reports").FencedBy(new Fence("lock/report", first.Fence.Token));
         await late.SetAsync("a", 1);
         await first.DisposeAsync();
         await using var second = await two.GetLock("report").AcquireAsync();
-        await late.SetAsync("a", 2); // the next holder has not been here
+        await late.SetAsync("a", 2); // the next holder has not used its fence yet
         var next = two.GetMap<string, int>("reports").FencedBy(second);
         Assert.Equal(2, await next.GetValueOrDefaultAsync("a"));
 
@@ -32,7 +32,7 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
         await Assert.ThrowsAsync<QuorateLostException>(() => late.RegisterAsync("b", 1));
         await Assert.ThrowsAsync<QuorateLostException>(async () => await late.ReadAllAsync().ToListAsync());
         await Assert.ThrowsAsync<QuorateLostException>(() => late.DeleteAsync());
-        // Everything in the group, also what no holder has touched.
+        // The fence applies to the whole group, including primitives that no holder has used.
         var counter = one.GetCounter("reports").FencedBy(new Fence("lock/report", first.Fence.Token));
         await Assert.ThrowsAsync<QuorateLostException>(() => counter.IncrementAsync());
         Assert.Equal(2, await next.GetValueOrDefaultAsync("a"));
@@ -72,7 +72,7 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_grant_that_is_over_refuses_without_asking_anybody()
+    public async Task A_released_grant_refuses_calls_without_contacting_a_member()
     {
         await using var client = member.Connect();
         var grant = await client.GetLock("mine").AcquireAsync();
@@ -101,7 +101,7 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_lock_and_an_election_of_one_name_do_not_know_of_each_other()
+    public async Task A_lock_and_an_election_with_the_same_name_are_independent()
     {
         await using var client = member.Connect();
         await using var locked = await client.GetLock("both").AcquireAsync();
@@ -112,35 +112,35 @@ public class FenceTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Members_are_told_of_a_grant_once()
+    public async Task A_fence_is_sent_to_the_members_only_once()
     {
-        int told = 0;
+        int fenceRequests = 0;
         using var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name == QuorateClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
             ActivityStopped = span =>
-                Interlocked.Add(ref told, span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "told once" ? 1 : 0),
+                Interlocked.Add(ref fenceRequests, span.DisplayName == "map.fence" && span.GetTagItem("db.collection.name") is "told once" ? 1 : 0),
         };
         ActivitySource.AddActivityListener(listener);
         await using var client = member.Connect();
         await using var grant = await client.GetLock("told once").AcquireAsync();
         var adding = Enumerable.Range(0, 50).Select(i => client.GetMap<int, int>("told once").FencedBy(grant).SetAsync(i, i));
         await Task.WhenAll(adding);
-        Assert.Equal(1, told);
+        Assert.Equal(1, fenceRequests);
     }
 
     [Fact]
-    public async Task What_is_no_fence_never_becomes_a_write_without_one()
+    public async Task An_invalid_fence_never_results_in_an_unfenced_write()
     {
         await using var client = member.Connect();
         var map = client.GetMap<int, int>("none");
-        ExclusiveGrant? nobody = null;
-        Assert.Throws<ArgumentNullException>(() => map.FencedBy(nobody!));
+        ExclusiveGrant? missing = null;
+        Assert.Throws<ArgumentNullException>(() => map.FencedBy(missing!));
         Assert.Throws<ArgumentNullException>(() => map.FencedBy(default));
         Assert.ThrowsAny<ArgumentException>(() => map.FencedBy(new Fence("lock/x", 0)));
         Assert.ThrowsAny<ArgumentException>(() => map.FencedBy(new Fence("x", 1)));
-        var future = map.FencedBy(new Fence("lock/x", long.MaxValue)); // else nobody could ever hold that lock to any use
+        var future = map.FencedBy(new Fence("lock/x", long.MaxValue)); // it would fence out every real holder of that lock
         await Assert.ThrowsAsync<InvalidOperationException>(() => future.SetAsync(1, 1));
         var fenced = map.FencedBy(new Fence("lock/x", 1));
         fenced.FencedBy(new Fence("lock/x", 2));

@@ -3,7 +3,7 @@ using Quorate.Client.Tests.Connected;
 namespace Quorate.Client.Tests.Data;
 
 /// <summary>The fence of a view also applies to calls that began before its grant ended (primitives.md §4).</summary>
-public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>, IDisposable
+public sealed class FencedWaitTests(MemberFixture member) : IClassFixture<MemberFixture>, IDisposable
 {
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(1));
 
@@ -118,14 +118,14 @@ public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task Calls_that_wait_for_a_member_are_not_sent_after_their_grant_has_ended()
     {
-        await using var wire = new CutWire(member.Address);
+        await using var proxy = new FaultyProxy(member.Address);
         await using var holder = member.Connect();
-        await using var client = new ConnectedClient(new() { ConnectionString = wire.Address });
+        await using var client = new ConnectedClient(new() { ConnectionString = proxy.Address });
         var grant = await holder.GetLock("outage").AcquireAsync(Limit);
         var counter = client.GetCounter("outage").FencedBy(grant);
         Assert.Equal(1, await counter.IncrementAsync(Limit));
-        wire.IsOpen = false;
-        wire.Cut();
+        proxy.IsOpen = false;
+        proxy.Cut();
         while (client.Root.Core.IsServed)
             await Task.Delay(10, Limit);
         var committing = client.TransactAsync(
@@ -144,7 +144,7 @@ public sealed class FencedWaitTests(OneMember member) : IClassFixture<OneMember>
         };
         await grant.DisposeAsync();
         await AssertAllLostAsync(waits);
-        wire.IsOpen = true;
+        proxy.IsOpen = true;
         await Assert.ThrowsAsync<QuorateLostException>(() => committing);
         Assert.Equal(1, await client.GetCounter("outage").GetAsync(Limit));
         Assert.Equal(0, await client.GetQueue<int>("outage", capacity: 1).CountAsync(Limit));

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Keys as bytes: in the order of their values, and readable for ever.</summary>
+/// <summary>Tests that encoded keys sort like their values, and that the encoding never changes.</summary>
 public class KeyTests
 {
     private static byte[] Bytes<T>(T key)
@@ -14,7 +14,7 @@ public class KeyTests
 
     private static string Hex<T>(T key) => Convert.ToHexString(Bytes(key));
 
-    /// <summary>Each key comes back, and any two are ordered as their bytes are.</summary>
+    /// <summary>Checks that each key survives a round trip, and that any two keys are ordered like their bytes.</summary>
     private static void Check<T>(IEnumerable<T> keys, Comparison<T>? order = null)
     {
         order ??= Comparer<T>.Default.Compare;
@@ -26,7 +26,7 @@ public class KeyTests
                 var w = new ByteWriter();
                 KeyFormats.Of<T>().WriteFirst(a.Key, w);
                 int length = w.Length;
-                w.Byte(255); // whatever follows
+                w.Byte(255); // an arbitrary following byte
                 Assert.Equal(a.Key, KeyFormats.Of<T>().ReadFirst(w.Written, out int end));
                 Assert.Equal(length, end);
                 return (a.Key, w.Written.ToArray());
@@ -112,11 +112,11 @@ public class KeyTests
     }
 
     [Fact]
-    public void What_is_stored_stays_as_it_is()
+    public void The_stored_encoding_does_not_change()
     {
         Assert.Equal("C3A9", Hex("é"));
         Assert.Equal(("80", "8105", "820100", "7FFE", "7EFEFF"), (Hex(0), Hex(5L), Hex((ushort)256), Hex(-1), Hex(-256)));
-        Assert.Equal(Hex((byte)5), Hex(5UL)); // a key's type may grow
+        Assert.Equal(Hex((byte)5), Hex(5UL)); // a key's type may be widened
         Assert.Equal("787FFFFFFFFFFFFFFF", Hex(long.MinValue));
         Assert.Equal("00112233445566778899AABBCCDDEEFF", Hex(Guid.Parse("00112233-4455-6677-8899-aabbccddeeff")));
         Assert.Equal("830B4A9F", Hex(DateOnly.FromDayNumber(0x0b4a9f)));
@@ -136,7 +136,7 @@ public class KeyTests
         Assert.Throws<FormatException>(() => KeyFormats.Of<DateOnly>().Read(Bytes(-1)));
         Assert.Throws<FormatException>(() => KeyFormats.Of<DateTimeOffset>().Read(Bytes(ulong.MaxValue)));
         Assert.Throws<FormatException>(() => KeyFormats.Of<string>().Read([0xff]));
-        Assert.ThrowsAny<ArgumentException>(() => Bytes("half \ud83d")); // two such keys would become one
+        Assert.ThrowsAny<ArgumentException>(() => Bytes("half \ud83d")); // two such keys would collide
         Assert.Contains("Keys are string", Assert.Throws<NotSupportedException>(() => Bytes(1.5)).Message, StringComparison.Ordinal);
     }
 }

@@ -4,8 +4,8 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Uses lists at a real member.</summary>
-public sealed class ListTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests lists against a real member.</summary>
+public sealed class ListTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
     public async Task Items_are_addressed_by_index_and_an_index_out_of_range_changes_nothing()

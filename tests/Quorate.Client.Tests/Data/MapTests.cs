@@ -2,8 +2,8 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>The map as its users have it, at a real member.</summary>
-public class MapTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests maps and variables against a real member.</summary>
+public class MapTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private sealed record Rate(string Currency, decimal Value);
 
@@ -29,7 +29,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task What_depends_on_a_condition_says_whether_it_happened()
+    public async Task A_conditional_write_reports_whether_it_was_applied()
     {
         await using var client = member.Connect();
         var map = client.GetMap<int, byte[]>("conditions");
@@ -44,7 +44,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Views_are_parts_in_order_for_reads_and_for_writes()
+    public async Task A_view_restricts_reads_and_writes_to_an_ordered_range()
     {
         await using var client = member.Connect();
         var map = client.GetMap<int, int>("parts");
@@ -68,7 +68,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Names_that_begin_alike_are_a_part()
+    public async Task A_prefix_view_contains_exactly_the_keys_with_that_prefix()
     {
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("names");
@@ -111,7 +111,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Many_who_change_one_entry_lose_nothing()
+    public async Task Concurrent_updates_of_one_entry_lose_nothing()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
@@ -131,11 +131,11 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         }
         await Task.WhenAll(Enumerable.Range(0, 8).Select(i => Add(i % 2 == 0 ? one : two)));
         Assert.Equal(400, await one.GetMap<string, int>("contended").GetValueOrDefaultAsync("sum"));
-        Assert.True(runs > 400, "nobody came in between, so nothing was tried");
+        Assert.True(runs > 400, "no update was retried, so there was no contention");
     }
 
     [Fact]
-    public async Task Only_one_of_many_adds_takes_or_replaces()
+    public async Task Only_one_of_several_concurrent_adds_updates_or_removals_succeeds()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
@@ -166,7 +166,7 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_registered_entry_goes_with_its_client()
+    public async Task A_registered_entry_is_removed_with_its_client()
     {
         await using var client = member.Connect();
         var map = client.GetMap<string, string>("services");
@@ -179,14 +179,14 @@ public class MapTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(["b"], await map.ReadAllAsync().Select(e => e.Key).ToListAsync());
         var overwritten = await one.GetMap<string, string>("services").RegisterAsync("c", "10.0.0.1:82");
         Assert.True(await map.RemoveAsync("c"));
-        Assert.NotNull(await map.TryAddAsync("c", "somebody else's"));
+        Assert.NotNull(await map.TryAddAsync("c", "of another client"));
         await overwritten.DisposeAsync();
         await one.DisposeAsync();
         Assert.Equal(["c"], await map.ReadAllAsync().Select(e => e.Key).ToListAsync());
     }
 
     [Fact]
-    public async Task An_entry_with_a_time_to_live_goes_by_itself_unless_it_is_renewed()
+    public async Task An_entry_with_a_time_to_live_expires_unless_it_is_renewed()
     {
         await using var client = member.Connect();
         var map = client.GetMap<string, int>("lives");

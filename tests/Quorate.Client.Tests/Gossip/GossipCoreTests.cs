@@ -7,7 +7,7 @@ namespace Quorate.Client.Tests.Gossip;
 /// <summary>Tests what a gossip client sends when its member stalls or refuses a request.</summary>
 public sealed class GossipCoreTests
 {
-    private const long Second = Stage.Second,
+    private const long Second = CoreHarness.Second,
         MemberTime = 500 * Second;
     private readonly ScriptedNetwork _network = new();
     private readonly GossipCore _core;

@@ -6,8 +6,8 @@ using Quorate.Wire;
 namespace Quorate.Client.Tests.Groups;
 
 /// <summary>
-/// Stands before a real member, and plays a cluster with partition groups: it answers what the root knows of them, and sends whoever wants
-/// a partition to the member's only space, in a session of its own.
+/// Simulates a cluster with partition groups in front of a real member. It answers the root's group queries itself, and forwards each
+/// partition's connection to the member's default group in a separate session.
 /// </summary>
 internal sealed class FakeGroups : IAsyncDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class FakeGroups : IAsyncDisposable
     private readonly Task _accepting;
     private volatile IReadOnlyList<GroupRow> _groups = [];
     private volatile string _clusterId = "";
-    private int _questions,
+    private int _groupQueries,
         _droppedAnswers;
 
     public FakeGroups(string member)
@@ -28,25 +28,25 @@ internal sealed class FakeGroups : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>127.0.0.1 in another spelling: so clients do not take up the member's own address.</summary>
+    /// <summary>Gets the address, with 127.0.0.1 in another notation, so that clients do not learn the member's own address.</summary>
     public string Address => $"0x7f.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
-    /// <summary>Every partition that was asked for, as often as a client connected.</summary>
-    public ConcurrentQueue<int> Asked { get; } = [];
+    /// <summary>Gets the partition of each connection that a client has opened.</summary>
+    public ConcurrentQueue<int> RequestedPartitions { get; } = [];
 
-    /// <summary>How often the root was asked for groups.</summary>
-    public int Questions => Volatile.Read(ref _questions);
+    /// <summary>Gets the number of group queries.</summary>
+    public int GroupQueries => Volatile.Read(ref _groupQueries);
 
-    /// <summary>The storage of the groups that are put from now on.</summary>
+    /// <summary>Gets or sets the storage of the groups that are set afterwards.</summary>
     public string Storage { get; set; } = GroupRow.Disk;
 
-    /// <summary>While it is set, commands in partitions are passed on, and nothing comes back.</summary>
+    /// <summary>Gets or sets whether responses from partitions are dropped. Commands are still forwarded.</summary>
     public bool DropsAnswers { get; set; }
 
     /// <summary>Gets the number of answers to commands that were dropped.</summary>
     public int DroppedAnswers => Volatile.Read(ref _droppedAnswers);
 
-    /// <summary>The root does not answer for groups.</summary>
+    /// <summary>Gets or sets whether group queries remain unanswered.</summary>
     public bool IsSilent { get; set; }
 
     public QuorateClient Connect(double seconds = 10, string more = "") =>
@@ -54,7 +54,7 @@ internal sealed class FakeGroups : IAsyncDisposable
             new QuorateClientOptions { ConnectionString = Address + more, SessionTimeout = TimeSpan.FromSeconds(seconds) }
         );
 
-    /// <summary>The only group from now on. With no partition it is still being made.</summary>
+    /// <summary>Sets the only group. Without partitions, the group is still being created.</summary>
     public void Put(string name, params int[] partitions)
     {
         var formed = new ClusterConfiguration([new ConfiguredMember(new ReplicaId(1), 7, true, "a:1")]);
@@ -75,7 +75,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         ];
     }
 
-    /// <summary>The only group, which is in memory, has lost this partition: it will begin anew under another number.</summary>
+    /// <summary>Marks a partition of the in-memory group as lost. It will restart with another number.</summary>
     public void Lose(int partition) =>
         _groups = [
             .. _groups.Select(g =>
@@ -95,12 +95,12 @@ internal sealed class FakeGroups : IAsyncDisposable
                 socket.Close(0);
     }
 
-    /// <summary>Its partitions are over, and there is no group any more.</summary>
+    /// <summary>Deletes the group and its partitions.</summary>
     public void Delete()
     {
-        var over = _groups.SelectMany(g => g.Partitions).ToArray();
+        var deleted = _groups.SelectMany(g => g.Partitions).ToArray();
         _groups = [];
-        foreach (var partition in over)
+        foreach (var partition in deleted)
             Refuse(partition.Number, HandshakeResult.Deleted);
     }
 
@@ -123,7 +123,7 @@ internal sealed class FakeGroups : IAsyncDisposable
             }
             catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {
-                return; // in this call or before it
+                return; // the listener was stopped during or before this call
             }
             client.NoDelay = true;
             _ = ServeAsync(client);
@@ -135,13 +135,13 @@ internal sealed class FakeGroups : IAsyncDisposable
         using var member = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            byte[] word = await ReadAsync(client, 4);
-            if (word.AsSpan().SequenceEqual(TypedFrames.MultiplexMagic))
+            byte[] magic = await ReadAsync(client, 4);
+            if (magic.AsSpan().SequenceEqual(TypedFrames.MultiplexMagic))
                 return;
-            int partition = word.AsSpan().SequenceEqual(TypedFrames.PartitionMagic) ? BitConverter.ToInt32(await ReadAsync(client, 4)) : 0;
+            int partition = magic.AsSpan().SequenceEqual(TypedFrames.PartitionMagic) ? BitConverter.ToInt32(await ReadAsync(client, 4)) : 0;
             _open[client] = partition;
             if (partition > 0)
-                Asked.Enqueue(partition);
+                RequestedPartitions.Enqueue(partition);
             if (_refused.TryGetValue(partition, out var verdict))
             {
                 await ReadFrameAsync(client); // Hello
@@ -155,12 +155,12 @@ internal sealed class FakeGroups : IAsyncDisposable
             }
             await member.ConnectAsync(_member);
             await member.SendAsync(TypedFrames.Magic.ToArray());
-            var turn = new SemaphoreSlim(1);
-            await Task.WhenAny(AskAsync(client, member, turn), AnswerAsync(client, member, turn, partition));
+            var sendLock = new SemaphoreSlim(1);
+            await Task.WhenAny(ForwardRequestsAsync(client, member, sendLock), ForwardResponsesAsync(client, member, sendLock, partition));
         }
         catch (Exception cut) when (cut is SocketException or ObjectDisposedException or EndOfStreamException)
         {
-            // one of the two has gone, or the test cut it
+            // The client or the member has disconnected, or the test has cut the connection.
         }
         finally
         {
@@ -169,25 +169,25 @@ internal sealed class FakeGroups : IAsyncDisposable
         }
     }
 
-    private async Task AskAsync(Socket client, Socket member, SemaphoreSlim turn)
+    private async Task ForwardRequestsAsync(Socket client, Socket member, SemaphoreSlim sendLock)
     {
         while (true)
         {
             byte[] frame = await ReadFrameAsync(client);
             if (IsAboutGroups(frame, out long id, out string group))
-                await TellAsync(client, turn, id, group);
+                await AnswerGroupQueryAsync(client, sendLock, id, group);
             else
                 await member.SendAsync(frame);
         }
     }
 
-    private async Task TellAsync(Socket client, SemaphoreSlim turn, long id, string group)
+    private async Task AnswerGroupQueryAsync(Socket client, SemaphoreSlim sendLock, long id, string group)
     {
-        Interlocked.Increment(ref _questions);
+        Interlocked.Increment(ref _groupQueries);
         if (IsSilent)
             return;
         GroupRow[] found = [.. _groups.Where(g => group.Length == 0 || g.Name.Equals(group, StringComparison.OrdinalIgnoreCase))];
-        await SendAsync(client, turn, Frame(MemberFrame.Reply, w =>
+        await SendAsync(client, sendLock, Frame(MemberFrame.Reply, w =>
             {
                 w.Int64(id);
                 w.Int64(0);
@@ -198,7 +198,7 @@ internal sealed class FakeGroups : IAsyncDisposable
             }));
     }
 
-    private async Task AnswerAsync(Socket client, Socket member, SemaphoreSlim turn, int partition)
+    private async Task ForwardResponsesAsync(Socket client, Socket member, SemaphoreSlim sendLock, int partition)
     {
         while (true)
         {
@@ -208,18 +208,18 @@ internal sealed class FakeGroups : IAsyncDisposable
             if ((MemberFrame)frame[4] == MemberFrame.Welcome)
                 _clusterId = System.Text.Encoding.ASCII.GetString(frame[^16..]);
             if (partition == 0 || !DropsAnswers)
-                await SendAsync(client, turn, frame);
+                await SendAsync(client, sendLock, frame);
             else if ((MemberFrame)frame[4] == MemberFrame.Answer)
                 Interlocked.Increment(ref _droppedAnswers);
         }
     }
 
-    private static async Task SendAsync(Socket client, SemaphoreSlim turn, byte[] frame)
+    private static async Task SendAsync(Socket client, SemaphoreSlim sendLock, byte[] frame)
     {
-        await turn.WaitAsync();
+        await sendLock.WaitAsync();
         for (int sent = 0; sent < frame.Length; )
             sent += await client.SendAsync(frame.AsMemory(sent));
-        turn.Release();
+        sendLock.Release();
     }
 
     private static bool IsAboutGroups(byte[] frame, out long id, out string group)

@@ -3,23 +3,23 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Groups;
 
-/// <summary>Other groups than the client's own, with a root that the test plays.</summary>
-public class GroupTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests partition groups with a simulated root.</summary>
+public class GroupTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Names_find_their_partition_and_share_its_connection()
+    public async Task Names_are_routed_to_their_partition_and_share_its_connection()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("shop", 7, 8);
         await using var client = cluster.Connect();
         Assert.Same(client, client.GetGroup("default"));
         var group = client.GetGroup("shop");
-        Assert.Equal(("shop", 0), (group.Name, cluster.Questions));
+        Assert.Equal(("shop", 0), (group.Name, cluster.GroupQueries));
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => group.GetMap<int, int>($"spread-{i}").SetAsync(i, i)));
-        Assert.Equal([7, 8], cluster.Asked.Order());
-        Assert.Equal(1, cluster.Questions);
+        Assert.Equal([7, 8], cluster.RequestedPartitions.Order());
+        Assert.Equal(1, cluster.GroupQueries);
         for (int i = 0; i < 100; i++)
             Assert.Equal(i, await group.GetMap<int, int>($"spread-{i}").GetValueOrDefaultAsync(i));
     }
@@ -66,7 +66,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_transaction_has_primitives_of_its_own_client()
+    public async Task A_transaction_accepts_only_primitives_of_its_own_client()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("shop", 7, 8, 9);
@@ -100,7 +100,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_transaction_that_is_too_large_is_called_a_transaction(bool spansGroups)
+    public async Task The_error_for_an_oversized_transaction_names_the_transaction(bool spansGroups)
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("shop", 7);
@@ -122,7 +122,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Calls_wait_for_a_partition_that_begins_anew_and_others_serve_meanwhile()
+    public async Task Calls_wait_for_a_restarting_partition_while_other_partitions_serve()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("cache", 7, 8);
@@ -136,16 +136,16 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
             );
         var waits = maps[1].First().SetAsync(1, 17);
         await maps[0].First().SetAsync(1, 18);
-        for (int asked = cluster.Questions; cluster.Questions < asked + 2; )
+        for (int asked = cluster.GroupQueries; cluster.GroupQueries < asked + 2; )
             await Task.Delay(10);
-        Assert.Equal((false, 7), (waits.IsCompleted, Assert.Single(cluster.Asked)));
+        Assert.Equal((false, 7), (waits.IsCompleted, Assert.Single(cluster.RequestedPartitions)));
         cluster.Put("cache", 7, 9);
-        await waits.WaitAsync(s_long);
-        Assert.Equal([7, 9], cluster.Asked);
+        await waits.WaitAsync(s_timeout);
+        Assert.Equal([7, 9], cluster.RequestedPartitions);
     }
 
     [Fact]
-    public async Task Without_such_a_group_a_call_says_how_to_make_it()
+    public async Task The_error_for_a_missing_group_explains_how_to_create_it()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("shop", 7);
@@ -157,28 +157,28 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Who_wants_a_group_that_is_being_made_waits_and_all_go_on_in_their_order()
+    public async Task Calls_wait_for_a_group_that_is_being_created_and_keep_their_order()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("young");
         await using var client = cluster.Connect();
         var value = client.GetGroup("young").GetVariable<int>("ordered");
         var writes = Enumerable.Range(1, 50).Select(i => value.SetAsync(i)).ToArray();
-        using var giveUp = new CancellationTokenSource();
-        var given = client.GetGroup("young").GetLock("given-up").AcquireAsync(giveUp.Token);
-        while (cluster.Questions < 2)
+        using var cancellation = new CancellationTokenSource();
+        var abandoned = client.GetGroup("young").GetLock("given-up").AcquireAsync(cancellation.Token);
+        while (cluster.GroupQueries < 2)
             await Task.Delay(1);
         Assert.All(writes, write => Assert.False(write.IsCompleted));
-        await giveUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => given);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
         cluster.Put("young", 7);
-        await Task.WhenAll(writes).WaitAsync(s_long);
+        await Task.WhenAll(writes).WaitAsync(s_timeout);
         Assert.Equal(50, (await value.GetAsync())!.Value);
         Assert.NotNull(await client.GetGroup("young").GetLock("given-up").TryAcquireAsync(TimeSpan.Zero));
     }
 
     [Fact]
-    public async Task Who_cannot_cancel_waits_for_a_session_time_out_at_most()
+    public async Task A_call_without_a_cancellation_token_waits_at_most_one_session_timeout()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("young");
@@ -186,17 +186,17 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var young = client.GetGroup("young").GetLock("a");
         var late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => young.AcquireAsync());
 
-        // On a busy machine the root can miss a ping of so short a session, and then its silence is rightly named as the cause.
+        // On a busy machine, the root can miss a ping of such a short session. The error then correctly reports that as the cause.
         for (int again = 0; again < 10 && late.Message.StartsWith("No member answered", StringComparison.Ordinal); again++)
             late = await Assert.ThrowsAsync<QuorateUnavailableException>(() => young.AcquireAsync());
         Assert.Contains("\"young\" is still being created: a member is away", late.Message, StringComparison.Ordinal);
         cluster.IsSilent = true;
         var silent = client.GetGroup("other").GetCounter("a").IncrementAsync();
-        await Assert.ThrowsAsync<QuorateUnavailableException>(() => silent.WaitAsync(s_long));
+        await Assert.ThrowsAsync<QuorateUnavailableException>(() => silent.WaitAsync(s_timeout));
     }
 
     [Fact]
-    public async Task A_deleted_group_loses_what_it_held_and_the_next_of_its_name_is_found()
+    public async Task A_deleted_group_loses_its_grants_and_a_new_group_of_the_same_name_is_found()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("shop", 7, 8);
@@ -204,20 +204,20 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         var group = client.GetGroup("shop");
         var grant = await group.GetLock("deleted").AcquireAsync();
         var lost = new TaskCompletionSource();
-        await using var telling = grant.Lost.Register(lost.SetResult);
-        var behind = group.GetLock("deleted").AcquireAsync();
+        await using var registration = grant.Lost.Register(lost.SetResult);
+        var waiting = group.GetLock("deleted").AcquireAsync();
         cluster.Delete();
-        await lost.Task.WaitAsync(s_long);
-        Assert.Contains("was deleted", (await Assert.ThrowsAsync<QuorateException>(() => behind)).Message, StringComparison.Ordinal);
+        await lost.Task.WaitAsync(s_timeout);
+        Assert.Contains("was deleted", (await Assert.ThrowsAsync<QuorateException>(() => waiting)).Message, StringComparison.Ordinal);
         await grant.DisposeAsync();
         await Assert.ThrowsAnyAsync<QuorateException>(() => group.GetCounter("deleted").IncrementAsync());
         cluster.Put("shop", 10, 11, 12);
         await group.GetCounter("deleted").IncrementAsync();
-        Assert.Contains(cluster.Asked, p => p >= 10);
+        Assert.Contains(cluster.RequestedPartitions, p => p >= 10);
     }
 
     [Fact]
-    public async Task A_member_without_the_partition_is_passed_over()
+    public async Task A_member_without_the_partition_is_skipped()
     {
         await using var without = new FakeGroups(member.Address);
         await using var with = new FakeGroups(member.Address);
@@ -226,11 +226,11 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         without.Refuse(7, HandshakeResult.NotServing);
         await using var client = without.Connect(more: "," + with.Address);
         await client.GetGroup("shop").GetCounter("passed-over").IncrementAsync();
-        Assert.Equal([7], with.Asked);
+        Assert.Equal([7], with.RequestedPartitions);
     }
 
     [Fact]
-    public async Task Disposing_the_client_gives_back_what_is_held_in_every_group()
+    public async Task Disposing_the_client_releases_its_grants_in_every_group()
     {
         await using var cluster = new FakeGroups(member.Address);
         cluster.Put("shop", 7);
@@ -239,7 +239,7 @@ public class GroupTests(OneMember member) : IClassFixture<OneMember>
         await client.DisposeAsync();
         Assert.False(grant.IsHeld);
         await using var next = cluster.Connect();
-        await using var free = await next.GetGroup("shop").GetLock("disposed").AcquireAsync().WaitAsync(s_long);
+        await using var free = await next.GetGroup("shop").GetLock("disposed").AcquireAsync().WaitAsync(s_timeout);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.GetGroup("shop").GetCounter("a").IncrementAsync());
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.GetGroup("never used").GetCounter("a").IncrementAsync());
     }

@@ -3,12 +3,12 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Groups;
 
-/// <summary>Calls that are under way when a partition in memory is lost, and begins again under a new number.</summary>
-public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests calls that are in progress when an in-memory partition is lost and restarts with a new number.</summary>
+public class LostPartitionTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private const int Old = 7,
         New = 9;
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task The_first_calls_of_a_client_wait_for_the_partition_and_keep_their_order()
@@ -26,7 +26,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
             group.GetElection("first:election").RunAsync(static (_, _) => Task.CompletedTask),
             group.GetLock("first:lock").GetHolderAsync(),
             group.GetCounter("first:read").GetAsync(),
-            SeeAsync(map, "here"),
+            WaitForKeyAsync(map, "here"),
             group.TransactAsync(
                 (transaction, _) =>
                 {
@@ -36,47 +36,47 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
                 }
             ),
         ];
-        await UntilAsync(() => cluster.Asked.Count > 1);
+        await UntilAsync(() => cluster.RequestedPartitions.Count > 1);
 
         cluster.Refuse(Old, HandshakeResult.Deleted); // the root still lists the partition
-        int asked = cluster.Questions;
+        int asked = cluster.GroupQueries;
         await UntilAsync(() =>
         {
             if (sums.Count < 500)
                 sums.Add(counter.IncrementAsync());
-            return cluster.Questions > asked + 1;
+            return cluster.GroupQueries > asked + 1;
         });
         cluster.Put("cache", New);
 
-        Assert.Equal(Enumerable.Range(1, sums.Count).Select(i => (long)i), await Task.WhenAll(sums).WaitAsync(s_long));
-        await using var grant = await acquiring.WaitAsync(s_long);
-        await using var entry = await registering.WaitAsync(s_long);
-        await Task.WhenAll(others).WaitAsync(s_long);
+        Assert.Equal(Enumerable.Range(1, sums.Count).Select(i => (long)i), await Task.WhenAll(sums).WaitAsync(s_timeout));
+        await using var grant = await acquiring.WaitAsync(s_timeout);
+        await using var entry = await registering.WaitAsync(s_timeout);
+        await Task.WhenAll(others).WaitAsync(s_timeout);
     }
 
     [Fact]
-    public async Task A_grant_and_its_fenced_write_are_lost_while_a_waiter_goes_on()
+    public async Task A_grant_and_its_fenced_write_are_lost_while_a_waiter_keeps_waiting()
     {
         await using var cluster = NewCluster();
         await using var client = cluster.Connect(seconds: 30);
         var group = client.GetGroup("cache");
-        await using var grant = await client.GetLock("held:taken").AcquireAsync(); // all partitions share the member's one space
+        await using var grant = await client.GetLock("held:taken").AcquireAsync(); // all partitions share the member's default group
         await using var lost = await group.GetLock("held:lost").AcquireAsync();
-        using var giveUp = new CancellationTokenSource();
-        var waiting = group.GetLock("held:taken").AcquireAsync(giveUp.Token);
+        using var cancellation = new CancellationTokenSource();
+        var waiting = group.GetLock("held:taken").AcquireAsync(cancellation.Token);
         var counter = group.GetCounter("held:counter");
         await counter.GetAsync();
-        int asked = cluster.Asked.Count;
+        int asked = cluster.RequestedPartitions.Count;
         cluster.Refuse(Old, HandshakeResult.NotServing);
-        await UntilAsync(() => cluster.Asked.Count > asked);
+        await UntilAsync(() => cluster.RequestedPartitions.Count > asked);
         var (fenced, plain) = (counter.FencedBy(lost).AddAsync(100), counter.IncrementAsync());
 
-        BeginAgain(cluster);
+        RestartPartition(cluster);
 
-        await Assert.ThrowsAsync<QuorateLostException>(() => fenced.WaitAsync(s_long));
+        await Assert.ThrowsAsync<QuorateLostException>(() => fenced.WaitAsync(s_timeout));
         Assert.False(lost.IsHeld);
-        Assert.Equal(1, await plain.WaitAsync(s_long));
-        await giveUp.CancelAsync();
+        Assert.Equal(1, await plain.WaitAsync(s_timeout));
+        await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting); // it was still waiting
     }
 
@@ -92,11 +92,11 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         while (await client.GetCounter("sent").GetAsync() == 0)
             await Task.Delay(1);
 
-        BeginAgain(cluster);
+        RestartPartition(cluster);
 
-        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => sent.WaitAsync(s_long));
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => sent.WaitAsync(s_timeout));
         cluster.DropsAnswers = false;
-        Assert.Equal(2, await counter.IncrementAsync().WaitAsync(s_long));
+        Assert.Equal(2, await counter.IncrementAsync().WaitAsync(s_timeout));
     }
 
     [Theory]
@@ -108,9 +108,9 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         await using var cluster = NewCluster();
         cluster.Refuse(Old, HandshakeResult.Deleted);
         await using var client = cluster.Connect();
-        using var giveUp = new CancellationTokenSource();
-        var waiting = client.GetGroup("cache").GetLock("ends").AcquireAsync(giveUp.Token).WaitAsync(s_long);
-        await UntilAsync(() => cluster.Questions > 2);
+        using var cancellation = new CancellationTokenSource();
+        var waiting = client.GetGroup("cache").GetLock("ends").AcquireAsync(cancellation.Token).WaitAsync(s_timeout);
+        await UntilAsync(() => cluster.GroupQueries > 2);
         Assert.False(waiting.IsCompleted);
         if (how == "deleted")
         {
@@ -120,10 +120,10 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         }
         else if (how == "canceled")
         {
-            await giveUp.CancelAsync();
+            await cancellation.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-            BeginAgain(cluster);
-            await using var free = await client.GetGroup("cache").GetLock("ends").AcquireAsync().WaitAsync(s_long);
+            RestartPartition(cluster);
+            await using var free = await client.GetGroup("cache").GetLock("ends").AcquireAsync().WaitAsync(s_timeout);
         }
         else
         {
@@ -132,13 +132,13 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
         }
     }
 
-    private static void BeginAgain(FakeGroups cluster)
+    private static void RestartPartition(FakeGroups cluster)
     {
         cluster.Put("cache", New);
         cluster.Refuse(Old, HandshakeResult.Deleted);
     }
 
-    private static async Task SeeAsync(QuorateMap<string, int> map, string key)
+    private static async Task WaitForKeyAsync(QuorateMap<string, int> map, string key)
     {
         await foreach (var all in map.FollowAsync())
             if (all.ContainsKey(key))
@@ -147,7 +147,7 @@ public class LostPartitionTests(OneMember member) : IClassFixture<OneMember>
 
     private static async Task UntilAsync(Func<bool> condition)
     {
-        using var end = new CancellationTokenSource(s_long);
+        using var end = new CancellationTokenSource(s_timeout);
         while (!condition())
             await Task.Delay(1, end.Token);
     }

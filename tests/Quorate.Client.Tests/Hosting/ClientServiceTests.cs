@@ -8,7 +8,7 @@ namespace Quorate.Client.Tests.Hosting;
 public class ClientServiceTests
 {
     [Fact]
-    public async Task A_host_has_its_client_and_further_ones_by_name()
+    public async Task A_host_provides_a_default_client_and_keyed_clients()
     {
         await using var one = QuorateInMemory.Start(out string here);
         await using var other = QuorateInMemory.Start(out string there);
@@ -29,15 +29,15 @@ public class ClientServiceTests
     [InlineData(null, "has no \"ConnectionStrings:quorate\". Set it to member addresses")]
     [InlineData("127.0.0.1:99999", "\"ConnectionStrings:quorate\" cannot be used: The address \"127.0.0.1:99999\"")]
     [InlineData("127.0.0.1;tineout=3", "option \"tineout\" is unknown")]
-    public async Task A_host_refuses_to_start_without_an_address_that_can_be_used(string? given, string said)
+    public async Task A_host_refuses_to_start_without_an_address_that_can_be_used(string? given, string message)
     {
         using var host = Hosts.With(given).Build();
         var refused = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
-        Assert.Contains(said, refused.Message, StringComparison.Ordinal);
+        Assert.Contains(message, refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task It_is_unhealthy_when_no_member_answered_for_a_time_out()
+    public async Task The_health_check_fails_when_no_member_has_responded_for_a_session_timeout()
     {
         var member = QuorateInMemory.Start(out string connectionString);
         var builder = Hosts.With(connectionString + ";sessionTimeout=00:00:00.6");
@@ -50,14 +50,14 @@ public class ClientServiceTests
         await member.DisposeAsync();
         while ((await health.CheckHealthAsync()).Status == HealthStatus.Healthy)
             await Task.Delay(20);
-        Assert.False(grant.IsHeld); // what it held is lost by then, and not before
+        Assert.False(grant.IsHeld); // the grant is lost by the time the check fails
         var entry = (await health.CheckHealthAsync()).Entries["quorate"];
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
         Assert.Contains("No member answered for ", entry.Description, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task It_stays_healthy_while_members_answer()
+    public async Task The_health_check_passes_while_members_respond()
     {
         await using var member = QuorateInMemory.Start(out string connectionString);
         var builder = Hosts.With(connectionString + ";sessionTimeout=00:00:01.5");
@@ -65,7 +65,7 @@ public class ClientServiceTests
         using var host = builder.Build();
         var health = host.Services.GetRequiredService<HealthCheckService>();
         await using var grant = await host.Services.GetRequiredService<QuorateClient>().GetLock("a").AcquireAsync();
-        for (int i = 0; i < 20; i++) // longer than the time-out
+        for (int i = 0; i < 20; i++) // longer than the session timeout
         {
             Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Entries["coordination"].Status);
             await Task.Delay(100);

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Quorate.Client.Tests.Hosting;
 
-/// <summary>Instances of an application, as users make them.</summary>
+/// <summary>Creates application hosts as an application does.</summary>
 internal static class Hosts
 {
-    /// <summary>Its configuration has this connection string; the application may add others.</summary>
+    /// <summary>Creates a builder whose configuration has the specified connection string and arguments.</summary>
     public static HostApplicationBuilder With(string? connectionString, params string[] arguments)
     {
         string[] all = connectionString is null ? arguments : ["--ConnectionStrings:quorate=" + connectionString, .. arguments];
@@ -14,7 +14,7 @@ internal static class Hosts
             new HostApplicationBuilderSettings
             {
                 Args = all,
-                EnvironmentName = Environments.Development, // which checks scopes
+                EnvironmentName = Environments.Development, // validates scopes
             }
         );
         builder.Services.AddQuorateClient();

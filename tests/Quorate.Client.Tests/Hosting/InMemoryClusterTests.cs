@@ -3,7 +3,7 @@ namespace Quorate.Client.Tests.Hosting;
 public class InMemoryClusterTests
 {
     [Fact]
-    public async Task A_split_takes_the_lock_from_the_smaller_side_before_the_larger_one_has_it()
+    public async Task The_minority_side_of_a_partition_loses_the_lock_before_the_majority_side_grants_it()
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
         int leader = cluster.Leader;
@@ -24,7 +24,7 @@ public class InMemoryClusterTests
     }
 
     [Fact]
-    public async Task A_client_whose_machine_is_cut_off_loses_what_it_holds_and_comes_back()
+    public async Task An_isolated_client_loses_its_lock_and_can_acquire_it_again()
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
         await using var client = cluster.Connect(10);

@@ -3,7 +3,7 @@ namespace Quorate.Client.Tests.Hosting;
 public class InMemoryTests
 {
     [Fact]
-    public async Task It_is_a_whole_cluster_for_several_clients_and_ends_with_the_first()
+    public async Task An_in_memory_member_serves_several_clients_and_stops_with_its_own_client()
     {
         var one = QuorateInMemory.Start(out string connectionString);
         await using var two = QuorateClient.Create(connectionString + ";sessionTimeout=00:00:00.6");
@@ -16,7 +16,7 @@ public class InMemoryTests
     }
 
     [Fact]
-    public async Task Two_do_not_know_of_each_other()
+    public async Task Two_in_memory_members_are_independent()
     {
         await using var one = QuorateInMemory.Start();
         await using var other = QuorateInMemory.Start();

@@ -6,19 +6,19 @@ namespace Quorate.Client.Tests.Hosting;
 
 public class LeaderServiceTests
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>What happened, in order, at all instances.</summary>
+    /// <summary>Records the events of all instances in order.</summary>
     private sealed class Events
     {
         private readonly Channel<(string What, long Term)> _events = Channel.CreateUnbounded<(string, long)>();
 
-        /// <summary>What the work does in a term until it is told to stop.</summary>
+        /// <summary>Gets or sets the work that the service does during a term.</summary>
         public Func<CancellationToken, Task> Work { get; set; } = stop => Task.Delay(Timeout.Infinite, stop);
 
         public void Add(string what, long term) => _events.Writer.TryWrite((what, term));
 
-        public async Task<(string What, long Term)> NextAsync() => await _events.Reader.ReadAsync().AsTask().WaitAsync(s_long);
+        public async Task<(string What, long Term)> NextAsync() => await _events.Reader.ReadAsync().AsTask().WaitAsync(s_timeout);
 
         public bool IsEmpty => !_events.Reader.TryPeek(out _);
     }
@@ -41,7 +41,7 @@ public class LeaderServiceTests
             finally
             {
                 if (stoppingToken.IsCancellationRequested)
-                    await Task.Delay(50, CancellationToken.None); // it takes its time
+                    await Task.Delay(50, CancellationToken.None); // a slow shutdown
                 events.Add(leadership.IsHeld ? "ends as leader" : "ends", leadership.Term);
             }
         }
@@ -58,7 +58,7 @@ public class LeaderServiceTests
     }
 
     [Fact]
-    public async Task It_runs_on_one_instance_and_on_the_next_after_it_has_stopped()
+    public async Task A_leader_service_runs_on_one_instance_and_moves_to_the_next_after_it_has_stopped()
     {
         await using var member = QuorateInMemory.Start(out string connectionString);
         var events = new Events();
@@ -80,7 +80,7 @@ public class LeaderServiceTests
     }
 
     [Fact]
-    public async Task One_that_fails_is_made_anew_for_a_new_term()
+    public async Task A_leader_service_that_fails_is_created_again_for_a_new_term()
     {
         await using var member = QuorateInMemory.Start(out string connectionString);
         var events = new Events { Work = _ => throw new InvalidOperationException("of the test") };
@@ -95,7 +95,7 @@ public class LeaderServiceTests
     }
 
     [Fact]
-    public async Task One_that_has_done_its_work_stays_the_only_one()
+    public async Task A_leader_service_that_has_finished_keeps_the_leadership()
     {
         await using var member = QuorateInMemory.Start(out string connectionString);
         var events = new Events { Work = _ => Task.CompletedTask };
@@ -111,7 +111,7 @@ public class LeaderServiceTests
     }
 
     [Fact]
-    public async Task A_lost_term_stops_it_and_the_next_one_begins_when_members_are_back()
+    public async Task A_lost_term_stops_the_service_and_the_next_term_starts_when_members_return()
     {
         var member = new OneMemberForAWhile();
         var events = new Events();
@@ -127,7 +127,7 @@ public class LeaderServiceTests
     }
 
     [Fact]
-    public async Task Without_a_client_or_outside_of_a_term_it_says_what_to_do()
+    public async Task Use_without_a_client_or_outside_a_term_fails_with_advice()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddSingleton(new Events());

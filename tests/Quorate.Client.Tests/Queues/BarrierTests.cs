@@ -5,12 +5,12 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Queues;
 
-public class BarrierTests(OneMember member) : IClassFixture<OneMember>
+public class BarrierTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task As_many_as_take_part_go_on_together_phase_after_phase()
+    public async Task All_participants_continue_together_in_each_phase()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
@@ -19,74 +19,75 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
         {
             var first = one.GetBarrier("gate", 3).SignalAndWaitAsync();
             var second = two.GetBarrier("gate", 3).SignalAndWaitAsync();
-            await one.GetCounter("any").IncrementAsync(); // the number that comes last counts: that is the four
-            using var cancelling = new CancellationTokenSource();
-            var givesUp = two.GetBarrier("gate", 4).SignalAndWaitAsync(cancelling.Token);
-            await two.GetCounter("any").IncrementAsync(); // the members know of those who wait
+            await one.GetCounter("any").IncrementAsync(); // the latest participant count applies, which is four
+            using var cancellation = new CancellationTokenSource();
+            var abandoned = two.GetBarrier("gate", 4).SignalAndWaitAsync(cancellation.Token);
+            await two.GetCounter("any").IncrementAsync(); // the members have received the arrivals
             Assert.False(first.IsCompleted || second.IsCompleted);
-            await cancelling.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => givesUp);
+            await cancellation.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
             await two.GetCounter("any").IncrementAsync();
             Assert.False(first.IsCompleted || second.IsCompleted);
-            long third = await one.GetBarrier("gate", 3).SignalAndWaitAsync().WaitAsync(s_long);
-            Assert.Equal((third, third), (await first.WaitAsync(s_long), await second.WaitAsync(s_long)));
+            long third = await one.GetBarrier("gate", 3).SignalAndWaitAsync().WaitAsync(s_timeout);
+            Assert.Equal((third, third), (await first.WaitAsync(s_timeout), await second.WaitAsync(s_timeout)));
             Assert.True(third > last);
             last = third;
         }
     }
 
     /// <summary>
-    /// The barrier may have opened unheard: then the others went on, and one that came again would count for their next phase.
+    /// The barrier may have opened without the client's knowledge. The others have then continued, and a second arrival would count for
+    /// their next phase.
     /// </summary>
     [Fact]
-    public void Who_loses_its_session_does_not_arrive_again()
+    public void A_participant_that_loses_its_session_does_not_arrive_again()
     {
-        var stage = new Stage();
-        stage.Serve();
-        var place = new HeardPlace { IsUnrepeatable = true, WaitsIndefinitely = true };
-        stage.Core.Waiters.Enter(place);
-        stage.Pump();
-        stage.Answer(stage.Expect(ClientFrame.Command).Id, Stage.Joined(0));
-        stage.Break();
-        stage.Accept();
-        stage.Expect(ClientFrame.Hello);
-        stage.Refuse(HandshakeResult.UnknownSession);
-        Assert.Equal(["Lost"], place.Heard);
-        stage.Serve();
-        stage.ExpectNothing();
-        Assert.Equal(WaiterState.Out, place.State);
+        var harness = new CoreHarness();
+        harness.Connect();
+        var waiter = new RecordingWaiter { IsUnrepeatable = true, WaitsIndefinitely = true };
+        harness.Core.Waiters.Enter(waiter);
+        harness.Poll();
+        harness.Answer(harness.Expect(ClientFrame.Command).Id, CoreHarness.Joined(0));
+        harness.Disconnect();
+        harness.Accept();
+        harness.Expect(ClientFrame.Hello);
+        harness.Refuse(HandshakeResult.UnknownSession);
+        Assert.Equal(["Lost"], waiter.Events);
+        harness.Connect();
+        harness.ExpectNothing();
+        Assert.Equal(WaiterState.Out, waiter.State);
     }
 
     [Fact, Trait("Tier", "Slow")]
     public async Task A_participant_that_was_counted_does_not_report_cancellation()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var silent = QuorateClient.Create(wire.Address);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var silent = QuorateClient.Create(proxy.Address);
         await using var other = member.Connect();
         using var cancel = new CancellationTokenSource();
         var counted = silent.GetBarrier("unconfirmed", 2).SignalAndWaitAsync(cancel.Token);
         await silent.GetCounter("any").IncrementAsync();
-        wire.DropsAnswers = true;
-        await other.GetBarrier("unconfirmed", 2).SignalAndWaitAsync().WaitAsync(s_long);
+        proxy.DropsAnswers = true;
+        await other.GetBarrier("unconfirmed", 2).SignalAndWaitAsync().WaitAsync(s_timeout);
         await cancel.CancelAsync();
-        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => counted.WaitAsync(s_long));
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => counted.WaitAsync(s_timeout));
     }
 
     [Fact]
     public async Task A_cancellation_that_arrives_after_the_opening_returns_the_phase()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var late = QuorateClient.Create(wire.Address);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var late = QuorateClient.Create(proxy.Address);
         await using var other = member.Connect();
         using var cancel = new CancellationTokenSource();
         var counted = late.GetBarrier("late", 2).SignalAndWaitAsync(cancel.Token);
         for (int i = 0; i < 2; i++)
             await late.GetCounter("any").IncrementAsync(); // the arrival and then its watch are answered
-        wire.DropsAnswers = true;
-        long phase = await other.GetBarrier("late", 2).SignalAndWaitAsync().WaitAsync(s_long);
+        proxy.DropsAnswers = true;
+        long phase = await other.GetBarrier("late", 2).SignalAndWaitAsync().WaitAsync(s_timeout);
         await other.GetCounter("any").IncrementAsync();
-        wire.DropsAnswers = false;
+        proxy.DropsAnswers = false;
         await cancel.CancelAsync();
-        Assert.Equal(phase, await counted.WaitAsync(s_long));
+        Assert.Equal(phase, await counted.WaitAsync(s_timeout));
     }
 }

@@ -2,9 +2,9 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 
-/// <summary>Workers whose connections are cut, whose sessions are lost, and whose clients are disposed while they work.</summary>
+/// <summary>Tests workers whose connections are cut, whose sessions are lost, and whose clients are disposed while they work.</summary>
 [Trait("Tier", "Slow")]
-public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
+public class CutOffWorkersTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private const int Items = 500,
         Workers = 6;
@@ -16,16 +16,16 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
         _disposed;
 
     [Fact]
-    public async Task Every_item_is_completed_once_by_who_completed_it_and_none_is_lost()
+    public async Task Every_item_is_completed_exactly_once()
     {
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("cut", s_options);
         await Task.WhenAll(Enumerable.Range(0, Items).Select(i => queue.AddAsync(i)));
-        using var over = new CancellationTokenSource();
-        var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), over.Token)).ToArray();
+        using var stop = new CancellationTokenSource();
+        var workers = Enumerable.Range(0, Workers).Select(i => WorkAsync(new Random(i), stop.Token)).ToArray();
         for (var until = DateTime.UtcNow.AddMinutes(1); await queue.CountAsync() > 0 && DateTime.UtcNow < until; )
             await Task.Delay(20);
-        await over.CancelAsync();
+        await stop.CancelAsync();
         await Task.WhenAll(workers);
         Assert.Equal((0, 0), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
         for (int i = 0; i < Items; i++)
@@ -37,23 +37,23 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
         Assert.True(_lost > 0 && _disposed > 0, $"{_lost} were lost, {_disposed} clients disposed while they worked");
     }
 
-    private async Task WorkAsync(Random random, CancellationToken over)
+    private async Task WorkAsync(Random random, CancellationToken stop)
     {
-        while (!over.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
-            await using var wire = new CutWire(member.Address);
+            await using var proxy = new FaultyProxy(member.Address);
             await using var client = QuorateClient.Create(
-                new QuorateClientOptions { ConnectionString = wire.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
+                new QuorateClientOptions { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromMilliseconds(500) }
             );
             var queue = client.GetWorkQueue<int>("cut", s_options);
-            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(over);
-            var cutting = CutAsync(wire, random.Next(), leaving.Token);
+            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            var cutting = CutAsync(proxy, random.Next(), leaving.Token);
             int left = random.Next(1, 40);
             var working = Enumerable
                 .Range(0, 3)
                 .Select(async _ =>
                 {
-                    while (Interlocked.Decrement(ref left) > 0 && await WorkOnceAsync(queue, random.Next(), over)) { }
+                    while (Interlocked.Decrement(ref left) > 0 && await WorkOnceAsync(queue, random.Next(), stop)) { }
                 })
                 .ToArray();
             if (random.Next(2) == 0)
@@ -69,29 +69,29 @@ public class CutOffWorkersTests(OneMember member) : IClassFixture<OneMember>
         }
     }
 
-    /// <summary>Now and then for so long that the session is lost.</summary>
-    private static async Task CutAsync(CutWire wire, int seed, CancellationToken leaving)
+    /// <summary>Cuts the connection at random, sometimes for long enough to lose the session.</summary>
+    private static async Task CutAsync(FaultyProxy proxy, int seed, CancellationToken leaving)
     {
         var random = new Random(seed);
         while (!leaving.IsCancellationRequested)
         {
             await Task.Delay(random.Next(100), leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            wire.IsOpen = random.Next(10) != 0;
-            wire.Cut();
-            if (!wire.IsOpen)
+            proxy.IsOpen = random.Next(10) != 0;
+            proxy.Cut();
+            if (!proxy.IsOpen)
                 await Task.Delay(800, leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            wire.IsOpen = true;
+            proxy.IsOpen = true;
         }
     }
 
-    /// <summary>False: there is nothing more to do for this client.</summary>
-    private async Task<bool> WorkOnceAsync(QuorateWorkQueue<int> queue, int seed, CancellationToken over)
+    /// <summary>Processes one item. Returns false if the client was canceled or disposed.</summary>
+    private async Task<bool> WorkOnceAsync(QuorateWorkQueue<int> queue, int seed, CancellationToken stop)
     {
         var random = new Random(seed);
         WorkItem<int> item;
         try
         {
-            item = await queue.TakeAsync(over);
+            item = await queue.TakeAsync(stop);
         }
         catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException)
         {

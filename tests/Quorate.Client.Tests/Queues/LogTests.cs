@@ -2,50 +2,50 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 
-/// <summary>Logs and topics, at a real member.</summary>
-public class LogTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests logs and topics against a real member.</summary>
+public class LogTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private static async Task<T> Next<T>(IAsyncEnumerator<T> from)
     {
-        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_long));
+        Assert.True(await from.MoveNextAsync().AsTask().WaitAsync(s_timeout));
         return from.Current;
     }
 
     [Fact]
-    public async Task A_log_is_read_from_any_position_on_and_then_what_is_appended()
+    public async Task A_log_is_read_from_any_position_and_then_follows_appends()
     {
         await using var client = member.Connect();
         var log = client.GetLog<string>("events");
         for (int i = 1; i <= 5; i++)
             Assert.Equal(i, await log.AppendAsync($"{i}"));
         await using var records = log.ReadAsync(4).GetAsyncEnumerator();
-        Assert.Equal(("4", 4, 0), Told(await Next(records)));
-        Assert.Equal(("5", 5, 0), Told(await Next(records)));
+        Assert.Equal(("4", 4, 0), Summary(await Next(records)));
+        Assert.Equal(("5", 5, 0), Summary(await Next(records)));
         var next = Next(records);
         await log.AppendAsync("6");
-        Assert.Equal(("6", 6, 0), Told(await next));
+        Assert.Equal(("6", 6, 0), Summary(await next));
         await log.TrimAsync(before: 3);
         await using var late = log.ReadAsync(1).GetAsyncEnumerator();
-        Assert.Equal(("3", 3, 2), Told(await Next(late)));
+        Assert.Equal(("3", 3, 2), Summary(await Next(late)));
         await log.DeleteAsync();
         Assert.Equal(7, await log.AppendAsync("7"));
-        Assert.Equal(("7", 7, 0), Told(await Next(records)));
+        Assert.Equal(("7", 7, 0), Summary(await Next(records)));
         await log.GetPosition("billing").SetAsync(7);
         Assert.Equal(7, await log.GetPosition("billing").GetAsync());
     }
 
-    private static (string, long, long) Told(Message<string> message) => (message.Value, message.Position, message.Missed);
+    private static (string, long, long) Summary(Message<string> message) => (message.Value, message.Position, message.Missed);
 
-    /// <summary>Writers and a reader whose connections are cut all the time: every record comes once, in one order.</summary>
+    /// <summary>Cuts the connections of the writers and the reader repeatedly. Every record must arrive once and in order.</summary>
     [Fact]
     public async Task Cut_connections_leave_no_gap_in_a_log()
     {
         const int Each = 150;
-        await using var wire = new CutWire(member.Address);
-        await using var one = QuorateClient.Create(wire.Address);
-        await using var two = QuorateClient.Create(wire.Address);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var one = QuorateClient.Create(proxy.Address);
+        await using var two = QuorateClient.Create(proxy.Address);
         var writing = new[] { one, two }
             .Select(
                 (client, writer) =>
@@ -62,18 +62,18 @@ public class LogTests(OneMember member) : IClassFixture<OneMember>
             read.Add(record.Value);
             Assert.Equal((read.Count, 0), (record.Position, record.Missed));
             if (read.Count % 10 == 0)
-                await wire.CutAgainAsync();
+                await proxy.CutAgainAsync();
             if (read.Count == 2 * Each)
                 break;
         }
         await Task.WhenAll(writing);
         Assert.Equal(Enumerable.Range(0, Each), read.Where(v => v < Each));
         Assert.Equal(Enumerable.Range(Each, Each), read.Where(v => v >= Each));
-        Assert.True(wire.Cuts > 5, $"{wire.Cuts} cuts");
+        Assert.True(proxy.Cuts > 5, $"{proxy.Cuts} cuts");
     }
 
     [Fact]
-    public async Task A_topic_tells_everything_from_the_subscription_on()
+    public async Task A_topic_delivers_every_message_published_after_the_subscription()
     {
         await using var client = member.Connect();
         await using var other = member.Connect();
@@ -81,13 +81,13 @@ public class LogTests(OneMember member) : IClassFixture<OneMember>
         await topic.PublishAsync(-1);
         await using var messages = (await other.GetTopic<int>("news").SubscribeAsync()).GetAsyncEnumerator();
         await Task.WhenAll(Enumerable.Range(0, 200).Select(i => topic.PublishAsync(i)));
-        var told = new List<int>();
+        var received = new List<int>();
         for (int i = 0; i < 200; i++)
         {
             var message = await Next(messages);
             Assert.Equal((i + 2, 0), (message.Position, message.Missed));
-            told.Add(message.Value);
+            received.Add(message.Value);
         }
-        Assert.Equal(Enumerable.Range(0, 200), told.Order());
+        Assert.Equal(Enumerable.Range(0, 200), received.Order());
     }
 }

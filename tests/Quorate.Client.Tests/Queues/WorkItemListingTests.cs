@@ -2,8 +2,8 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 
-/// <summary>Adds, lists, retries and removes the items of work queues at a real member.</summary>
-public sealed class WorkItemListingTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Adds, lists, retries and removes the items of work queues on a real member.</summary>
+public sealed class WorkItemListingTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private static readonly WorkQueueOptions s_oneAttempt = new() { MaxAttempts = 1 };
 

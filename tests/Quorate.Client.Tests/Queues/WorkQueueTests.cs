@@ -2,11 +2,11 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Queues;
 
-/// <summary>Work queues as their users have them, at a real member.</summary>
-public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests work queues against a real member.</summary>
+public class WorkQueueTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
-    private static readonly WorkQueueOptions s_impatient = new() { RetryDelay = TimeSpan.Zero, MaxAttempts = 2 };
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+    private static readonly WorkQueueOptions s_twoQuickAttempts = new() { RetryDelay = TimeSpan.Zero, MaxAttempts = 2 };
 
     private sealed record Mail(string To, int Number);
 
@@ -24,7 +24,7 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(1, second.Value.Number);
         Assert.True(first.IsHeld && second.Id > first.Id);
         await first.CompleteAsync();
-        await first.CompleteAsync(); // repeating it is no mistake
+        await first.CompleteAsync(); // completing twice is allowed
         Assert.False(first.IsHeld);
         Assert.Equal(2, await mails.CountAsync());
         await second.DisposeAsync();
@@ -37,39 +37,39 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Who_waits_is_served_in_order_and_who_gives_up_has_taken_nothing()
+    public async Task Waiting_workers_are_served_in_order_and_a_canceled_one_takes_nothing()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
-        using var cancelling = new CancellationTokenSource();
-        var given = one.GetWorkQueue<int>("waits").TakeAsync(cancelling.Token);
-        await one.GetWorkQueue<int>("waits").CountAsync(); // the members know of the first one
+        using var cancellation = new CancellationTokenSource();
+        var abandoned = one.GetWorkQueue<int>("waits").TakeAsync(cancellation.Token);
+        await one.GetWorkQueue<int>("waits").CountAsync(); // the members have received the first request
         var next = two.GetWorkQueue<int>("waits").TakeAsync();
         await two.GetWorkQueue<int>("waits").CountAsync();
-        await cancelling.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => given);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
         await one.GetWorkQueue<int>("waits").AddAsync(7);
-        await using var item = await next.WaitAsync(s_long);
+        await using var item = await next.WaitAsync(s_timeout);
         Assert.Equal((7, 1), (item.Value, item.Attempt));
         await item.CompleteAsync();
     }
 
     [Fact]
-    public async Task Cancelling_that_crosses_with_an_item_counts_no_attempt()
+    public async Task A_cancellation_that_races_with_an_item_counts_no_attempt()
     {
         await using var client = member.Connect();
-        var queue = client.GetWorkQueue<int>("crossing", s_impatient);
+        var queue = client.GetWorkQueue<int>("crossing", s_twoQuickAttempts);
         int taken = 0,
-            cancelled = 0;
+            canceled = 0;
         var random = new Random(1);
         await queue.AddAsync(1);
         for (int i = 0; i < 300; i++)
         {
-            using var mine = new CancellationTokenSource();
-            var taking = queue.TakeAsync(mine.Token);
+            using var cancellation = new CancellationTokenSource();
+            var taking = queue.TakeAsync(cancellation.Token);
             for (int spins = random.Next(60); spins > 0; spins--)
                 await Task.Yield();
-            await mine.CancelAsync();
+            await cancellation.CancelAsync();
             try
             {
                 var item = await taking;
@@ -80,53 +80,53 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
             }
             catch (OperationCanceledException)
             {
-                cancelled++;
+                canceled++;
             }
         }
-        Assert.True(cancelled > 10, $"{taken} taken, {cancelled} cancelled");
-        await using var last = await queue.TakeAsync().WaitAsync(s_long);
+        Assert.True(canceled > 10, $"{taken} taken, {canceled} canceled");
+        await using var last = await queue.TakeAsync().WaitAsync(s_timeout);
         Assert.Equal(1, last.Attempt);
     }
 
     [Fact]
-    public async Task What_fails_too_often_is_a_dead_letter_and_can_be_tried_anew()
+    public async Task An_item_that_fails_too_often_becomes_a_dead_letter_and_can_be_retried()
     {
         using var log = new HeardLog();
         await using var client = QuorateClient.Create(new QuorateClientOptions { ConnectionString = member.Address, LoggerFactory = log });
-        var queue = client.GetWorkQueue<byte[]>("dead", s_impatient);
+        var queue = client.GetWorkQueue<byte[]>("dead", s_twoQuickAttempts);
         byte[] large = new byte[100_000];
         large[^1] = 9;
         await queue.AddAsync(large);
         for (int attempt = 1; attempt <= 2; attempt++)
         {
-            var item = await queue.TakeAsync().WaitAsync(s_long);
+            var item = await queue.TakeAsync().WaitAsync(s_timeout);
             Assert.Equal((attempt, 9), (item.Attempt, item.Value[^1]));
             await item.DisposeAsync();
         }
         Assert.Equal((0, 1), (await queue.CountAsync(), await queue.DeadLetters.CountAsync()));
-        var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_long);
+        var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_timeout);
         Assert.Contains((2004, $"item {dead.Id} of the WorkQueue \"dead\" was moved to the dead-letter queue after attempt 2"), log.Lines);
         Assert.Equal(large, dead.Value);
         await dead.RetryAsync(TimeSpan.FromMilliseconds(1));
-        await using var again = await queue.TakeAsync().WaitAsync(s_long);
+        await using var again = await queue.TakeAsync().WaitAsync(s_timeout);
         Assert.Equal((dead.Id, 1), (again.Id, again.Attempt));
         await again.CompleteAsync();
         Assert.Equal(0, await queue.DeadLetters.CountAsync());
     }
 
     [Fact]
-    public async Task A_worker_that_is_stuck_loses_its_item_before_somebody_else_gets_it()
+    public async Task A_stuck_worker_loses_its_item_before_another_worker_receives_it()
     {
         await using var client = member.Connect();
         var queue = client.GetWorkQueue<int>("stuck", new() { MaxDuration = TimeSpan.FromMilliseconds(300), RetryDelay = TimeSpan.Zero });
         var waiting = queue.TakeAsync();
-        await Task.Delay(1500); // longer than the members would leave it an item from its asking on
+        await Task.Delay(1500); // longer than the item's limit, if it were measured from the request
         await queue.AddAsync(5);
-        var stuck = await waiting.WaitAsync(s_long);
+        var stuck = await waiting.WaitAsync(s_timeout);
         Assert.True(stuck.IsHeld);
-        await using var next = await queue.TakeAsync().WaitAsync(s_long);
+        await using var next = await queue.TakeAsync().WaitAsync(s_timeout);
         Assert.False(stuck.IsHeld);
-        Assert.True(stuck.Lost.WaitHandle.WaitOne(s_long));
+        Assert.True(stuck.Lost.WaitHandle.WaitOne(s_timeout));
         Assert.Equal((5, 2), (next.Value, next.Attempt));
         await Assert.ThrowsAsync<QuorateLostException>(() => stuck.CompleteAsync());
         await next.CompleteAsync();
@@ -157,7 +157,7 @@ public class WorkQueueTests(OneMember member) : IClassFixture<OneMember>
             },
             stopping.Token
         );
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(s_long));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(s_timeout));
         Assert.Equal(Enumerable.Range(0, 100).Select(i => (i, i % 7 == 0 ? 3 : 1)), done.Order());
         Assert.Equal(0, await queue.CountAsync());
     }

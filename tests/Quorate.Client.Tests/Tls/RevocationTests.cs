@@ -4,7 +4,7 @@ using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Tls;
 
-/// <summary>What the client's callers see when the users of a real member change.</summary>
+/// <summary>Tests what callers observe when the users of a real member change.</summary>
 [Trait("Tier", "Slow")]
 public sealed class RevocationTests
 {
@@ -73,19 +73,19 @@ public sealed class RevocationTests
         string others = "anyone - read=*\n",
             file = authority.Write("users", $"{others}ann {UserLine.SecretOf("right")} write=*\n");
         await using var member = await StartAsync(authority, file);
-        await using var wire = new Connected.CutWire(member.ZooKeeper);
-        await using var ann = QuorateClient.Create(wire.Address + ";user=ann;password=right;sessionTimeout=00:00:40");
+        await using var proxy = new Connected.FaultyProxy(member.ZooKeeper);
+        await using var ann = QuorateClient.Create(proxy.Address + ";user=ann;password=right;sessionTimeout=00:00:40");
         await using var anyone = QuorateClient.Create(member.ZooKeeper);
         using var limit = new CancellationTokenSource(s_limit);
         await ann.ConnectAsync(limit.Token);
 
-        wire.DropsAnswers = true;
+        proxy.DropsAnswers = true;
         var write = ann.GetMap<int, int>("orders").SetAsync(1, 1, limit.Token);
         var registration = ann.GetMap<int, int>("orders").RegisterAsync(2, 2, limit.Token);
         while (await anyone.GetMap<int, int>("orders").CountAsync(limit.Token) < 2)
             await Task.Delay(10, limit.Token);
         await File.WriteAllTextAsync(file, others);
-        wire.DropsAnswers = false;
+        proxy.DropsAnswers = false;
 
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => write);
         await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => registration);
@@ -116,7 +116,7 @@ public sealed class RevocationTests
     }
 
     [Fact]
-    public async Task A_removed_user_is_not_told_that_nothing_happened_while_its_waiting_calls_still_count()
+    public async Task The_waiting_calls_of_a_removed_user_do_not_report_that_nothing_happened()
     {
         using var authority = new Authority();
         string secret = UserLine.SecretOf("right"),

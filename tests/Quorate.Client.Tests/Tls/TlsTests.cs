@@ -3,7 +3,7 @@ using Quorate.Shell;
 
 namespace Quorate.Client.Tests.Tls;
 
-/// <summary>A real member with a port for TLS, and typed clients with right and wrong certificates.</summary>
+/// <summary>Connects typed clients with valid and invalid certificates to the TLS port of a real member.</summary>
 public sealed class TlsTests : IAsyncLifetime, ILogger
 {
     private readonly Authority _authority = new();
@@ -52,7 +52,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         $"{_member.SecureClients};tls=true;tlsAuthority={_authority.File};tlsCertificate={certificate}";
 
     [Fact]
-    public async Task A_client_with_a_certificate_of_the_authority_is_served_and_takes_a_whole_megabyte()
+    public async Task A_client_with_a_certificate_of_the_authority_can_transfer_large_values_and_backups()
     {
         await using var client = QuorateClient.Create(To(_authority.AsPkcs12(_authority.Give("client"), "s3") + ";tlsPassword=s3"));
         var map = client.GetMap<string, string>("m");
@@ -63,14 +63,14 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
     }
 
     [Fact]
-    public async Task Whoever_has_none_learns_why_and_so_does_the_log()
+    public async Task A_client_without_a_certificate_is_refused_and_the_log_gives_the_reason()
     {
         await using var client = QuorateClient.Create($"{_member.SecureClients};tlsAuthority={_authority.File}");
-        using var soon = new CancellationTokenSource();
-        var connecting = client.ConnectAsync(soon.Token);
+        using var cancellation = new CancellationTokenSource();
+        var connecting = client.ConnectAsync(cancellation.Token);
         while (!Log().Any(l => l.Contains(": the peer presented no certificate", StringComparison.Ordinal)))
             await Task.Delay(5);
-        await soon.CancelAsync();
+        await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
     }
 
@@ -87,12 +87,12 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
     }
 
     [Fact]
-    public void A_file_that_is_none_is_refused_by_name()
+    public void A_missing_or_unsuitable_file_is_refused_by_name()
     {
-        var wrong = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsAuthority=/nowhere"));
-        Assert.Equal("TLS: there is no file /nowhere", wrong.Message);
-        wrong = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsCertificate=" + _authority.File));
-        Assert.EndsWith("authority.pem has no private key: specify the key file", wrong.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsAuthority=/nowhere"));
+        Assert.Equal("TLS: there is no file /nowhere", error.Message);
+        error = Assert.Throws<QuorateConfigurationException>(() => QuorateClient.Create("127.0.0.1:1;tlsCertificate=" + _authority.File));
+        Assert.EndsWith("authority.pem has no private key: specify the key file", error.Message, StringComparison.Ordinal);
     }
 
     private string[] Log()

@@ -28,7 +28,7 @@ public sealed class UsersFileTests : IDisposable, IEventLog
 
     private UsersFile Open(string path) => new(path, this, static action => action());
 
-    private static void LookTwice(UsersFile users)
+    private static void ReloadTwice(UsersFile users)
     {
         users.ReloadIfChanged();
         users.ReloadIfChanged();
@@ -44,12 +44,12 @@ public sealed class UsersFileTests : IDisposable, IEventLog
         var users = Open(File.CreateSymbolicLink(Path.Join(_directory, "users"), "..data/users").FullName);
 
         Write("one/users", "bob certificate");
-        LookTwice(users);
+        ReloadTwice(users);
         Assert.True(users.Find("ann") is null && users.Find("bob") is not null);
 
         Directory.Delete(data);
         Directory.CreateSymbolicLink(data, "two"); // as Kubernetes updates a mounted Secret
-        LookTwice(users);
+        ReloadTwice(users);
         Assert.True(users.Find("bob") is null && users.Find("eve") is not null);
     }
 
@@ -62,10 +62,10 @@ public sealed class UsersFileTests : IDisposable, IEventLog
         Write("users", "");
         users.ReloadIfChanged();
         Write("users", "ann");
-        LookTwice(users);
-        LookTwice(users);
+        ReloadTwice(users);
+        ReloadTwice(users);
         File.Delete(path);
-        LookTwice(users);
+        ReloadTwice(users);
         Assert.NotNull(users.Find("ann"));
         Assert.Equal(2, _warnings.Count);
     }
@@ -77,7 +77,7 @@ public sealed class UsersFileTests : IDisposable, IEventLog
     [InlineData("Anyone - read=*", "cannot log in")]
     [InlineData("anyone certificate read=*", "applies to clients without a login only if")]
     [InlineData("(http) certificate", "reserved")]
-    public void A_line_that_gives_nothing_is_warned_of(string line, string warning)
+    public void A_line_that_grants_nothing_causes_a_warning(string line, string warning)
     {
         var users = Open(Write("users", line));
         Assert.Contains(warning, Assert.Single(_warnings), StringComparison.Ordinal);

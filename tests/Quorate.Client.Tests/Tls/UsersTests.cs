@@ -5,7 +5,7 @@ using Quorate.Typed;
 
 namespace Quorate.Client.Tests.Tls;
 
-/// <summary>A real member that asks who its typed clients are.</summary>
+/// <summary>Tests the authentication and the permissions of typed clients against a real member.</summary>
 public sealed class UsersTests : IAsyncLifetime
 {
     private static readonly string s_secret = UserLine.SecretOf("right");
@@ -44,7 +44,7 @@ public sealed class UsersTests : IAsyncLifetime
         _authority.Dispose();
     }
 
-    private static async Task<string> Refusal(Func<Task> asked) => (await Assert.ThrowsAsync<QuorateNotAllowedException>(asked)).Message;
+    private static async Task<string> Refusal(Func<Task> call) => (await Assert.ThrowsAsync<QuorateNotAllowedException>(call)).Message;
 
     [Fact]
     public async Task A_user_lists_only_readable_primitives_and_deletes_only_writable_ones()
@@ -66,7 +66,7 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_does_what_he_has_a_right_to_and_is_told_what_is_missing()
+    public async Task A_user_can_do_what_its_permissions_allow_and_errors_name_the_missing_permission()
     {
         await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
         await ann.GetMap<string, string>("orders-2").SetAsync("k", "v");
@@ -102,7 +102,7 @@ public sealed class UsersTests : IAsyncLifetime
             await Refusal(() => ann.Messages.SubscribeAsync<int>("prices"))
         );
 
-        // the member reads it again, and the same client is judged by it
+        // The member reloads the file, and applies it to the connected client.
         await File.WriteAllTextAsync(_file, $"ann {s_secret} read=prices\n");
         while (true)
         {
@@ -120,7 +120,7 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_who_may_only_write_learns_no_stored_counter_or_entry()
+    public async Task A_write_only_user_cannot_learn_a_stored_counter_or_entry()
     {
         await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
         var (counters, map) = (intake.GetCounterMap<string>("orders"), intake.GetMap<string, int>("orders"));
@@ -134,9 +134,9 @@ public sealed class UsersTests : IAsyncLifetime
         await Refusal(() => intake.GetMap<string, int>("prices").SetManyAsync([new("a", 1)]));
     }
 
-    /// <summary>It has the name of one of its parts.</summary>
+    /// <summary>The error names the part that is not permitted.</summary>
     [Fact]
-    public async Task A_transaction_needs_the_right_to_each_of_its_parts()
+    public async Task A_transaction_needs_permission_for_each_of_its_parts()
     {
         await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
         Task<bool> Write(string first, string second) =>
@@ -150,7 +150,7 @@ public sealed class UsersTests : IAsyncLifetime
             );
         Assert.True(await Write("orders", "orders-2"));
         Assert.Equal("user ann does not have permission to write map \"prices\"", await Refusal(() => Write("orders", "prices")));
-        await _member.StopAsync(); // what waits is written
+        await _member.StopAsync(); // flushes the audit log
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Contains(
             "\"what\":\"transaction run\",\"name\":\"orders, orders-2\",\"outcome\":\"done\"",
@@ -161,7 +161,7 @@ public sealed class UsersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_who_may_only_read_runs_a_transaction_across_partitions()
+    public async Task A_read_only_user_runs_a_transaction_across_partitions()
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await using var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right");
@@ -241,7 +241,7 @@ public sealed class UsersTests : IAsyncLifetime
                 stop.Token
             );
         }
-        await _member.StopAsync(); // what waits is written
+        await _member.StopAsync(); // flushes the audit log
         string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
         string done = "\"outcome\":\"done\",\"zxid\":\"0x[0-9a-f]+\"",
             end = $"\"transaction\":\"{id[..id.LastIndexOf('-')]}\"}}";
@@ -259,7 +259,7 @@ public sealed class UsersTests : IAsyncLifetime
             await using var grant = await admin.GetGroup("far").GetLock("night").AcquireAsync(stop.Token);
             Assert.Null(await admin.GetMap<string, string>("orders").FencedBy(grant).GetAsync("k", stop.Token));
         }
-        await _member.StopAsync(); // what waits is written
+        await _member.StopAsync(); // flushes the audit log
         string lines = await File.ReadAllTextAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Contains("\"what\":\"map mark\",\"name\":\"orders\",\"outcome\":\"done\",\"zxid\"", lines, StringComparison.Ordinal);
         Assert.DoesNotContain("unconfirmed", lines, StringComparison.Ordinal);
@@ -269,23 +269,23 @@ public sealed class UsersTests : IAsyncLifetime
     [InlineData("", "authentication is required: configure the client with a user name and password")]
     [InlineData(";user=ann;password=wrong", "the user does not exist or the password is wrong: ann")]
     [InlineData(";user=bob;password=right", "the user does not exist or the password is wrong: bob")]
-    public async Task Whoever_is_no_user_is_told_so_at_once_even_where_he_would_wait_for_ever(string options, string said)
+    public async Task A_failed_login_is_reported_at_once_even_to_calls_that_would_wait_indefinitely(string options, string message)
     {
         await using var client = QuorateClient.Create(_member.ZooKeeper + options);
-        using var patient = new CancellationTokenSource();
-        Assert.Equal(said, await Refusal(() => client.GetLock("jobs").AcquireAsync(patient.Token)));
-        Assert.Equal(said, await Refusal(() => client.GetMap<string, string>("orders").SetAsync("k", "v", patient.Token)));
+        using var cancellation = new CancellationTokenSource();
+        Assert.Equal(message, await Refusal(() => client.GetLock("jobs").AcquireAsync(cancellation.Token)));
+        Assert.Equal(message, await Refusal(() => client.GetMap<string, string>("orders").SetAsync("k", "v", cancellation.Token)));
     }
 
     [Fact]
-    public async Task The_audit_log_says_who_changed_what()
+    public async Task The_audit_log_records_the_user_and_the_change()
     {
         await using (var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right"))
         {
             await ann.GetMap<string, string>("orders").SetAsync("k", "v");
             await Refusal(() => ann.GetMap<string, string>("prices").SetAsync("k", "v"));
         }
-        await _member.StopAsync(); // what waits is written
+        await _member.StopAsync(); // flushes the audit log
         string[] lines = await File.ReadAllLinesAsync(Path.Join(_authority.Directory, "audit"));
         Assert.Equal(2, lines.Length);
         Assert.Contains("\"who\":\"ann\"", lines[0], StringComparison.Ordinal);
@@ -318,10 +318,10 @@ public sealed class UsersTests : IAsyncLifetime
     [InlineData("ann plain", "the secret is invalid: create it with `quorate user add`")]
     [InlineData("ann - own=x", "'own=x' is not read=, write=, hold= or manage= followed by name prefixes")]
     [InlineData("ann - 3=x", "'3=x' is not read=, write=, hold= or manage= followed by name prefixes")]
-    public void A_line_that_is_wrong_is_refused_with_the_reason(string line, string said)
+    public void An_invalid_line_is_refused_with_the_reason(string line, string message)
     {
-        Assert.Null(UserLine.Read(line, out string wrong));
-        Assert.Equal(said, wrong);
+        Assert.Null(UserLine.Read(line, out string error));
+        Assert.Equal(message, error);
     }
 
     [Fact]

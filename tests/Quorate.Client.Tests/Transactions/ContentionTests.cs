@@ -2,8 +2,8 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>Transactions that meet conflicts again and again, at a real member.</summary>
-public class ContentionTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests transactions with repeated conflicts against a real member.</summary>
+public class ContentionTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
     public async Task A_slow_transaction_is_not_overtaken_forever_and_a_blind_one_runs_once()
@@ -42,7 +42,7 @@ public class ContentionTests(OneMember member) : IClassFixture<OneMember>
         await using var client = member.Connect();
         var counter = client.GetCounter("often");
         int runs = 0;
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await client.TransactAsync(
             async (transaction, token) =>
             {
@@ -55,7 +55,7 @@ public class ContentionTests(OneMember member) : IClassFixture<OneMember>
                 transaction.Add(counter, 100);
                 return true;
             },
-            patience.Token
+            timeout.Token
         );
         Assert.Equal((44, 140), (runs, await counter.GetAsync()));
     }

@@ -4,7 +4,7 @@ namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>A transaction checks the fence of every view that it uses, also if it uses the same entry through another view.</summary>
 [Trait("Tier", "Slow")]
-public class FencedViewTests(OneMember member) : IClassFixture<OneMember>
+public class FencedViewTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private static readonly string[] s_uses =
     [

@@ -5,7 +5,7 @@ using Quorate.Wire;
 namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>A transaction that was not decided has certainly not happened, even if the answer to its prepare is lost.</summary>
-public class LostPrepareTests(OneMember member) : IClassFixture<OneMember>
+public class LostPrepareTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private const int Partition = 7;
 

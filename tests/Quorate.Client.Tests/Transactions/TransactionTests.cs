@@ -2,8 +2,8 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>Several primitives changed at once, at a real member.</summary>
-public class TransactionTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests transactions against a real member.</summary>
+public class TransactionTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Theory]
     [InlineData(long.MaxValue, 1)]
@@ -53,7 +53,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Nothing_is_lost_or_made_while_many_move_it_around()
+    public async Task Concurrent_transfers_preserve_the_sum()
     {
         await using var one = member.Connect();
         await using var two = member.Connect();
@@ -72,7 +72,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
                         int left = (await transaction.GetAsync(source, "x", token))!.Value;
                         int there = (await transaction.GetAsync(target, "x", token))!.Value;
                         if (left + there != 100)
-                            throw new InvalidOperationException("they never stood so together"); // so it runs again
+                            throw new InvalidOperationException("The reads are inconsistent."); // the transaction is retried
                         transaction.Set(source, "x", left - 1);
                         transaction.Set(target, "x", there + 1);
                         transaction.Add(client.GetCounter("bank:moves"), 1);
@@ -89,7 +89,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Somebody_else_can_ask_what_became_of_a_transaction()
+    public async Task Another_client_can_query_the_outcome_of_a_transaction()
     {
         await using var client = member.Connect();
         await using var other = member.Connect();
@@ -102,7 +102,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
                 Assert.Equal(ids[^1], await transaction.GetIdAsync(token));
                 transaction.Add(count, 1);
                 if (ids.Count == 1)
-                    Assert.Equal(TransactionOutcome.Never, await other.GetOutcomeAsync(ids[0], token)); // which decides it
+                    Assert.Equal(TransactionOutcome.Never, await other.GetOutcomeAsync(ids[0], token)); // the query aborts it
                 return true;
             }
         );
@@ -159,7 +159,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_job_is_there_if_and_only_if_the_rest_happened()
+    public async Task A_work_item_exists_if_and_only_if_its_transaction_committed()
     {
         await using var client = member.Connect();
         var orders = client.GetMap<int, string>("shop:orders");

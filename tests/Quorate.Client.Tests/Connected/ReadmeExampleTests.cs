@@ -3,13 +3,13 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Client.Tests.Connected;
 
 /// <summary>
-/// What the first page prints, run. A snippet stands here between two marks, line by line as on its page; only the member's address
-/// differs. The folder Printed has those of the pages for users.
+/// Runs the example of the README. It appears here between two markers, line by line as on the page except for the member's address. The
+/// folder Examples has the examples of the manual.
 /// </summary>
-public class PrintedTests(OneMember member) : IClassFixture<OneMember>
+public class ReadmeExampleTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     [Fact]
-    public async Task The_lock_on_the_first_screen_works_as_printed()
+    public async Task The_lock_example_of_the_README_works()
     {
         AssertPrinted("README.md", "lock");
         // <lock>

@@ -1,9 +1,9 @@
 using Quorate.Client.Tests.Connected;
 
-namespace Quorate.Client.Tests.Printed;
+namespace Quorate.Client.Tests.Examples;
 
-/// <summary>The figures in the pages' tables of limits: what is within is done, and what is beyond is an error.</summary>
-public class LimitsTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Tests the documented limits: a request at the limit succeeds, and a request beyond it fails.</summary>
+public class LimitsTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private static string Text(int length) => new('x', length);
 
@@ -31,7 +31,7 @@ public class LimitsTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Lines_and_numbers_have_an_end()
+    public async Task Candidate_names_barriers_and_counters_have_limits()
     {
         await using var client = member.Connect();
         await (await client.GetElection("names", Text(1024)).CampaignAsync()).DisposeAsync();
@@ -44,7 +44,7 @@ public class LimitsTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task A_transaction_changes_some_thousand_entries()
+    public async Task A_transaction_changes_several_thousand_entries()
     {
         await using var client = member.Connect();
         var map = client.GetMap<int, string>("many");

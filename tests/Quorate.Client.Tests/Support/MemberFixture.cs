@@ -2,10 +2,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Hosting;
 using Quorate.Shell;
 
-namespace Quorate.Client.Tests.Connected;
+namespace Quorate.Client.Tests.Support;
 
 /// <summary>A real member in this process, without a disk, on a free port. Sessions may be as short as half a second.</summary>
-public sealed class OneMember : IAsyncLifetime
+public sealed class MemberFixture : IAsyncLifetime
 {
     private readonly QuorateMember _member = new(
         new()

@@ -4,11 +4,11 @@ using Microsoft.Extensions.Hosting;
 
 namespace Quorate.Docs.Tests;
 
-/// <summary>The variables, methods and types that the examples leave to the reader's program.</summary>
+/// <summary>Provides the variables, methods and types that the examples assume in the reader's program.</summary>
 [SuppressMessage("Design", "CA1034", Justification = "One using static line imports the nested types.")]
 [SuppressMessage("Style", "IDE1006", Justification = "The properties stand for local variables.")]
 [SuppressMessage("Naming", "CA1708", Justification = "The properties stand for local variables.")]
-public static class Surroundings
+public static class ExampleContext
 {
     private static Lazy<WebApplication> s_app = null!;
     private static CancellationTokenSource s_stopping = null!;

@@ -2,7 +2,7 @@ using Quorate.Http;
 
 namespace Quorate.Cli.Tests.Http;
 
-public class HttpPlaceTests
+public class HttpEndpointTests
 {
     [Theory]
     [InlineData("127.0.0.1:8080", "127.0.0.1:8080", "http://127.0.0.1:8080/api/status")]
@@ -11,11 +11,11 @@ public class HttpPlaceTests
     [InlineData("https://orders.example/quorate", "https://orders.example:443/quorate", "https://orders.example/quorate/api/status")]
     [InlineData("[::1]:8080/a/b", "[::1]:8080/a/b", "http://[::1]:8080/a/b/api/status")]
     [InlineData("http://[::1]", "[::1]:80", "http://[::1]/api/status")]
-    public void A_place_is_read_as_people_write_it(string text, string shown, string uri)
+    public void An_endpoint_is_parsed_in_every_common_notation(string text, string shown, string uri)
     {
-        var place = HttpEndpoint.Parse(text, out _)!.Value;
-        Assert.Equal((shown, uri), (place.ToString(), place.UriOf("/api/status").AbsoluteUri));
-        Assert.Equal(place, HttpEndpoint.Parse(place.ToString(), out _));
+        var endpoint = HttpEndpoint.Parse(text, out _)!.Value;
+        Assert.Equal((shown, uri), (endpoint.ToString(), endpoint.UriOf("/api/status").AbsoluteUri));
+        Assert.Equal(endpoint, HttpEndpoint.Parse(endpoint.ToString(), out _));
     }
 
     [Theory]
@@ -23,18 +23,18 @@ public class HttpPlaceTests
     [InlineData("ftp://127.0.0.1:21", "the port")]
     [InlineData("127.0.0.1:8080/a?b", "is not a valid path")]
     [InlineData("", "it is empty")]
-    public void What_names_no_place_is_refused_with_a_reason(string text, string reason)
+    public void An_invalid_endpoint_is_refused_with_a_reason(string text, string reason)
     {
-        Assert.Null(HttpEndpoint.Parse(text, out string said));
-        Assert.Contains(reason, said, StringComparison.Ordinal);
+        Assert.Null(HttpEndpoint.Parse(text, out string error));
+        Assert.Contains(reason, error, StringComparison.Ordinal);
     }
 
-    /// <summary>A member that listens on every address of its machine tells one that leads nowhere from elsewhere.</summary>
+    /// <summary>A member that listens on all addresses advertises a wildcard, which other machines cannot use.</summary>
     [Theory]
     [InlineData("0.0.0.0:8080", "10.0.0.2:8080")]
     [InlineData("[::]:8080/quorate", "10.0.0.2:8080/quorate")]
     [InlineData("10.9.9.9:8080", "10.9.9.9:8080")]
     [InlineData("", "")]
-    public void The_host_of_every_address_is_that_of_the_peer(string told, string reached) =>
-        Assert.Equal(reached, HttpEndpoint.Reachable(told, "10.0.0.2:7101"));
+    public void A_wildcard_host_is_replaced_by_the_host_of_the_peer_address(string advertised, string reached) =>
+        Assert.Equal(reached, HttpEndpoint.Reachable(advertised, "10.0.0.2:7101"));
 }

@@ -2,10 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quorate.Shell;
 
-namespace Quorate.Client.Tests.Printed;
+namespace Quorate.Client.Tests.Examples;
 
-/// <summary>The example of a primitive that an application has written itself.</summary>
-public class OwnPageTests
+/// <summary>Runs the example of a custom primitive.</summary>
+public class CustomPrimitivePageTests
 {
     // printed
     internal sealed record Reserve(string Seat, string Guest);

@@ -1,12 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
 using Quorate.Shell;
 
-namespace Quorate.Client.Tests.Own;
+namespace Quorate.Client.Tests.CustomPrimitives;
 
 public sealed class ReadLimitTests
 {
     [Fact]
-    public async Task A_function_cannot_copy_a_large_row_without_end()
+    public async Task A_function_cannot_copy_a_large_row_indefinitely()
     {
         var reader = new EndlessReader();
         await using var services = new ServiceCollection()

@@ -1,17 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Quorate.Client.Tests.Connected;
+namespace Quorate.Client.Tests.Support;
 
-/// <summary>A wire between clients and a member that can be cut, in the middle of a frame too.</summary>
-internal sealed class CutWire : IAsyncDisposable
+/// <summary>Forwards connections to a member, and can cut them at any byte.</summary>
+internal sealed class FaultyProxy : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly IPEndPoint _member;
     private readonly List<Socket> _open = [];
     private readonly Task _accepting;
 
-    public CutWire(string member)
+    public FaultyProxy(string member)
     {
         _member = IPEndPoint.Parse(member);
         _listener.Start();
@@ -19,14 +19,14 @@ internal sealed class CutWire : IAsyncDisposable
     }
 
     /// <summary>
-    /// 127.0.0.1 in another spelling. Clients do not take up the loopback address that a member tells of when they came by another one, and
-    /// so they have only this way.
+    /// Gets the proxy's address, with 127.0.0.1 in another notation. A client that connects through it does not learn the loopback address
+    /// that the member advertises, so it cannot bypass the proxy.
     /// </summary>
     public string Address => $"0x7f.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
     public int Cuts { get; private set; }
 
-    /// <summary>False: whoever connects is turned away.</summary>
+    /// <summary>Gets or sets whether the proxy accepts new connections.</summary>
     public bool IsOpen { get; set; } = true;
 
     /// <summary>Gets or sets whether the member's bytes are dropped, as by a member that hangs.</summary>
@@ -44,7 +44,7 @@ internal sealed class CutWire : IAsyncDisposable
         }
     }
 
-    /// <summary>Cuts when somebody is connected again: no cut meets an empty wire.</summary>
+    /// <summary>Waits until a client is connected, and cuts the connection.</summary>
     public async Task CutAgainAsync()
     {
         for (int before = Cuts; ; )
@@ -74,7 +74,7 @@ internal sealed class CutWire : IAsyncDisposable
             }
             catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {
-                return; // in this call or before it
+                return; // the listener was stopped during or before this call
             }
             if (!IsOpen)
             {
@@ -101,7 +101,7 @@ internal sealed class CutWire : IAsyncDisposable
         }
         catch (Exception cut) when (cut is SocketException or ObjectDisposedException)
         {
-            // what the test asked for
+            // The test has cut the connection.
         }
         from.Close(0);
         to.Close(0);

@@ -2,21 +2,21 @@ using Quorate.Client.Tests.Connected;
 
 namespace Quorate.Client.Tests.Data;
 
-/// <summary>Writes whose connection is cut while they are on their way: each happens once, and its caller hears what came of it.</summary>
+/// <summary>Cuts the connection during writes. Each write must be applied once, and its caller must receive the result.</summary>
 [Trait("Tier", "Slow")]
-public class CutTests(OneMember member) : IClassFixture<OneMember>
+public class DisconnectionTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static ConnectedClient Connect(CutWire wire, double seconds = 10) =>
-        new(new() { ConnectionString = wire.Address, SessionTimeout = TimeSpan.FromSeconds(seconds) });
+    private static ConnectedClient Connect(FaultyProxy proxy, double seconds = 10) =>
+        new(new() { ConnectionString = proxy.Address, SessionTimeout = TimeSpan.FromSeconds(seconds) });
 
-    /// <summary>A million with QUORATE_FULL=1.</summary>
+    /// <summary>Adds a million times with QUORATE_FULL=1.</summary>
     [Fact]
     public async Task Each_addition_counts_once_while_the_connection_is_cut_again_and_again()
     {
         const int Callers = 500;
         int each = (int)Amounts.Of(200, 2000);
-        await using var wire = new CutWire(member.Address);
-        await using var client = Connect(wire);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var client = Connect(proxy);
         var counter = client.GetCounter("cut");
         int[] answers = new int[Callers * each];
         int added = 0;
@@ -26,20 +26,20 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
             {
                 Interlocked.Increment(ref answers[await counter.IncrementAsync() - 1]);
                 if (Interlocked.Increment(ref added) % 2503 == 0)
-                    wire.Cut();
+                    proxy.Cut();
             }
         }
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(Add)));
         Assert.Equal(answers.Length, await counter.GetAsync());
-        Assert.All(answers, times => Assert.Equal(1, times)); // and each caller heard of its own addition
-        Assert.True(wire.Cuts > answers.Length / 5000, $"{wire.Cuts} cuts");
+        Assert.All(answers, times => Assert.Equal(1, times)); // each caller received the result of its own addition
+        Assert.True(proxy.Cuts > answers.Length / 5000, $"{proxy.Cuts} cuts");
     }
 
     [Fact]
-    public async Task The_version_of_a_write_is_found_though_its_answer_was_cut_off()
+    public async Task The_version_of_a_write_is_returned_although_its_response_was_lost()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var client = Connect(wire);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var client = Connect(proxy);
         var map = client.GetMap<int, int>("versions");
         int written = 0;
         async Task Write(int key)
@@ -48,22 +48,22 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
             for (int i = 1; i <= 300; i++)
             {
                 version = await map.TryUpdateAsync(key, i, version!.Value);
-                Assert.NotNull(version); // nobody else writes this key: another version was never there
+                Assert.NotNull(version); // no other caller writes this key, so the version cannot have changed
                 if (Interlocked.Increment(ref written) % 251 == 0)
-                    wire.Cut();
+                    proxy.Cut();
             }
             Assert.Equal(new Entry<int, int>(key, 300, version!.Value), await map.GetAsync(key));
         }
         await Task.WhenAll(Enumerable.Range(0, 50).Select(Write));
-        Assert.True(wire.Cuts > 30, $"{wire.Cuts} cuts");
+        Assert.True(proxy.Cuts > 30, $"{proxy.Cuts} cuts");
     }
 
     [Fact]
-    public async Task Changes_that_depend_on_what_was_there_are_made_once()
+    public async Task Read_modify_write_updates_are_applied_once()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var one = Connect(wire);
-        await using var two = Connect(wire);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var one = Connect(proxy);
+        await using var two = Connect(proxy);
         int changed = 0;
         async Task Change(QuorateClient client)
         {
@@ -71,7 +71,7 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
             {
                 await client.GetVariable<int>("sum").UpdateAsync(old => (old?.Value ?? 0) + 1);
                 if (Interlocked.Increment(ref changed) % 23 == 0)
-                    wire.Cut();
+                    proxy.Cut();
             }
         }
         await Task.WhenAll(Change(one), Change(two), Change(one), Change(two));
@@ -81,17 +81,17 @@ public class CutTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task A_registered_entry_comes_back_after_a_lost_session()
     {
-        await using var wire = new CutWire(member.Address);
-        await using var client = Connect(wire, seconds: 0.6);
+        await using var proxy = new FaultyProxy(member.Address);
+        await using var client = Connect(proxy, seconds: 0.6);
         await using var watcher = member.Connect();
         var map = watcher.GetMap<string, string>("back");
         await using var entry = await client.GetMap<string, string>("back").RegisterAsync("a", "10.0.0.1:80");
         var held = await client.GetLock("back").AcquireAsync();
         long first = (await map.GetAsync("a"))!.Version;
-        wire.IsOpen = false;
-        wire.Cut();
+        proxy.IsOpen = false;
+        proxy.Cut();
         Assert.True(held.Lost.WaitHandle.WaitOne(TimeSpan.FromSeconds(30)));
-        wire.IsOpen = true;
+        proxy.IsOpen = true;
         while (await map.GetAsync("a") is not { } again || again.Version == first)
             await Task.Delay(10);
     }

@@ -2,27 +2,24 @@ using System.Net;
 using System.Net.Sockets;
 using Quorate.Wire;
 
-namespace Quorate.Client.Tests.Connected;
+namespace Quorate.Client.Tests.Support;
 
-/// <summary>
-/// A wire to a member behind which disks can be full: then whoever joins a line, or asks a queue for an item, is refused as a member
-/// without room does it.
-/// </summary>
-internal sealed class FullDisks : IAsyncDisposable
+/// <summary>Forwards frames to a member, and refuses one kind of command as a member with a full disk does.</summary>
+internal sealed class FullDiskProxy : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly IPEndPoint _member;
     private readonly Task _accepting;
     private int _refusals;
 
-    public FullDisks(string member)
+    public FullDiskProxy(string member)
     {
         _member = IPEndPoint.Parse(member);
         _listener.Start();
         _accepting = AcceptAsync();
     }
 
-    /// <summary>As that of <see cref="CutWire"/>: its client has no other way.</summary>
+    /// <summary>Gets the proxy's address, which a client cannot bypass (see <see cref="FaultyProxy.Address"/>).</summary>
     public string Address => $"0x7f.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
 
     public bool AreFull { get; set; } = true;
@@ -61,14 +58,14 @@ internal sealed class FullDisks : IAsyncDisposable
         }
         catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
         {
-            // the test is over
+            // The proxy was disposed.
         }
     }
 
-    /// <param name="from">Whose frames.</param>
-    /// <param name="to">Who gets them.</param>
+    /// <param name="from">The source of the frames.</param>
+    /// <param name="to">Their destination.</param>
     /// <param name="greeting">Bytes before the first frame.</param>
-    /// <param name="refused">Hears of what was refused; null: nothing is.</param>
+    /// <param name="refused">The stream that receives refusals, or null if nothing is refused in this direction.</param>
     private async Task PassAsync(NetworkStream from, NetworkStream to, int greeting, NetworkStream? refused)
     {
         byte[] begin = new byte[greeting];

@@ -15,20 +15,23 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests;
 
-/// <summary>Four real members on real disks, and one of them lies: to its clients about the data, to the others with good signatures about what was proposed, prepared, committed and reached. It begins as the primary.</summary>
+/// <summary>
+/// Runs four real members on real disks, of which the first primary is Byzantine. It returns wrong data to its clients, and sends correctly
+/// signed but false protocol messages to the other members.
+/// </summary>
 [Trait("Category", "Mutants")]
-public sealed class LiarTests : IDisposable
+public sealed class ByzantineMemberTests : IDisposable
 {
     private const int Members = 4;
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60); // for each step
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-liar-").FullName;
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60); // for each step
+    private readonly string _root = Directory.CreateTempSubdirectory("quorate-byzantine-").FullName;
 
     public void Dispose() => Directory.Delete(_root, true);
 
     [Theory]
     [InlineData]
     [InlineData("fastReads=true", "rotateEvery=128")]
-    public async Task Clients_of_the_others_see_none_of_what_a_liar_says(params string[] rules)
+    public async Task Clients_of_the_correct_members_see_no_false_data_from_a_Byzantine_member(params string[] rules)
     {
         string keys = Path.Join(_root, "group.keys");
         int peer = LocalCluster.FreePorts(Members).Peer;
@@ -63,25 +66,25 @@ public sealed class LiarTests : IDisposable
             foreach (var m in members)
                 m.Start();
             foreach (var m in members.Skip(1))
-                await m.Serving.WaitAsync(s_patience);
+                await m.Serving.WaitAsync(s_timeout);
             Address[] all = [.. members.Select(m => Address.Parse(m.ZooKeeper, out _)!.Value)];
-            await Task.Run(() => WriteAndRead(all[1..])).WaitAsync(s_patience);
-            Assert.Equal("z", await Task.Run(() => Lie(all[0])).WaitAsync(s_patience));
+            await Task.Run(() => WriteAndRead(all[1..])).WaitAsync(s_timeout);
+            Assert.Equal("z", await Task.Run(() => ReadFromFaultyMember(all[0])).WaitAsync(s_timeout));
 
             var group = KeysFile.Parse(await File.ReadAllTextAsync(keys), "pbft", out _)!;
             foreach (var mode in new[] { LoadMode.Set, LoadMode.Get })
             {
-                var direct = await Task.Run(() => AskAll(group, all, mode)).WaitAsync(s_patience);
+                var direct = await Task.Run(() => RunDirectLoad(group, all, mode)).WaitAsync(s_timeout);
                 Assert.True(
                     direct.Ops > 0 && direct.Clean,
                     $"{mode}: {direct.Ops} operations, {direct.Errors} errors, the first {direct.FirstError}, other data {direct.SizeBreaches} times"
                 );
             }
-            await CaughtAsync(members[1..]).WaitAsync(s_patience); // it lied to the others, too
-            await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_patience);
+            await CaughtAsync(members[1..]).WaitAsync(s_timeout); // it also sent false messages to the other members
+            await Task.Run(() => SignBadly(group, all[1])).WaitAsync(s_timeout);
             Assert.True(
-                (await Task.Run(() => BelieveTheFirst(group, all)).WaitAsync(s_patience)).SizeBreaches > 0,
-                "nobody lied to direct clients"
+                (await Task.Run(() => TrustTheFirstResponse(group, all)).WaitAsync(s_timeout)).SizeBreaches > 0,
+                "no member returned false data to direct clients"
             );
         }
         finally
@@ -91,25 +94,25 @@ public sealed class LiarTests : IDisposable
         }
     }
 
-    /// <summary>Each writes what the next one must find.</summary>
+    /// <summary>Writes at each member, and reads the value at the next one.</summary>
     private static void WriteAndRead(Address[] servers)
     {
         var clients = servers.Select(s => BenchConnection.Open(s)).ToArray();
         Assert.Equal(0, clients[0].Create("/truth", []).Error);
         for (int i = 0; i < 300; i++)
         {
-            string said = "value " + i.ToString(CultureInfo.InvariantCulture);
-            Assert.Equal(0, clients[i % clients.Length].Set("/truth"u8, Encoding.UTF8.GetBytes(said)).Error);
+            string value = "value " + i.ToString(CultureInfo.InvariantCulture);
+            Assert.Equal(0, clients[i % clients.Length].Set("/truth"u8, Encoding.UTF8.GetBytes(value)).Error);
             var reader = clients[(i + 1) % clients.Length];
             Assert.Equal(0, reader.Sync("/truth").Error);
-            Assert.Equal(said, Read(reader, "/truth"));
+            Assert.Equal(value, Read(reader, "/truth"));
         }
-        clients[0].Create("/y", "{"u8); // with its last bit turned a z
+        clients[0].Create("/y", "{"u8); // flipping its last bit gives a z
         foreach (var client in clients)
             client.Dispose();
     }
 
-    private static LoadResult AskAll(KeyedGroup group, Address[] servers, LoadMode mode)
+    private static LoadResult RunDirectLoad(KeyedGroup group, Address[] servers, LoadMode mode)
     {
         using var load = new DirectLoad(
             new LoadOptions
@@ -128,14 +131,16 @@ public sealed class LiarTests : IDisposable
         return load.Measure(default);
     }
 
-    /// <summary>One of them says in its status that member 1 was caught; that is made anew once a second.</summary>
-    private static async Task CaughtAsync(QuorateMember[] honest)
+    /// <summary>Waits until a correct member reports member 1 as faulty. The metric is refreshed once per second.</summary>
+    private static async Task CaughtAsync(QuorateMember[] correct)
     {
-        while (!honest.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal))))
+        while (!correct.Any(m => m.Metrics.ProtocolValues.Any(w => w.Name == "caught" && w.Text!.Contains("1 (", StringComparison.Ordinal))))
             await Task.Delay(100);
     }
 
-    /// <summary>It is hung up, and so costs its member one verification.</summary>
+    /// <summary>
+    /// Sends a request with a bad signature. The member disconnects the client, which therefore costs only one verification.
+    /// </summary>
     private static void SignBadly(KeyedGroup group, Address server)
     {
         using var keys = new ClientKeys(group);
@@ -146,13 +151,15 @@ public sealed class LiarTests : IDisposable
         Assert.True(Record.Exception(member.Receive) is IOException or SocketException { SocketErrorCode: SocketError.ConnectionReset });
     }
 
-    /// <summary>The same clients with a planted bug: whatever one member says is true. So it is known that one of them lied to the others of this test.</summary>
-    private static LoadResult BelieveTheFirst(KeyedGroup group, Address[] servers)
+    /// <summary>
+    /// Runs the same clients with a planted bug that trusts a single response. This proves that a member has returned false data.
+    /// </summary>
+    private static LoadResult TrustTheFirstResponse(KeyedGroup group, Address[] servers)
     {
         Mutants.Planted = Mutant.PbftClientBelievesOne;
         try
         {
-            return AskAll(group, servers, LoadMode.Get);
+            return RunDirectLoad(group, servers, LoadMode.Get);
         }
         finally
         {
@@ -160,10 +167,10 @@ public sealed class LiarTests : IDisposable
         }
     }
 
-    /// <summary>So that this test is known to have had a liar.</summary>
-    private static string Lie(Address liar)
+    /// <summary>Reads from the faulty member, to prove that it falsifies data.</summary>
+    private static string ReadFromFaultyMember(Address faulty)
     {
-        using var client = BenchConnection.Open(liar);
+        using var client = BenchConnection.Open(faulty);
         client.Sync("/y");
         return Read(client, "/y");
     }

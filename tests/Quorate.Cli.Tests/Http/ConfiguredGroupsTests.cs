@@ -6,17 +6,17 @@ using Quorate.Shell;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>Groups that the settings name, and what members tell of the partitions that they hold.</summary>
+/// <summary>Tests groups that are configured in the settings, and the status of their partitions.</summary>
 [Trait("Tier", "Slow")]
-public class GroupsTests
+public class ConfiguredGroupsTests
 {
     [Fact]
-    public async Task Groups_of_the_settings_are_made_and_members_tell_what_they_hold()
+    public async Task Configured_groups_are_created_and_members_report_their_partitions()
     {
         var log = new Heard();
         await using var members = new MembersInProcess(3, log);
         for (int i = 0; i < 3; i++)
-            members.All[i].Options.Groups = $"Orders={i + 2}:replicas=2:label=disk=ssd"; // they do not agree
+            members.All[i].Options.Groups = $"Orders={i + 2}:replicas=2:label=disk=ssd"; // the members disagree
         for (int i = 0; i < 2; i++)
             members.All[i].Options.Labels = "disk=ssd";
         await members.StartAsync();
@@ -45,7 +45,7 @@ public class GroupsTests
         );
         await members.WaitForAsync(holder, _ => Lines(holder, "quorate_groups_troubled")[0].EndsWith(" 0", StringComparison.Ordinal));
 
-        // The next leader has other settings: it says so, and changes nothing.
+        // The next leader has other settings. It logs the difference, and changes nothing.
         int leader = (await members.WaitForAsync(0, s => s.Leader > 0)).Leader;
         await members.All[leader - 1].DisposeAsync();
         int left = leader % 3;

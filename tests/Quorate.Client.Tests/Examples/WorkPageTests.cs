@@ -1,9 +1,9 @@
 using Quorate.Client.Tests.Connected;
 
-namespace Quorate.Client.Tests.Printed;
+namespace Quorate.Client.Tests.Examples;
 
-/// <summary>The examples of the pages about queues and transactions.</summary>
-public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Runs the examples of the pages about queues and transactions.</summary>
+public class WorkPageTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
     private sealed record Mail(string To);
 
@@ -100,7 +100,7 @@ public class WorkPageTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Anybody_may_ask_what_became_of_a_transaction()
+    public async Task The_outcome_of_a_transaction_can_be_queried_by_its_id()
     {
         await using var quorate = member.Connect();
         var (orders, id, order) = (quorate.GetMap<long, Order>("shop:asked"), 1, new Order("bolt"));

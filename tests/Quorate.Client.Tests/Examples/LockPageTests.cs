@@ -3,12 +3,12 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quorate.Client.Tests.Connected;
 
-namespace Quorate.Client.Tests.Printed;
+namespace Quorate.Client.Tests.Examples;
 
-/// <summary>The examples of the client's own page, and of the one about locks.</summary>
-public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Runs the examples of the pages about the client and about locks.</summary>
+public class LockPageTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private static readonly TaskCompletionSource s_billing = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private sealed class Billing : BackgroundService
@@ -54,7 +54,7 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Somebody_who_waited_in_vain_does_nothing()
+    public async Task A_write_is_fenced_by_a_lock_that_is_acquired_with_a_timeout()
     {
         await using var quorate = member.Connect();
         var orders = quorate.GetMap<string, int>("orders");
@@ -103,7 +103,7 @@ public class LinesPageTests(OneMember member) : IClassFixture<OneMember>
         // /printed
         using var host = builder.Build();
         await host.StartAsync();
-        await s_billing.Task.WaitAsync(s_long);
+        await s_billing.Task.WaitAsync(s_timeout);
         await host.StopAsync();
     }
 }

@@ -1,14 +1,16 @@
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 
-namespace Quorate.Client.Tests.Printed;
+namespace Quorate.Client.Tests.Examples;
 
 /// <summary>
-/// The examples of the pages for users, and the tests of this folder that run them. An example stands in a test between two comments,
+/// Checks that the examples in this folder equal those of the manual. An example appears in a test between the comments <c>printed</c> and
+/// <c>/printed</c>. These tests check the results of some examples; Quorate.Docs.Tests compiles and runs all of them.
+/// </summary>
 /// <c>printed</c> and <c>/printed</c>, line by line as on its page. These tests check what the examples do; Quorate.Docs.Tests runs
 /// all of them.
 /// </summary>
-public partial class PrintedPages
+public partial class ExampleSourceTests
 {
     private static string Here([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
 
@@ -18,8 +20,8 @@ public partial class PrintedPages
         return Directory.GetFiles(Path.Combine(docs, "primitives"), "*.md").Append(Path.Combine(docs, "client.md"));
     }
 
-    /// <summary>Without what only a page needs: the namespace, and the cluster's addresses.</summary>
-    private static string Plain(IEnumerable<string> lines) =>
+    /// <summary>Removes the using directives and the cluster's addresses, which only a page has.</summary>
+    private static string Normalize(IEnumerable<string> lines) =>
         Addresses()
             .Replace(
                 string.Join(
@@ -39,8 +41,8 @@ public partial class PrintedPages
             for (int from = 0; (from = Array.FindIndex(lines, from, line => line.Trim() == begin)) >= 0; )
             {
                 int to = Array.FindIndex(lines, ++from, line => line.Trim() == end);
-                Assert.True(to > from, $"{file}:{from}: nothing ends it");
-                found.Add(Plain(lines[from..to]));
+                Assert.True(to > from, $"{file}:{from}: the example has no end marker");
+                found.Add(Normalize(lines[from..to]));
             }
         }
         return found;

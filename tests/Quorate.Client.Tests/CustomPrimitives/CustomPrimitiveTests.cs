@@ -1,21 +1,21 @@
 using Microsoft.Extensions.DependencyInjection;
 using Quorate.Shell;
 
-namespace Quorate.Client.Tests.Own;
+namespace Quorate.Client.Tests.CustomPrimitives;
 
-/// <summary>A primitive that an application has written itself, at its own member.</summary>
-public sealed class CustomTests : IAsyncLifetime
+/// <summary>Tests custom primitives on an embedded member.</summary>
+public sealed class CustomPrimitiveTests : IAsyncLifetime
 {
     private sealed record Reserve(string Seat, string Guest);
 
     private sealed record Reserved(bool IsDone, int Taken);
 
-    private sealed class Theatre : CustomPrimitive<Reserve, Reserved>
+    private sealed class SeatReservations : CustomPrimitive<Reserve, Reserved>
     {
         public override Reserved Answer(Reserve request, CustomRows rows)
         {
             if (request.Guest.Length == 0)
-                throw new ArgumentException("who comes?");
+                throw new ArgumentException("The guest is missing.");
             bool isFree = rows.Get<string>("seat/" + request.Seat) is null;
             rows.Set("seat/" + request.Seat, rows.Get<string>("seat/" + request.Seat) ?? request.Guest);
             if (request.Seat == "none")
@@ -25,7 +25,7 @@ public sealed class CustomTests : IAsyncLifetime
         }
     }
 
-    /// <summary>Does not end until it is told to.</summary>
+    /// <summary>Blocks until the event is set.</summary>
     private sealed class Endless(ManualResetEventSlim end) : CustomPrimitive<int, int>
     {
         public override int Answer(int request, CustomRows rows)
@@ -41,11 +41,11 @@ public sealed class CustomTests : IAsyncLifetime
     private readonly ServiceProvider _services;
     private QuorateClient _client = null!;
 
-    public CustomTests() =>
+    public CustomPrimitiveTests() =>
         _services = new ServiceCollection()
             .AddLogging()
             .AddQuorate(o => (o.Storage, o.ZooKeeper, o.TickTime) = ("memory", "127.0.0.1:0", 1000))
-            .AddQuoratePrimitive("theatre", new Theatre())
+            .AddQuoratePrimitive("seats", new SeatReservations())
             .AddQuoratePrimitive("endless", new Endless(_end))
             .BuildServiceProvider();
 
@@ -66,22 +66,22 @@ public sealed class CustomTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Its_function_answers_and_keeps_its_rows()
+    public async Task A_custom_primitive_answers_requests_and_keeps_its_rows()
     {
-        var tonight = _client.GetCustom("theatre", "tonight");
+        var tonight = _client.GetCustom("seats", "tonight");
         Assert.Equal(new Reserved(true, 1), await tonight.AskAsync<Reserve, Reserved>(new("a1", "Ada")));
         Assert.Equal(new Reserved(false, 1), await tonight.AskAsync<Reserve, Reserved>(new("a1", "Bob")));
         Assert.Equal(new Reserved(true, 2), await tonight.AskAsync<Reserve, Reserved>(new("b1", "Bob")));
         Assert.Equal(new Reserved(true, 2), await tonight.AskAsync<Reserve, Reserved>(new("none", "Eve")));
-        Assert.Equal(new Reserved(true, 1), await _client.GetCustom("theatre", "tomorrow").AskAsync<Reserve, Reserved>(new("a1", "Eve")));
-        var wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => tonight.AskAsync<Reserve, Reserved>(new("c1", "")));
-        Assert.Contains("who comes?", wrong.Message, StringComparison.Ordinal);
-        wrong = await Assert.ThrowsAsync<InvalidOperationException>(() => _client.GetCustom("cinema", "a").AskAsync<int, int>(1));
-        Assert.Contains("No primitive \"cinema\" is registered at the leader", wrong.Message, StringComparison.Ordinal);
+        Assert.Equal(new Reserved(true, 1), await _client.GetCustom("seats", "tomorrow").AskAsync<Reserve, Reserved>(new("a1", "Eve")));
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => tonight.AskAsync<Reserve, Reserved>(new("c1", "")));
+        Assert.Contains("The guest is missing.", error.Message, StringComparison.Ordinal);
+        error = await Assert.ThrowsAsync<InvalidOperationException>(() => _client.GetCustom("cinema", "a").AskAsync<int, int>(1));
+        Assert.Contains("No primitive \"cinema\" is registered at the leader", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task One_that_never_ends_holds_nobody_else_up()
+    public async Task A_custom_primitive_that_never_returns_does_not_block_other_primitives()
     {
         var endless = _client.GetCustom("endless", "a");
         var stuck = await Assert.ThrowsAsync<InvalidOperationException>(() => endless.AskAsync<int, int>(0));

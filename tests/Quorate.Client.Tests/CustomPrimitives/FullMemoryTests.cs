@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Quorate.Shell;
 
-namespace Quorate.Client.Tests.Own;
+namespace Quorate.Client.Tests.CustomPrimitives;
 
 public sealed class FullMemoryTests
 {

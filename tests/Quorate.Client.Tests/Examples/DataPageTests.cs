@@ -1,11 +1,11 @@
 using Quorate.Client.Tests.Connected;
 
-namespace Quorate.Client.Tests.Printed;
+namespace Quorate.Client.Tests.Examples;
 
-/// <summary>The examples of the pages about maps and numbers.</summary>
-public class DataPageTests(OneMember member) : IClassFixture<OneMember>
+/// <summary>Runs the examples of the pages about maps and numbers.</summary>
+public class DataPageTests(MemberFixture member) : IClassFixture<MemberFixture>
 {
-    private static readonly TimeSpan s_long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_map_is_written_and_followed()
@@ -36,7 +36,7 @@ public class DataPageTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Instances_share_out_shards()
+    public async Task Instances_divide_the_shards()
     {
         await using var quorate = member.Connect();
         using var stop = new CancellationTokenSource();
@@ -67,7 +67,7 @@ public class DataPageTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
-    public async Task Numbers_are_counted_and_given_out()
+    public async Task Counters_count_and_ids_are_issued()
     {
         await using var quorate = member.Connect();
         // printed
@@ -94,7 +94,7 @@ public class DataPageTests(OneMember member) : IClassFixture<OneMember>
         var first = Task.WhenAll(Start(), Start());
         await quorate.GetCounter("any").IncrementAsync();
         Assert.False(first.IsCompleted);
-        await Start().WaitAsync(s_long);
-        await first.WaitAsync(s_long);
+        await Start().WaitAsync(s_timeout);
+        await first.WaitAsync(s_timeout);
     }
 }

@@ -3,14 +3,14 @@ using Quorate.Wire;
 
 namespace Quorate.Client.Tests.Core;
 
-/// <summary>A client's core, a member played by the test, and time that moves when the test says so.</summary>
-internal sealed class Stage : IEventLog
+/// <summary>Runs a client's core with a manual clock. The test acts as the member.</summary>
+internal sealed class CoreHarness : IEventLog
 {
     public const long Second = 1_000_000;
     public const long Session = 0x0100_0000_0000_0007;
     private readonly ByteWriter _frame = new();
 
-    public Stage(params string[] servers)
+    public CoreHarness(params string[] servers)
     {
         string[] all = servers.Length > 0 ? servers : ["a:1", "b:2", "c:3"];
         Core = new ClientCore(
@@ -28,7 +28,7 @@ internal sealed class Stage : IEventLog
 
     public ScriptedNetwork Network { get; } = new();
     public ClientCore Core { get; }
-    public List<string> Notes { get; } = [];
+    public List<string> LogLines { get; } = [];
 
     /// <summary>Gets or sets the cluster id that the member reports. Members of 0.1.1 report none.</summary>
     public ulong Cluster { get; set; }
@@ -36,47 +36,47 @@ internal sealed class Stage : IEventLog
     /// <summary>Gets or sets the version in the member's welcome.</summary>
     public long? MemberZxid { get; set; }
 
-    /// <summary>Monotone microseconds.</summary>
+    /// <summary>Gets the monotonic time in microseconds.</summary>
     public long Now { get; private set; } = 1000 * Second;
 
     private Instant Instant => new(Now, 0);
 
-    void IEventLog.Log(LogEvent kind, int level, string text) => Notes.Add(text);
+    void IEventLog.Log(LogEvent kind, int level, string text) => LogLines.Add(text);
 
-    public void Pump() => Core.Poll(Instant);
+    public void Poll() => Core.Poll(Instant);
 
-    /// <summary>Turns whenever the core asked for one, until this time is reached.</summary>
+    /// <summary>Polls the core whenever it is due, until the specified time.</summary>
     public void RunTo(long micros)
     {
-        Pump();
+        Poll();
         while (Core.NextWake <= micros)
         {
             Now = Math.Max(Now, Core.NextWake);
-            Pump();
+            Poll();
         }
         Now = micros;
-        Pump();
+        Poll();
     }
 
     public void Run(long micros) => RunTo(Now + micros);
 
-    /// <summary>Time passes while the client's process does nothing.</summary>
-    public void Sleep(long micros) => Now += micros;
+    /// <summary>Advances the time without polling, as if the process were suspended.</summary>
+    public void Suspend(long micros) => Now += micros;
 
-    /// <summary>The member accepts the connection; the client's first bytes are there after it.</summary>
+    /// <summary>Accepts the connection, and consumes the client's greeting.</summary>
     public void Accept()
     {
         Core.BeginTurn(Instant);
         Network.Last.Owner!.OnConnected(Network.Last);
-        Pump();
+        Poll();
         Assert.Equal("quor", System.Text.Encoding.ASCII.GetString(Network.Last.Output.Written[..4]));
         Network.Last.Output.Consume(4);
     }
 
-    /// <summary>Connects and is welcome: with an old session that is attached, or a new one.</summary>
-    public void Serve(long last = 0, params (long Number, byte[] Answer)[] answers)
+    /// <summary>Completes a handshake, which attaches the existing session or opens a new one.</summary>
+    public void Connect(long last = 0, params (long Number, byte[] Answer)[] answers)
     {
-        Pump();
+        Poll();
         Accept();
         var hello = Expect(ClientFrame.Hello);
         Assert.Equal(TypedFrames.Version, hello.Fields().UInt16());
@@ -86,7 +86,7 @@ internal sealed class Stage : IEventLog
     /// <summary>The version of an answer that a Welcome repeats.</summary>
     public const long AnswerVersion = 77;
 
-    public void Welcome(long last = 0, (long Number, byte[] Answer)[]? answers = null, string others = "") => Tell(MemberFrame.Welcome, w =>
+    public void Welcome(long last = 0, (long Number, byte[] Answer)[]? answers = null, string others = "") => Send(MemberFrame.Welcome, w =>
         {
             w.Byte((byte)HandshakeResult.Welcome);
             w.Text("");
@@ -108,7 +108,7 @@ internal sealed class Stage : IEventLog
                 ClusterIds.Write(w, Cluster);
         });
 
-    public void Refuse(HandshakeResult verdict, string reason = "") => Tell(MemberFrame.Welcome, w =>
+    public void Refuse(HandshakeResult verdict, string reason = "") => Send(MemberFrame.Welcome, w =>
         {
             w.Byte((byte)verdict);
             w.Text(reason);
@@ -116,7 +116,7 @@ internal sealed class Stage : IEventLog
                 ClusterIds.Write(w, Cluster);
         });
 
-    /// <summary>The answer of a Join: a token of 0 waits.</summary>
+    /// <summary>Encodes the response to a Join. A token of 0 means that the request waits.</summary>
     public static byte[] Joined(long token)
     {
         var w = new ByteWriter();
@@ -126,7 +126,7 @@ internal sealed class Stage : IEventLog
         return w.Written.ToArray();
     }
 
-    public void Answer(long number, byte[] answer) => Tell(MemberFrame.Answer, w =>
+    public void Answer(long number, byte[] answer) => Send(MemberFrame.Answer, w =>
         {
             w.Int64(number);
             w.Int64(101);
@@ -135,7 +135,7 @@ internal sealed class Stage : IEventLog
 
     public void Answer(long number, AnswerCode code) => Answer(number, [(byte)code]);
 
-    public void RefuseFrame(ClientFrame frame, long id, AnswerCode code, string reason) => Tell(MemberFrame.Refused, w =>
+    public void RefuseFrame(ClientFrame frame, long id, AnswerCode code, string reason) => Send(MemberFrame.Refused, w =>
         {
             w.Byte((byte)frame);
             w.Int64(id);
@@ -143,8 +143,8 @@ internal sealed class Stage : IEventLog
             w.Text(reason);
         });
 
-    /// <summary>The row of a waiting entry; a token of -1: there is none.</summary>
-    public void Change(long watch, long token, EntryFlags flags = default) => Tell(MemberFrame.Change, w =>
+    /// <summary>Sends a change of a waiter's row. A token of -1 means that the row does not exist.</summary>
+    public void Change(long watch, long token, EntryFlags flags = default) => Send(MemberFrame.Change, w =>
         {
             w.Int64(watch);
             w.Int64(102);
@@ -164,32 +164,32 @@ internal sealed class Stage : IEventLog
             w.Sized(row.Written);
         });
 
-    public void Pong(long id) => Tell(MemberFrame.Pong, w => w.Int64(id));
+    public void Pong(long id) => Send(MemberFrame.Pong, w => w.Int64(id));
 
-    public void Tell(MemberFrame kind, Action<ByteWriter> fields)
+    public void Send(MemberFrame kind, Action<ByteWriter> fields)
     {
         _frame.Clear();
         int start = TypedFrames.Begin(_frame, (byte)kind);
         fields(_frame);
         TypedFrames.End(_frame, start);
-        Arrive(_frame.Written);
+        SendBytes(_frame.Written);
     }
 
-    public void Arrive(ReadOnlySpan<byte> bytes)
+    public void SendBytes(ReadOnlySpan<byte> bytes)
     {
         Core.BeginTurn(Instant);
         Network.Last.Owner!.OnBytes(Network.Last, bytes);
-        Pump();
+        Poll();
     }
 
-    public void Break(string reason = "connection reset by peer")
+    public void Disconnect(string reason = "connection reset by peer")
     {
         Core.BeginTurn(Instant);
         Network.Last.Owner!.OnClosed(Network.Last, reason);
-        Pump();
+        Poll();
     }
 
-    /// <summary>What the client sent and nobody has read yet.</summary>
+    /// <summary>Returns the frames that the client has sent since the last call.</summary>
     public List<Sent> Read()
     {
         var sent = new List<Sent>();
@@ -204,7 +204,7 @@ internal sealed class Stage : IEventLog
         return sent;
     }
 
-    /// <summary>The one frame that the client sent.</summary>
+    /// <summary>Asserts that the client has sent exactly one frame of this kind, and returns it.</summary>
     public Sent Expect(ClientFrame kind)
     {
         var sent = Assert.Single(Read());
@@ -215,12 +215,12 @@ internal sealed class Stage : IEventLog
     public void ExpectNothing() => Assert.Empty(Read());
 }
 
-/// <summary>A frame of the client.</summary>
+/// <summary>A frame that the client has sent.</summary>
 internal sealed record Sent(ClientFrame Kind, byte[] Body)
 {
     public ByteReader Fields() => new(Body);
 
-    /// <summary>The number of a command, the id of anything else.</summary>
+    /// <summary>Gets the number of a command, or the id of any other frame.</summary>
     public long Id => Fields().Int64();
 
     public WaitQueueOperation Operation
@@ -236,7 +236,7 @@ internal sealed record Sent(ClientFrame Kind, byte[] Body)
         }
     }
 
-    /// <summary>The arguments of a command.</summary>
+    /// <summary>Returns the arguments of a command.</summary>
     public ByteReader Arguments()
     {
         var r = Fields();
@@ -249,20 +249,20 @@ internal sealed record Sent(ClientFrame Kind, byte[] Body)
     }
 }
 
-/// <summary>A place that writes down what it hears.</summary>
-internal sealed class HeardPlace(string name = "build", PrimitiveKind kind = PrimitiveKind.Lock)
+/// <summary>A waiter that records its callbacks.</summary>
+internal sealed class RecordingWaiter(string name = "build", PrimitiveKind kind = PrimitiveKind.Lock)
     : Waiter(kind, System.Text.Encoding.UTF8.GetBytes(name))
 {
-    public List<string> Heard { get; } = [];
+    public List<string> Events { get; } = [];
 
-    protected internal override void OnGranted() => Heard.Add($"granted {Token}");
+    protected internal override void OnGranted() => Events.Add($"granted {Token}");
 
     protected internal override void OnEnded(WaitFailure end, string reason) =>
-        Heard.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
+        Events.Add($"{end}{(reason.Length > 0 ? ": " + reason : "")}");
 
-    protected internal override void OnLost() => Heard.Add("lost");
+    protected internal override void OnLost() => Events.Add("lost");
 
-    protected internal override void OnLeft() => Heard.Add("left");
+    protected internal override void OnLeft() => Events.Add("left");
 
-    protected internal override void OnUnavailable(string reason) => Heard.Add("unavailable: " + reason);
+    protected internal override void OnUnavailable(string reason) => Events.Add("unavailable: " + reason);
 }

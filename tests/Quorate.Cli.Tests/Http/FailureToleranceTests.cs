@@ -2,8 +2,8 @@ using Quorate.Runtime.Health;
 
 namespace Quorate.Cli.Tests.Http;
 
-/// <summary>How many more may fail, whichever they are, by each way to count votes.</summary>
-public class MayFailTests
+/// <summary>Tests how many further failures each kind of quorum tolerates.</summary>
+public class FailureToleranceTests
 {
     private static ClusterConfiguration Voters(int count, QuorumRule rule = default, Func<int, (byte Weight, byte Zone)>? of = null) =>
         new(
@@ -21,15 +21,15 @@ public class MayFailTests
         FailureTolerance.Of(configuration, id => !gone.Contains(id.Value));
 
     [Fact]
-    public void Majorities()
+    public void A_majority_tolerates_the_failure_of_a_minority()
     {
         Assert.Equal((0, 1, 2), (MayFail(Voters(1)), MayFail(Voters(3)), MayFail(Voters(5))));
         Assert.Equal((0, -1, 1), (MayFail(Voters(3), 2), MayFail(Voters(3), 2, 3), MayFail(Voters(5), 4)));
     }
 
-    /// <summary>Where one vote weighs more than the others together, nobody else matters.</summary>
+    /// <summary>One vote outweighs all others together, so only that member matters.</summary>
     [Fact]
-    public void Weights()
+    public void A_weighted_quorum_depends_on_the_heaviest_voter()
     {
         var heavy = Voters(3, new QuorumRule(QuorumKind.Weighted), i => (i == 1 ? (byte)3 : (byte)1, 0));
         Assert.Equal((0, 0, -1), (MayFail(heavy), MayFail(heavy, 2, 3), MayFail(heavy, 1)));
@@ -37,10 +37,10 @@ public class MayFailTests
 
     /// <summary>Three zones of three: a zone is lost with two of its members, and two zones must be lost.</summary>
     [Fact]
-    public void Zones() => Assert.Equal(3, MayFail(Voters(9, new QuorumRule(QuorumKind.Zones), i => (1, (byte)((i - 1) / 3)))));
+    public void A_zone_quorum_tolerates_the_loss_of_one_zone() => Assert.Equal(3, MayFail(Voters(9, new QuorumRule(QuorumKind.A_zone_quorum_tolerates_the_loss_of_one_zone), i => (1, (byte)((i - 1) / 3)))));
 
     [Fact]
-    public void Byzantine_and_flexible_quorums() =>
+    public void Byzantine_and_flexible_quorums_use_their_own_thresholds() =>
         Assert.Equal(
             (1, 0, 1),
             (
